@@ -35,7 +35,7 @@ struct Seeds: ParsableCommand {
   @Option(help: "The first seed.") var from: UInt64 = 1
   @Option(help: "How many seeds; without a number, until time is up.") var count: UInt64?
   @Option(help: "Take every n-th seed only, so that several processes share the work.") var stride: UInt64 = 1
-  @Option(help: "Stop after so many seconds.") var seconds: Double?
+  @Option(help: "Stop after so many seconds of processor time.") var seconds: Double?
   @Option(help: "ordinary, hostile, divided, quorum or arbiter; without it, all but divided.") var climate: String?
   @Flag(help: "Take everything from a failing scenario that it fails without.") var shrink = false
   @Flag(help: "Go on after a failure.") var keepGoing = false
@@ -58,11 +58,10 @@ struct Seeds: ParsableCommand {
       return
     }
     var tally = Tally()
-    let start = ContinuousClock.now
-    var reported = start
+    var reported = Duration.zero
     var seed = from
     while count.map({ (seed - from) / stride < $0 }) ?? true {
-      if let seconds, start.duration(to: .now) > .seconds(seconds) { break }
+      if let seconds, Tally.processorTime > .seconds(seconds) { break }
       let climate = wanted ?? Swarm.climate(of: seed)
       let scenario = Swarm.scenario(seed: seed, climate)
       let outcome = scenario.run()
@@ -73,20 +72,20 @@ struct Seeds: ParsableCommand {
         print("  see it again: make sim SEED=\(seed) OPTIONS=\"--climate \(climate.rawValue) [--shrink]\"")
         if !keepGoing {
           Printout.show(scenario, scenario.run(keepsLines: true))
-          tally.report(start.duration(to: .now))
+          tally.report()
           throw ExitCode.failure
         }
         // A soak that is stopped has said what it found.
         fflush(nil)
       }
       seed += stride
-      if reported.duration(to: .now) > Self.silence {
-        reported = .now
-        tally.report(start.duration(to: reported))
+      if Tally.processorTime - reported > Self.silence {
+        reported = Tally.processorTime
+        tally.report()
         fflush(nil)
       }
     }
-    tally.report(start.duration(to: .now))
+    tally.report()
     if tally.failures > 0 { throw ExitCode.failure }
   }
 }
@@ -107,12 +106,20 @@ struct Tally {
     time += outcome.time
   }
 
-  func report(_ elapsed: Duration) {
+  /// What this process has used. A search is as thorough on a busy machine as on an idle one, and only takes longer.
+  static var processorTime: Duration {
+    var time = timespec()
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+  }
+
+  func report() {
+    let elapsed = Self.processorTime
     let seconds = max(Double(elapsed.nanoseconds) / 1e9, 1e-9)
     print(
       "\(runs) seeds, \(failures) failures, \(promotions) promotions; \(time.readable) of simulated time, "
-        + "\(events) events in \(elapsed.readable): \(Int(Double(time.nanoseconds) / 1e9 / seconds)) s and "
-        + "\(Int(Double(events) / seconds)) events per second"
+        + "\(events) events in \(elapsed.readable) of processor time: "
+        + "\(Int(Double(time.nanoseconds) / 1e9 / seconds)) s and \(Int(Double(events) / seconds)) events per second"
     )
   }
 }
