@@ -46,6 +46,8 @@ package struct ScaleMeasurement: Sendable {
   package var loads = Load.all
   /// The time between two heartbeats.
   package var interval = Settings.defaultInterval
+  /// Whether a third host is a witness, and each group needs a majority.
+  package var hasWitness = false
   /// How long nothing happens.
   package var duration: Duration = .seconds(60)
 
@@ -56,7 +58,7 @@ package struct ScaleMeasurement: Sendable {
     var findings: [Finding] = []
     for load in loads {
       narrate("scale: \(load.title), \(duration.readable) of rest")
-      let lab = try Lab(workspace: workspace)
+      let lab = try Lab(workspace: workspace, size: hasWitness ? 3 : 2)
       defer { lab.tearDown() }
       findings += try measure(load, in: lab)
     }
@@ -67,6 +69,7 @@ package struct ScaleMeasurement: Sendable {
     let (alpha, beta) = (lab.hosts[0], lab.hosts[1])
     var plan = ClusterPlan(interval: interval)
     (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
+    plan.hasWitness = hasWitness
     let began = MonotonicClock.now
     var agents: [ChildProcess] = []
     defer { for agent in agents { agent.end() } }
@@ -143,6 +146,8 @@ package struct ScaleMeasurement: Sendable {
   }
 
   private func lostLeases(on host: Host) -> Int {
-    (Files.text(of: agent.logPath(on: host)) ?? "").split(separator: "\n").count { $0.contains("kind=lease") }
+    (Files.text(of: agent.logPath(on: host)) ?? "").split(separator: "\n").count {
+      $0.contains("kind=lease") || $0.contains("no majority")
+    }
   }
 }

@@ -109,6 +109,9 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With scale: how many groups; may be repeated.")
   var groups: [Int] = []
 
+  @Flag(name: .customLong("witness"), help: "With scale: have a witness, and groups that need a majority.")
+  var hasWitness = false
+
   @Flag(help: "Print the results as JSON on standard output, and what happens on standard error.")
   var json = false
 
@@ -180,6 +183,7 @@ struct MeasureCommand: ParsableCommand {
   private func scale(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = ScaleMeasurement(agent: try Baton(directory: site.programs))
     if !groups.isEmpty { measurement.loads = groups.map { ScaleMeasurement.Load(groups: $0) } }
+    measurement.hasWitness = hasWitness
     measurement.interval = interval.duration
     measurement.duration = duration.duration
     return try measurement.run(workspace: site.workspace, narrate: narrate)

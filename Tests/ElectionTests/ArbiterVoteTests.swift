@@ -20,8 +20,8 @@ import Vocabulary
   group.claimArbiter(in: 1)
   let claim = group.arbiterVote?.claim ?? 0
   group.arbiterAnswered(.granted(group: "web", claim: claim, lease: 7, term: 1))
-  #expect(group.arbitratedUntil(ArbiterLease(id: 7, ends: now)) == now)
-  #expect(group.arbitratedUntil(ArbiterLease(id: 8, ends: now + .seconds(2))) == nil)
+  #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 7, ends: now)) == now)
+  #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 8, ends: now + .seconds(2))) == nil)
   group.arbiterAnswered(.withheld(group: "web", claim: claim, by: "beta"))
-  #expect(group.arbitratedUntil(ArbiterLease(id: 7, ends: now)) == nil)
+  #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 7, ends: now)) == nil)
 }

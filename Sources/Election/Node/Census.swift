@@ -17,7 +17,7 @@ struct Census: Hashable, Codable, Sendable {
     /// Held under a mandate, and whether voters are asked for that.
     static let needsMandate = Traits(rawValue: 32)
     static let needsGrants = Traits(rawValue: 64)
-    /// Some voter has not said that it votes.
+    /// There is news of whether its voters know that they are asked.
     static let isUnsettled = Traits(rawValue: 128)
   }
 
@@ -26,23 +26,44 @@ struct Census: Hashable, Codable, Sendable {
   private var counts = [Int](repeating: 0, count: UInt8.bitWidth)
   /// When each group wants to conclude something by itself.
   private(set) var deadlines: Deadlines
+  /// How their votes stand.
+  private(set) var tally: Tally
+  /// This node's position.
+  private let here: Int
 
-  init(_ groups: [Group]) {
+  init(_ groups: [Group], on here: Int) {
+    self.here = here
     traits = Array(repeating: [], count: groups.count)
     deadlines = Deadlines(count: groups.count)
-    for index in groups.indices { update(index, groups[index].traits, deadline: groups[index].alarms.next?.at) }
+    tally = Tally(count: groups.count)
+    for index in groups.indices { update(index, groups[index]) }
   }
 
   /// Whether any group has a trait.
   func contains(_ trait: Traits) -> Bool { counts[trait.rawValue.trailingZeroBitCount] > 0 }
 
-  /// Takes in how a group stands now, and when it wants to conclude something by itself.
-  mutating func update(_ index: Int, _ new: Traits, deadline: Instant?) {
-    deadlines.set(index, to: deadline)
+  /// Takes in how a group stands now.
+  mutating func update(_ index: Int, _ group: borrowing Group) {
+    deadlines.set(index, to: group.alarms.next?.at)
+    tally[index] = group.entry(on: here)
+    let new = group.traits
     let changed = traits[index].symmetricDifference(new).rawValue
     guard changed != 0 else { return }
     traits[index] = new
     for bit in counts.indices where changed & 1 << bit != 0 { counts[bit] += new.rawValue & 1 << bit == 0 ? -1 : 1 }
+  }
+}
+
+extension Node {
+  /// Counts a group anew; whoever has changed one must.
+  mutating func recount(_ index: Int, _ turn: inout Turn) {
+    census.update(index, groups[index])
+    turn.hasRecounted = true
+  }
+
+  /// Whether the votes that are counted are those that the groups have. The simulation asks.
+  package var isTallyRight: Bool {
+    groups.indices.allSatisfy { census.tally[$0] == groups[$0].entry(on: settings.here) }
   }
 }
 
@@ -59,7 +80,7 @@ extension Group {
   }
 
   private var traitsOfQuorum: Census.Traits {
-    var traits: Census.Traits = isUnsettled ? .isUnsettled : []
+    var traits: Census.Traits = nextElectorate == nil ? [] : .isUnsettled
     if needsLease { traits.formUnion(needsMajority ? [.needsMandate, .needsGrants] : .needsMandate) }
     return traits
   }

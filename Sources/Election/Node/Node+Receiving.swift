@@ -78,7 +78,10 @@ extension Node {
   private mutating func noteRestart(of session: PeerSession, _ turn: inout Turn) {
     turn.outbox.journal(.peerRestarted(node: name(of: session)))
     forgetAssignment(of: session, &turn)
-    for group in groups.indices { groups[group].peerRestarted(session.node) }
+    for group in groups.indices {
+      groups[group].peerRestarted(session.node)
+      recount(group, &turn)
+    }
   }
 
   /// Reports at once on the groups that a peer asks about.

@@ -64,7 +64,7 @@ extension Node {
       if !present.contains(position) { remove(gone, staying, context, &turn.outbox) }
     }
     removed.forget { [present = directory.groups] in present[$0] != nil }
-    census = Census(groups)
+    census = Census(groups, on: settings.here)
   }
 
   /// The addresses of groups that are held here, by the new configuration: one that comes from another group stays where it is.

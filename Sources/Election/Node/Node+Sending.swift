@@ -40,7 +40,7 @@ extension Node {
       askForSizes(of: index, &turn, using: &generator)
     }
     renewLease(&turn)
-    expectAnswers(at: turn.now)
+    expectAnswers(&turn)
   }
 
   /// Reports to all peers at once on groups that changed.
@@ -128,7 +128,7 @@ extension Node {
     var heartbeat = blankHeartbeat
     (heartbeat.challenge, heartbeat.response, heartbeat.flags) = (challenge, response, flags)
     if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
-    if withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
+    if census.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
     sessions[index].stamp(&heartbeat, path: path, at: turn.now)
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))

@@ -73,7 +73,7 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
-    census = Census(groups)
+    census = Census(groups, on: settings.here)
     removed = RemovedGroups(terms: memory.terms)
     maintenance = memory.maintenance
     polling.voters = memory.voters
@@ -275,7 +275,7 @@ package struct Node: Hashable, Codable, Sendable {
     for index in indices {
       change(&groups[index], context, &turn.outbox)
       groups[index].evaluate(context, &turn.outbox)
-      census.update(index, groups[index].traits, deadline: groups[index].alarms.next?.at)
+      recount(index, &turn)
       if turn.outbox.isDirty { turn.changed.append(index) }
       turn.outbox.isDirty = false
     }

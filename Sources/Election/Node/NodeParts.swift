@@ -147,6 +147,8 @@ struct Turn {
   var outbox = Outbox()
   /// The groups that the peers must hear of, by position.
   var changed: [Int] = []
+  /// Whether any group may have changed at all.
+  var hasRecounted = false
 
   init(at now: Instant, under lease: Lease) { (self.now, former) = (now, lease) }
 }

@@ -72,12 +72,6 @@ extension Group {
   /// How long a vote must still count for a group to be taken by it: it is renewed every half second.
   static let arbiterMargin: Duration = .milliseconds(500)
 
-  /// Until when the arbiter lets this node have the group; nil when it does not.
-  func arbitratedUntil(_ lease: ArbiterLease?) -> Instant? {
-    guard let lease, arbiterVote?.lease == lease.id else { return nil }
-    return lease.ends
-  }
-
   /// Asks for the arbiter's vote, and goes on asking.
   mutating func claimArbiter(in term: UInt64) {
     if arbiterVote == nil { arbiterVote = ArbiterVote(claim: nextOperation(), term: term) }
@@ -136,18 +130,28 @@ extension Node {
     guard settings.arbiter != nil, let end = lease.mandate, (turn.now - polling.sentAt) * 3 >= end - polling.sentAt
     else { return }
     for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
-      groups[index].claimArbiter(in: groups[index].terms.current)
+      claimArbiter(for: index, &turn)
     }
   }
 
+  /// Asks for the arbiter's vote for a group that is held here.
+  mutating func claimArbiter(for index: Int, _ turn: inout Turn) {
+    let term = groups[index].terms.current
+    guard groups[index].arbiterVote?.term != term else { return }
+    groups[index].claimArbiter(in: term)
+    recount(index, &turn)
+  }
+
   /// Gives the arbiter's votes back that the nodes have been a majority without for a while.
-  mutating func spareArbiter(at now: Instant) {
+  mutating func spareArbiter(_ turn: inout Turn) {
     guard settings.arbiter?.onLoss == .keep else { return }
     for index in groups.indices where groups[index].arbiterVote != nil && groups[index].isMaster {
       let isSpare = grantedByNodes(groups[index]).map { end in lease.mandate.map { $0 <= end } ?? true } ?? false
-      let start = isSpare ? groups[index].arbiterVote?.isSpareSince ?? now : nil
+      let start = isSpare ? groups[index].arbiterVote?.isSpareSince ?? turn.now : nil
       groups[index].arbiterVote?.isSpareSince = start
-      if let start, now - start >= Self.arbiterPatience { groups[index].arbiterVote = nil }
+      guard let start, turn.now - start >= Self.arbiterPatience else { continue }
+      groups[index].arbiterVote = nil
+      recount(index, &turn)
     }
   }
 
@@ -156,7 +160,7 @@ extension Node {
 
   /// Has the arbiter know which votes are wanted, when that has changed.
   mutating func settleClaims(_ turn: inout Turn) {
-    guard settings.arbiter != nil || !claims.isEmpty else { return }
+    guard turn.hasRecounted, settings.arbiter != nil || !claims.isEmpty else { return }
     let new = groups.indices.compactMap { claim(of: groups[$0]) }
     guard new != claims else { return }
     claims = new

@@ -166,7 +166,7 @@ extension Group {
     }
     let votes = grants + (vote == nil ? 0 : 1)
     let soon = context.now + min(context.timing.heldLease / 2, Self.arbiterMargin)
-    let isArbitrated = arbitratedUntil(ballot.arbiterLease).map { $0 > soon }
+    let isArbitrated = support(of: context.here).arbitratedUntil(ballot.arbiterLease).map { $0 > soon }
     if votes + (isArbitrated == true ? ballot.arbiterVotes : 0) >= ballot.majority { return true }
     let open = peers.indices.count { context.peers[$0].isTwoWay && !hasAnswered($0) }
     if open > 0 { requestReports(context, &outbox) }

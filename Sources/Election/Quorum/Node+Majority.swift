@@ -55,48 +55,57 @@ extension Node {
   private var grantedUntil: Instant? {
     let hearers = hearers
     var earliest: Instant?
-    for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
-      guard let end = grantedUntil(groups[index], hearers) else { return nil }
+    for support in census.tally.supports {
+      guard let end = grantedUntil(support, hearers) else { return nil }
       earliest = min(earliest ?? end, end)
     }
     return earliest
   }
 
   /// Until when a majority lets this node have a group, be it one of nodes or one with the arbiter; nil when none does.
-  private func grantedUntil(_ group: Group, _ hearers: [(node: Int, heardUs: Instant)]) -> Instant? {
-    let byNodes = group.grantedSince(hearers, settings).map { $0 + timing.heldLease }
-    return [byNodes, arbitratedUntil(group, hearers)].compactMap(\.self).max()
+  private func grantedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
+    [grantedByNodes(support, hearers), arbitratedUntil(support, hearers)].compactMap(\.self).max()
   }
 
   /// Until when a majority of nodes lets this one have a group; nil when none does.
-  func grantedByNodes(_ group: Group) -> Instant? {
-    group.grantedSince(hearers, settings).map { $0 + timing.heldLease }
+  func grantedByNodes(_ group: Group) -> Instant? { grantedByNodes(group.support(of: settings.here), hearers) }
+
+  /// It counts from when the last voter that is needed heard this node.
+  private func grantedByNodes(_ support: Support, _ hearers: [Hearer]) -> Instant? {
+    var missing = settings.majority - (support.nodes.contains(settings.here) ? 1 : 0)
+    for hearer in hearers where support.nodes.contains(hearer.node) {
+      missing -= 1
+      if missing == 0 { return hearer.heardUs + timing.heldLease }
+    }
+    return nil
   }
 
   /// Until when the arbiter and one node let this one have a group; nil when they do not.
-  private func arbitratedUntil(_ group: Group, _ hearers: [(node: Int, heardUs: Instant)]) -> Instant? {
-    guard let end = group.arbitratedUntil(arbiterLease) else { return nil }
-    if group.vote?.node == settings.here { return end }
+  private func arbitratedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
+    guard let end = support.arbitratedUntil(arbiterLease) else { return nil }
+    if support.nodes.contains(settings.here) { return end }
     // One that has just begun has no vote of its own.
-    let other = hearers.first { group.peers[$0.node].record?.grants == true }
+    let other = hearers.first { support.nodes.contains($0.node) }
     return other.map { min($0.heardUs + timing.heldLease, end) }
   }
 
+  private typealias Hearer = (node: Int, heardUs: Instant)
+
   /// When each voter last heard this node, the newest first.
-  private var hearers: [(node: Int, heardUs: Instant)] {
+  private var hearers: [Hearer] {
     sessions.compactMap { session in session.heardUs.map { (session.node, $0) } }.sorted { $0.heardUs > $1.heardUs }
   }
 
   /// Notes which groups' voters know by now that they are asked.
   private mutating func settleElectorates(_ turn: inout Turn) {
     guard census.contains(.isUnsettled) else { return }
-    let (voters, hearers) = (sessions.map(\.node), hearers)
+    let hearers = hearers
     for index in groups.indices where groups[index].settings.safety == .quorum {
-      guard let new = groups[index].electorate(of: voters), new != groups[index].electorate else { continue }
+      guard let new = groups[index].nextElectorate else { continue }
       // Who serves already is granted the group first, and goes on without a gap.
       let isServing = groups[index].needsLease && !groups[index].needsMajority
-      if isServing, grantedUntil(groups[index], hearers).map({ $0 <= turn.now }) ?? true {
-        if settings.majority > settings.nodes.count { groups[index].claimArbiter(in: groups[index].terms.current) }
+      if isServing, grantedUntil(groups[index].support(of: settings.here), hearers).map({ $0 <= turn.now }) ?? true {
+        if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
         continue
       }
       update([index], &turn) { group, _, _ in group.electorate = new }
@@ -126,11 +135,11 @@ extension Node {
   // MARK: Asking
 
   /// A regular heartbeat has been sent: it is to be answered.
-  mutating func expectAnswers(at now: Instant) {
+  mutating func expectAnswers(_ turn: inout Turn) {
     guard census.contains(.needsGrants) else { return polling.askAt = nil }
-    spareArbiter(at: now)
-    polling.sentAt = now
-    polling.askAt = now + askingPause
+    spareArbiter(&turn)
+    polling.sentAt = turn.now
+    polling.askAt = turn.now + askingPause
   }
 
   /// Asks those again that have not answered, while that matters.
@@ -150,34 +159,14 @@ extension Node {
   private var askingPause: Duration {
     max(timing.challengeSpacing, (sessions.map(\.worstRoundTrip).max() ?? .zero) * 2)
   }
-
-  /// Whether this voter does not grant a node all that it is master of, or may be: then nothing that it says counts as an answer. A node
-  /// that was held for dead may still count on what it was granted before, and has not said again what it holds.
-  func withholds(from node: Int) -> Bool {
-    directory.hasQuorum
-      && groups.contains { group in
-        group.settings.safety == .quorum && group.peers[node].mayBeMaster && !group.grants(to: node)
-      }
-  }
 }
 
 extension Group {
-  /// When the last voter that a majority needs heard this node; nil when no majority lets it have the group.
-  ///
-  /// - Parameter hearers: When each heard it, the newest first.
-  fileprivate func grantedSince(_ hearers: [(node: Int, heardUs: Instant)], _ settings: Settings) -> Instant? {
-    var missing = settings.majority - (vote?.node == settings.here ? 1 : 0)
-    for hearer in hearers where peers[hearer.node].record?.grants == true {
-      missing -= 1
-      if missing == 0 { return hearer.heardUs }
-    }
-    return nil
-  }
-
   /// What the other voters' reports say of whether all know that they are asked; nil when they say nothing new.
-  fileprivate func electorate(of voters: [Int]) -> Electorate? {
-    if voters.allSatisfy({ peers[$0].record?.votes ?? false }) { return .complete }
-    return hasDissenter ? .incomplete : nil
+  var nextElectorate: Electorate? {
+    let allVote = peers.count { $0.record?.votes == true } == peers.count - 1
+    let next = allVote ? .complete : hasDissenter ? .incomplete : electorate
+    return next == electorate ? nil : next
   }
 
   /// Whether a live node does not vote and nobody has asked for a quorum in words. So an upgrade changes nothing before the last
@@ -188,7 +177,4 @@ extension Group {
     let isBeginning = electorate == .assumed && records.count == peers.count - 1
     return (settings.isSafetyDefault || isBeginning) && records.contains { !$0.votes }
   }
-
-  /// Whether there may be news of who knows that he is asked.
-  var isUnsettled: Bool { electorate != .complete || hasDissenter }
 }

@@ -59,13 +59,13 @@ extension Group {
       others: peers.indices.filter { $0 != context.here }.map { node in
         .init(node: node, answer: answer(of: node, ballot, context))
       },
-      arbiter: ballot.arbiterVotes > 0 ? arbiterAnswer(ballot.arbiterLease) : nil
+      arbiter: ballot.arbiterVotes > 0 ? arbiterAnswer(ballot.arbiterLease, context) : nil
     )
   }
 
-  private func arbiterAnswer(_ lease: ArbiterLease?) -> VoteStatus.ArbiterAnswer {
+  private func arbiterAnswer(_ lease: ArbiterLease?, _ context: Context) -> VoteStatus.ArbiterAnswer {
     guard let arbiterVote else { return .notAsked }
-    if let end = arbitratedUntil(lease) { return .granted(until: end) }
+    if let end = support(of: context.here).arbitratedUntil(lease) { return .granted(until: end) }
     return arbiterVote.holder.map { .withheld(by: $0) } ?? .awaited
   }
 

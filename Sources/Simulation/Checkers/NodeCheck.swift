@@ -68,6 +68,7 @@ final class NodeCheck {
     if asked[host].values.contains(where: { $0.count > 1 }) {
       world.violate("Hooks", "\(Plan.names[host]) asks a hook, and lets one go on that nobody waits for")
     }
+    if plan.hasQuorum, !node.isTallyRight { world.violate("Tally", "\(Plan.names[host]) has miscounted its votes") }
     let time = world.hosts[host].clock.time(at: world.now)
     // One that has left has nothing more to conclude: what it still held goes with its last effects.
     if let ends = agent.leaseEnds, time >= ends, !node.hasLeft, node.groups.contains(where: \.isHolding) {
