@@ -216,6 +216,7 @@ package struct Swarm {
       drawPause(size)
     }
     drawArbiter()
+    drawContest()
     drawStandstills()
     drawHooks()
     drawWhenAllFail()

@@ -64,6 +64,23 @@ struct ElectorateTests {
     #expect(try takes(isDefault: true, hearing: voter))
   }
 
+  @Test(arguments: [false, true])
+  func `a promise stays with its node when a reload changes the places of the nodes`(isMaster: Bool) throws {
+    var settings = try settings { ($0.nodes, $0.hasQuorum) = (4, true) }
+    settings.groups[0].preempt = false
+    var node = LoneNode(settings)
+    _ = node.handle(.start)
+    var last = record
+    (last.votes, last.state, last.isClaiming) = (true, isMaster ? .master : .backup, !isMaster)
+    for _ in 0..<50 { node.hear([last]) }
+    let promised = { node.node.status(at: node.now).groups[0].votes?.promisedTo.map { settings.nodes[$0].name } }
+    #expect(promised() == "d")
+    settings.nodes.remove(at: 1)
+    settings.groups[0].priorities.remove(at: 1)
+    _ = node.handle(.reconfigure(settings))
+    #expect(promised() == "d")
+  }
+
   @Test func `who starts with other voters than before has no vote until those that stay have the same file`() throws {
     let settings = try settings { ($0.nodes, $0.hasQuorum) = (3, true) }
     var voter = record

@@ -60,7 +60,8 @@ extension Node {
     // As if it were changed, so that it is asked where it is: an array hands out a copy, which costs more than the question.
     let ask = { (group: inout Group) in group.record(context, to: session.node) }
     var record = ask(&groups[index])
-    guard !agreement.reports.isEmpty, record.priority > 0, let report = agreement.reports[record.id] else {
+    guard !agreement.reports.isEmpty, record.priority > 0 || record.votes, let report = agreement.reports[record.id]
+    else {
       return record
     }
     let differs = session.report.map { $0.fingerprint != directory.fingerprint } ?? false

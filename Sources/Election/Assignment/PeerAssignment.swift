@@ -40,7 +40,8 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   /// - Parameter isSame: Whether the node reads the same configuration as this one. Then it says nothing of addresses once
   ///   they are where that has them.
   mutating func take(_ record: GroupRecord, isSame: Bool, at now: Instant) -> Bool {
-    guard !record.addresses.isEmpty else {
+    // A mere voter names addresses to say what it votes on, and has no say in where they are.
+    guard !record.addresses.isEmpty, record.priority > 0 else {
       // A node that has not heard of the difference yet says nothing of addresses either.
       let isOver = isSame || record.priority == 0
       return isOver && entries.removeValue(forKey: record.id) != nil

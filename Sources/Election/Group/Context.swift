@@ -45,7 +45,7 @@ package struct Context: Sendable {
   /// Until when a peer's new incarnation, heard but not admitted yet, is waited for.
   package var contactUntil: Instant?
 
-  /// What a voter needs to know; nil where a master needs no majority.
+  /// What a voter needs to know; nil in a pair without an arbiter.
   package var ballot: Ballot?
 
   /// This node's position among the nodes.

@@ -70,7 +70,9 @@ extension Group {
     peers[node].answered = answering
     peers[node].spokenUnder = fingerprint
     let former = peers[node].record
-    guard former != record || inquiry.takesAnyReport else { return false }
+    let endsDoubt = peers[node].revokedAt.map { answering >= $0 } ?? false
+    if endsDoubt { peers[node].revokedAt = nil }
+    guard former != record || endsDoubt || inquiry.takesAnyReport else { return false }
     // It was master and has given way, or may have been out of hearing; neighbours may know its address.
     let isFirst = former == nil && record.state != .master
     let yieldsNow = record.hasYielded && former?.hasYielded != true

@@ -24,6 +24,8 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   var refusedUntil: Instant?
   /// When a new configuration brought the node; nil for one that was in it from the start.
   var joinedAt: Instant?
+  /// When this node took back a vote that the other one still wanted; nil once that has reported since.
+  var revokedAt: Instant?
 
   /// Whether the node is known to know the group, and so reports on it if asked.
   func knowsGroup(_ status: PeerStatus) -> Bool {
@@ -32,6 +34,9 @@ package struct PeerRecord: Hashable, Codable, Sendable {
 
   /// Whether it has said last that it is master, or has said nothing since it was held for dead.
   var mayBeMaster: Bool { record.map { $0.state == .master } ?? (spokenUnder != nil) }
+
+  /// Whether it may take this node's answers for a vote: as a master, or as one that has become that unheard.
+  var mayCountOnVote: Bool { mayBeMaster || revokedAt != nil }
 
   /// Whether it has spoken of the group since then.
   func hasSpoken(since start: Instant) -> Bool { said.map { $0 >= start } ?? false }
@@ -44,5 +49,5 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   }
 
   /// What the node has said counts no longer.
-  mutating func forget() { (record, said, answered, refusedUntil) = (nil, nil, nil, nil) }
+  mutating func forget() { (record, said, answered, refusedUntil, revokedAt) = (nil, nil, nil, nil, nil) }
 }

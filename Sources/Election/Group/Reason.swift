@@ -94,7 +94,7 @@ extension Reason: CustomStringConvertible {
     case .leaseExpired: "the lease ran out before the agent renewed it"
     case .noMajority([], _): "no majority answered in time"
     case .noMajority(let missing, let count):
-      "no majority: \(missing.joined(separator: " and ")) \(missing.count == 1 ? "does" : "do") not answer; "
+      "no majority: \(missing.joined(separator: " and ")) \(missing.count == 1 ? "does" : "do") not vote for it; "
         + "\(count - missing.count) of \(count) do"
     case .ineligible(let ineligibility): "\(ineligibility)"
     case .recovered(let ineligibility): "over: \(ineligibility)"

@@ -168,6 +168,7 @@ extension Group {
       }
     }
     past.master = past.master.flatMap(position)
+    vote = vote.flatMap { vote in position(vote.node).map { Vote(node: $0, ends: vote.ends) } }
   }
 
   private mutating func changeAddresses(

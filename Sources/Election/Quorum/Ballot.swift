@@ -38,6 +38,8 @@ package struct Ballot: Hashable, Sendable {
   package let answered: [Instant?]
   /// Until when each other one may be answering for what it held when it was last heard, by its position; nil before it was heard.
   package let leaseEnds: [Instant?]
+  /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
+  let mandate: Instant?
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?
@@ -72,12 +74,16 @@ extension Group {
   /// Whether this node says to another one that it has this one's vote.
   func grants(to node: Int) -> Bool { vote.map { $0.node == node && $0.ends == nil } ?? false }
 
+  /// Whether any node asks for votes. One whose own file needs none goes on giving them until the others have read that, too.
+  private var isVotedOn: Bool { settings.safety == .quorum || peers.contains { $0.record?.votes == true } }
+
   /// Gives this node's vote to who wants the group, unless it is given.
   mutating func castVote(_ context: Context, _ outbox: inout Outbox) {
     // Who neither has the group nor is about to take it leaves the arbiter to others.
     if !isMaster, !isClaiming { arbiterVote = nil }
-    guard let ballot = ballot(context) else { return vote = nil }
+    guard let ballot = context.ballot, isVotedOn else { return vote = nil }
     if let vote, !stands(vote, ballot, context) || isUseless(vote, ballot, context, &outbox) {
+      if peers[vote.node].record?.needsVotes == true { peers[vote.node].revokedAt = context.now }
       self.vote = nil
       outbox.isDirty = true
     }
@@ -98,8 +104,7 @@ extension Group {
     {
       return false
     }
-    guard let record = peers[vote.node].record else { return !peers[vote.node].hasRestarted }
-    return record.wantsGroup || record.handover == .ready && record.handoverPeer == context.ids[context.here]
+    return peers[vote.node].record?.needsVotes ?? !peers[vote.node].hasRestarted
   }
 
   /// Whether the vote is of no use to who has it, since that node does not hear this one any more. What it has heard may still count for
@@ -156,17 +161,20 @@ extension Group {
     castVote(context, &outbox)
     // One that has just begun has no vote to give yet, and may have those of others.
     if let vote, vote.node != context.here { return false }
-    // And lately: the lease counts from then.
-    let latest = max(start, context.now - context.timing.heldLease / 2)
+    // And lately: a voter is bound for a lease from then, and the kernel has one mandate for all groups.
+    let lease = context.timing.heldLease
+    let latest = max(start, context.now - lease / 2, ballot.mandate.map { $0 - lease } ?? start)
     let hasAnswered = { [peers] (node: Int) in
-      peers[node].answered.map { $0 >= start } ?? false && ballot.answered[node].map { $0 >= latest } ?? false
+      peers[node].answered.map { $0 >= latest } ?? false && ballot.answered[node].map { $0 >= latest } ?? false
     }
     let grants = peers.indices.count { node in
       context.peers[node].isTwoWay && peers[node].record?.grants == true && hasAnswered(node)
     }
     let votes = grants + (vote == nil ? 0 : 1)
-    let soon = context.now + min(context.timing.heldLease / 2, Self.arbiterMargin)
-    let isArbitrated = support(of: context.here).arbitratedUntil(ballot.arbiterLease).map { $0 > soon }
+    let soon = context.now + min(lease / 2, Self.arbiterMargin)
+    let isArbitrated = support(of: context.here).arbitratedUntil(ballot.arbiterLease).map {
+      $0 > soon && $0 >= ballot.mandate ?? soon
+    }
     if votes + (isArbitrated == true ? ballot.arbiterVotes : 0) >= ballot.majority { return true }
     let open = peers.indices.count { context.peers[$0].isTwoWay && !hasAnswered($0) }
     if open > 0 { requestReports(context, &outbox) }
@@ -196,4 +204,6 @@ extension Group {
 extension GroupRecord {
   /// Whether the sender is master, or is about to be.
   fileprivate var wantsGroup: Bool { state == .master || isClaiming }
+  /// Whether it counts the votes that it has: a successor does from when it is ready.
+  fileprivate var needsVotes: Bool { wantsGroup || handover == .ready }
 }

@@ -17,9 +17,9 @@ struct Polling: Hashable, Codable, Sendable {
 }
 
 extension Node {
-  /// What groups need to know to vote; nil where no master needs anybody.
+  /// What groups need to know to vote; nil where nobody could ask for that.
   var ballot: Ballot? {
-    guard directory.hasQuorum else { return nil }
+    guard directory.hasQuorum || sessions.count > 1 else { return nil }
     var answered = [Instant?](repeating: nil, count: settings.nodes.count)
     var leaseEnds = answered
     for session in sessions {
@@ -32,6 +32,7 @@ extension Node {
       muteUntil: polling.muteUntil,
       answered: answered,
       leaseEnds: leaseEnds,
+      mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
       arbiterVotes: settings.arbiterVotes,
       arbiterLease: arbiterLease
     )
@@ -125,9 +126,27 @@ extension Node {
     }
   }
 
+  /// Lets go of the groups that no majority grants any longer, just before they cost the others their mandate. The voters' files may
+  /// not have them.
+  private mutating func dropUnsupported(_ turn: inout Turn) {
+    guard let end = lease.mandate, end - turn.now <= max(askingPause * 2, timing.heldLease / 8) else { return }
+    let (supports, hearers) = (census.tally.supports, hearers)
+    let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
+    guard ending.count < supports.count else { return }
+    for index in groups.indices {
+      guard let support = census.tally[index].support, ending.contains(support) else { continue }
+      let reason = noMajority(at: end, support)
+      update([index], &turn) { group, _, outbox in group.stepDown(because: reason, &outbox) }
+    }
+  }
+
   /// Why this node may not answer: who has not let it of late.
-  func noMajority(at now: Instant) -> Reason {
-    let missing = sessions.filter { ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now }
+  ///
+  /// - Parameter support: That of the group, if it is about one.
+  func noMajority(at now: Instant, _ support: Support? = nil) -> Reason {
+    let missing = sessions.filter {
+      ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
+    }
     let names = missing.map { directory.members.names[$0.node] } + (settings.arbiter == nil ? [] : ["the arbiter"])
     return .noMajority(missing: names, of: settings.nodes.count + (settings.arbiter == nil ? 0 : 1))
   }
@@ -148,6 +167,7 @@ extension Node {
     guard census.contains(.needsGrants) else { return polling.askAt = nil }
     polling.askAt = turn.now + askingPause
     callArbiter(&turn)
+    dropUnsupported(&turn)
     for index in sessions.indices where (sessions[index].heardUs ?? .init(nanoseconds: 0)) < polling.sentAt {
       for path in sessions[index].paths.indices {
         send([], to: index, path: path, challenge: UInt64.random(in: 1...UInt64.max, using: &generator), &turn)

@@ -8,7 +8,7 @@ import Vocabulary
 extension Node {
   /// Whether the nodes are so different from those before that this one makes no promise.
   var hasOtherVoters: Bool {
-    guard directory.hasQuorum, !polling.isAgreed, let former = polling.voters else { return false }
+    guard !polling.isAgreed, let former = polling.voters else { return false }
     return former.symmetricDifference(directory.members.names).count > 1
   }
 

@@ -78,7 +78,7 @@ extension Group {
     var entry = Tally.Entry()
     guard settings.safety == .quorum else { return entry }
     if needsLease, needsMajority { entry.support = support(of: here) }
-    for node in peers.indices where peers[node].mayBeMaster && !grants(to: node) { entry.withheld.insert(node) }
+    for node in peers.indices where peers[node].mayCountOnVote && !grants(to: node) { entry.withheld.insert(node) }
     return entry
   }
 }
