@@ -81,6 +81,10 @@ extension World {
 
   private func handle(_ mail: Agent.Mail, _ host: Int) {
     switch mail {
+    case .input(.addressLost(let former, let address)):
+      // The kernel names the address alone, which a reload may have put into another group meanwhile.
+      let group = hosts[host].agent?.node.groups.first { $0.settings.virtualAddresses.contains(address) }
+      handle(.addressLost(group: group?.id ?? former, address), host)
     case .input(let input): handle(input, host)
     case .datagram(let datagram):
       guard let agent = hosts[host].agent else { return }

@@ -92,7 +92,7 @@ extension World {
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
-    case .announce(let group, _, _): checks.nodes.announced(group, host, self)
+    case .announce(let group, let addresses, _): checks.nodes.announced(group, addresses, host, self)
     // Nobody outside the cluster has an address.
     case .askForOwners: break
     case .notifyHook(let group, let change):

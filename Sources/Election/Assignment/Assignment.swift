@@ -132,7 +132,7 @@ struct Assignment {
 }
 
 extension Settings {
-  /// For each group, the former one that it continues: that of the same name, or else one that had addresses of it.
+  /// For each group, the former one that it continues: that of the same name, or else the one that had most of its addresses.
   func origins(in former: [GroupSettings]) -> [Int?] {
     let names = Dictionary(former.enumerated().map { ($1.name, $0) }, uniquingKeysWith: { first, _ in first })
     var owners: [IPAddress: Int] = [:]
@@ -142,7 +142,10 @@ extension Settings {
       }
     }
     return groups.map { group in
-      names[group.name] ?? group.virtualAddresses.lazy.compactMap { owners[$0.address] }.first
+      if let same = names[group.name] { return same }
+      let all = group.virtualAddresses.compactMap { owners[$0.address] }
+      let shares = Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
+      return all.max { shares[$0, default: 0] < shares[$1, default: 0] }
     }
   }
 

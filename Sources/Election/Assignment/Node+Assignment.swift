@@ -44,6 +44,12 @@ package struct Agreement: Hashable, Codable, Sendable {
     record.addresses.isEmpty || record.leaving.isEmpty && reports[record.id]?.addresses == record.addresses
   }
 
+  /// Whether a peer says that it has a group no more, whose addresses it has under another name.
+  func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
+    guard record.priority == 0, record.addresses.isEmpty, let report = reports[record.id] else { return false }
+    return peers[peer]?.entries.values.contains { $0.addresses == report.addresses } ?? false
+  }
+
   /// How long changes are collected.
   static let delay: Duration = .milliseconds(2)
   /// How long a group counts that its node does not mention: by then it has been told for certain if it is still there.
@@ -74,7 +80,7 @@ extension Node {
 
   /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
   func index(of record: GroupRecord, from session: PeerSession) -> Int? {
-    if let index = index(of: record.id) { return index }
+    if let index = index(of: record.id) { return agreement.isFormerName(record, of: session.id) ? nil : index }
     guard let id = agreement.owners[record.addresses], agreement.peers[session.id]?.entries[id] == nil else {
       return nil
     }
@@ -93,9 +99,24 @@ extension Node {
       // Most configurations differ in something else than addresses.
       if isNew, agreement.hasDisagreement || !agreement.isAsHere(record) { isNews = true }
     }
-    if agreement.peers[id]?.forgetUnmentioned(since: now - Agreement.memory(session.timing)) == true { isNews = true }
+    if forgetFormerGroups(of: session, by: heartbeat, at: now) { isNews = true }
     if agreement.peers[id]?.entries.isEmpty == true { agreement.peers[id] = nil }
     if isNews { agreement.reviewSoon(at: now) }
+  }
+
+  /// Forgets the groups that a peer has no more. Whether there were any.
+  private mutating func forgetFormerGroups(of session: PeerSession, by heartbeat: Heartbeat, at now: Instant) -> Bool {
+    // Each regular heartbeat mentions all groups.
+    let oldest = now - Agreement.memory(session.timing)
+    let served = heartbeat.groups.filter { $0.priority > 0 }
+    let names = Dictionary(served.map { ($0.addresses, $0.id) }, uniquingKeysWith: min)
+    // Who has the same file and names no addresses has just the groups of that file.
+    let isSettled = heartbeat.fingerprint == directory.fingerprint && served.contains(where: \.addresses.isEmpty)
+    let known = directory.groups
+    return agreement.peers[session.id]?.forget { id, entry in
+      let isRenamed = entry.reportedAt < now && names[entry.addresses] ?? id != id
+      return entry.reportedAt < oldest || isRenamed || isSettled && known[id] == nil
+    } ?? false
   }
 
   /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have their

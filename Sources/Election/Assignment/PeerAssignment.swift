@@ -62,11 +62,10 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     return former != entry
   }
 
-  /// Forgets groups that the node has not mentioned for long; each regular heartbeat mentions all of them. Whether there were
-  /// any.
-  mutating func forgetUnmentioned(since instant: Instant) -> Bool {
-    guard entries.contains(where: { $0.value.reportedAt < instant }) else { return false }
-    entries = entries.filter { $0.value.reportedAt >= instant }
+  /// Forgets groups that the node has no more. Whether there were any.
+  mutating func forget(where isGone: (WireID, Entry) -> Bool) -> Bool {
+    guard entries.contains(where: isGone) else { return false }
+    entries = entries.filter { !isGone($0, $1) }
     return true
   }
 }

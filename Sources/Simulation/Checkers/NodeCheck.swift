@@ -106,8 +106,13 @@ final class NodeCheck {
     world.schedule(.due(promise), in: span)
   }
 
-  /// A host has announced a group.
-  func announced(_ group: WireID, _ host: Int, _ world: World) { announcedAt[host][Plan.id(of: group)] = world.now }
+  /// A host has announced a group. The newest file may have its addresses in others.
+  func announced(_ group: WireID, _ addresses: [VirtualAddress], _ host: Int, _ world: World) {
+    announcedAt[host][Plan.id(of: group)] = world.now
+    for other in 0..<world.plan.groups where world.addresses(of: other).contains(where: addresses.contains) {
+      announcedAt[host][WireID(name: Plan.groupName(other))] = world.now
+    }
+  }
 
   /// Whether a host has announced a group at that time or later.
   func hasAnnounced(_ group: Int, _ host: Int, since: Int64) -> Bool {
