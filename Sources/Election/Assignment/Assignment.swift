@@ -104,8 +104,9 @@ struct Assignment {
       return (own.group == home || !mayMove(address, to: home, others) ? own.group : home, nil)
     }
     if let server { return (server.group, server.node) }
-    if let first = others.first, first.rank > rank, known.contains(first.group) { return (first.group, nil) }
-    return (home, nil)
+    guard let first = others.first, first.rank > rank, known.contains(first.group) else { return (home, nil) }
+    // It may have the address there only since this node has answered for it until just now.
+    return (first.isLeaving && held.contains(first.group) ? home : first.group, nil)
   }
 
   /// Whether an address that is answered for here can go where the configuration has it: all others have it there, and whoever
