@@ -8,6 +8,14 @@ extension Duration {
     return Int64(clamping: attoseconds / 1_000_000_000)
   }
 
+  /// What the standard library's operators come to, without their detour over any kind of integer.
+  package static func * (span: Duration, factor: Int) -> Duration {
+    Duration(attoseconds: span.attoseconds * Int128(factor))
+  }
+  package static func / (span: Duration, divisor: Int) -> Duration {
+    Duration(attoseconds: span.attoseconds / Int128(divisor))
+  }
+
   /// This duration times a fraction, such as 1.75 intervals.
   package func scaled(by factor: Double) -> Duration {
     let product = Double(nanoseconds) * factor

@@ -15,6 +15,13 @@ final class RecordingHost: EffectHandler {
   /// Called with each effect; how the lease was lost, if it was.
   var carryingOut: (Effect) -> LeaseLoss? = { _ in nil }
 
+  /// What has arrived, and has not been read.
+  var unread: [Input] = []
+
+  func drain(into driver: NodeDriver) {
+    while !unread.isEmpty { driver.handle(unread.removeFirst()) }
+  }
+
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     effects.append(effect)
     return carryingOut(effect)

@@ -37,6 +37,13 @@ struct NodeDriverTests {
     #expect(deadline == due && due > stage.host.now)
   }
 
+  @Test func `what has arrived is read before a timer concludes anything`() throws {
+    try #require(stage.becomeMaster())
+    stage.host.unread = [.maintenance(on: true, until: nil)]
+    try #require(stage.pass { stage.host.effects.contains(where: isSending) })
+    for case .send(let heartbeat, _) in stage.host.effects { #expect(heartbeat.flags.contains(.maintenance)) }
+  }
+
   @Test func `how late the timer fires is measured`() throws {
     try #require(stage.becomeMaster())
     let before = stage.driver.lateness

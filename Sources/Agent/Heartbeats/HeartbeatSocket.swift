@@ -94,20 +94,18 @@ struct HeartbeatSocket {
       .whenComplete { _ in loop.scheduleTask(in: .milliseconds(100)) { listen(on: loop, receive) } }
   }
 
-  /// Reads what else has arrived: the node is to have it before its timer speaks. A socket that is flooded does not keep
+  /// Reads what has arrived: the node is to have it before its timer speaks. A socket that is flooded does not keep
   /// the timers waiting, though, and lets the processor go for a moment: a real-time thread that never sleeps is ended
   /// (`Realtime.longestRun`).
-  fileprivate func readRest(_ buffer: UnsafeMutableRawBufferPointer, _ receive: (UnsafeRawBufferPointer) -> Void) {
-    for _ in 0..<Self.datagramsAtOnce {
-      let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
-      guard count >= 0 else { return }
-      receive(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+  func drain(_ receive: (UnsafeRawBufferPointer) -> Void) {
+    withUnsafeTemporaryAllocation(byteCount: Self.largestDatagram, alignment: 8) { buffer in
+      for _ in 0..<Self.datagramsAtOnce {
+        let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
+        guard count >= 0 else { return }
+        receive(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+      }
+      usleep(50)
     }
-    usleep(50)
-  }
-
-  fileprivate static func makeBuffer() -> UnsafeMutableRawBufferPointer {
-    .allocate(byteCount: largestDatagram, alignment: 8)
   }
 }
 
@@ -117,19 +115,16 @@ private final class DatagramReceiver: ChannelInboundHandler {
 
   private let socket: HeartbeatSocket
   private let receive: @Sendable (UnsafeRawBufferPointer) -> Void
-  private let buffer = HeartbeatSocket.makeBuffer()
 
   init(_ socket: HeartbeatSocket, _ receive: @escaping @Sendable (UnsafeRawBufferPointer) -> Void) {
     (self.socket, self.receive) = (socket, receive)
   }
 
-  deinit { buffer.deallocate() }
-
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     Self.unwrapInboundIn(data).data.withUnsafeReadableBytes(receive)
   }
 
-  func channelReadComplete(context: ChannelHandlerContext) { socket.readRest(buffer, receive) }
+  func channelReadComplete(context: ChannelHandlerContext) { socket.drain(receive) }
 
   /// An ICMP answer for a host that is down is no reason to stop listening.
   func errorCaught(context: ChannelHandlerContext, error: any Error) {}

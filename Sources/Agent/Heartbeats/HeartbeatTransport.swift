@@ -89,6 +89,15 @@ final class HeartbeatTransport {
     }
   }
 
+  /// Reads now what has arrived.
+  func drain(into receiver: any HeartbeatReceiver) {
+    for path in paths {
+      path.socket.drain { datagram in
+        if let shared { shared.take(datagram, from: path.endpoint) } else { take(datagram, for: receiver) }
+      }
+    }
+  }
+
   private func take(_ datagram: UnsafeRawBufferPointer, for receiver: any HeartbeatReceiver) {
     do throws(HeartbeatCodec.Refusal) {
       guard !receiver.refuses(try codec.header(of: datagram)) else { return }

@@ -109,6 +109,8 @@ final class HostEffects: EffectHandler {
     return nil
   }
 
+  func drain(into driver: NodeDriver) { transport.drain(into: driver) }
+
   private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, _ settings: Settings) {
     // That an address of the node is missing has been said, and explains it.
     if cause != nil, network.own.faults[settings.node.boundAddresses[route.path]] != nil { return }

@@ -21,6 +21,9 @@ protocol EffectHandler: AnyObject {
   ///
   /// - Returns: Why the lease that the effect needed is lost; nil when it is not.
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss?
+
+  /// Hands the driver the heartbeats that have arrived.
+  func drain(into driver: NodeDriver)
 }
 
 /// Drives a node. Used on its event loop only.
@@ -32,7 +35,7 @@ final class NodeDriver: HeartbeatReceiver {
   private var generator = NotedRandomness()
   /// Writes down what goes into the node; nil where there is no memory for that.
   var recorder: FlightRecorder?
-  private var timer: (at: Instant, task: Scheduled<Void>)?
+  private var timer: (at: Instant, task: NIOScheduledCallback)?
   private var requests = OperatorRequests()
   /// How late the timer fired.
   private(set) var lateness = Histogram()
@@ -148,13 +151,24 @@ final class NodeDriver: HeartbeatReceiver {
     if let timer, timer.at <= deadline, deadline - timer.at < Self.timerSlack { return }
     timer?.task.cancel()
     let delay = TimeAmount.nanoseconds(max((deadline - clock()).nanoseconds, 0))
-    let task = eventLoop.scheduleTask(in: delay) { [bound] in
-      let driver = bound.value
-      driver.timer = nil
-      driver.lateness.note(driver.clock() - deadline)
-      driver.handle(.timer)
-    }
-    timer = (deadline, task)
+    // A loop that refuses is ending.
+    timer = try? (deadline, eventLoop.scheduleCallback(in: delay, handler: Timer(driver: bound, deadline: deadline)))
+  }
+
+  private struct Timer: NIOScheduledCallbackHandler, Sendable {
+    let driver: NIOLoopBound<NodeDriver>
+    let deadline: Instant
+
+    func handleScheduledCallback(eventLoop: some EventLoop) { driver.value.wake(for: deadline) }
+  }
+
+  private func wake(for deadline: Instant) {
+    timer = nil
+    lateness.note(clock() - deadline)
+    // NIO reads no socket for as long as some timer is due. A node that has more to do than time for it would hear nobody, and take
+    // its peers for dead.
+    host.drain(into: self)
+    handle(.timer)
   }
 
   /// How early the timer may fire. While much happens, the deadline moves a little each time.

@@ -46,7 +46,8 @@ final class SharedSockets {
     lines[endpoint]?.receivers[cluster] = receiver
   }
 
-  private func take(_ datagram: UnsafeRawBufferPointer, from endpoint: Endpoint) {
+  /// Gives a datagram to the cluster that it names.
+  func take(_ datagram: UnsafeRawBufferPointer, from endpoint: Endpoint) {
     guard let receivers = lines[endpoint]?.receivers else { return }
     // What names no cluster of these is counted by one of them.
     let receiver = HeartbeatCodec.cluster(of: datagram).flatMap { receivers[$0] } ?? receivers.first?.value

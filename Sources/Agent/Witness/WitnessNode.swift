@@ -58,6 +58,8 @@ final class WitnessEffects: EffectHandler {
     (self.transport, self.services, self.didLeave) = (transport, services, didLeave)
   }
 
+  func drain(into driver: NodeDriver) { transport.drain(into: driver) }
+
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     switch effect {
     case .send(let heartbeat, let peer):
