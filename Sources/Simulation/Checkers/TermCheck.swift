@@ -4,7 +4,7 @@
 // master with the same term.
 //
 // Two may, on either side of a cut (`AnswerCheck`), and one may that has hung since it said so, or died: whoever takes over
-// from it need not have heard of its last term.
+// from it need not have heard of its last term. So may one that has lost its majority, while its kernel is still letting go.
 
 import Vocabulary
 import Election
@@ -72,6 +72,7 @@ final class TermCheck {
       guard let claim = claims[other][record.id], claim.term == record.term,
         claim.incarnation == world.hosts[other].incarnations,
         let agent = world.hosts[other].agent, agent.isRunning,
+        !(world.plan.hasQuorum(group) && agent.isReleasing(group)),
         // A reload may have taken the group from it, and there are no last reports.
         agent.node.index(of: record.id) != nil, world.hosts[other].stall.perMille == 0,
         world.now - world.hosts[other].lastUnattended > world.timing.lease.nanoseconds * 2,
