@@ -104,6 +104,13 @@ extension Node {
     if isNews { agreement.reviewSoon(at: now) }
   }
 
+  /// Whether the groups must be up to date before a record is taken. A successor would take along an address that has just gone to
+  /// another group, and a master's report would be lost on a group that is about to have the same addresses.
+  func isUrgent(_ record: GroupRecord, from session: PeerSession) -> Bool {
+    record.handover == .release && record.handoverPeer == directory.members.ids[settings.here]
+      || record.state == .master && index(of: record, from: session) == nil
+  }
+
   /// Forgets the groups that a peer has no more. Whether there were any.
   private mutating func forgetFormerGroups(of session: PeerSession, by heartbeat: Heartbeat, at now: Instant) -> Bool {
     // Each regular heartbeat mentions all groups.

@@ -49,7 +49,8 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     let entry = Entry(
       addresses: record.addresses,
       leaving: record.leaving,
-      isMaster: record.state == .master,
+      // What is on its way to a successor is not free.
+      isMaster: record.state == .master || record.handover == .release,
       reportedAt: now
     )
     guard var former = entries[record.id] else {

@@ -95,8 +95,7 @@ extension Node {
     let said = session.timeOfWriting(heartbeat, at: turn.now)
     let answering = Instant(nanoseconds: heartbeat.echo)
     hearAssignment(heartbeat, from: session, at: turn.now)
-    // A successor takes at once, and must not take an address that has just gone to another group.
-    if agreement.reviewAt != nil, heartbeat.groups.contains(where: { $0.handover == .release }) { review(&turn) }
+    if agreement.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) { review(&turn) }
     var changed: [Int] = []
     for var record in heartbeat.groups {
       guard let group = self.index(of: record, from: session) else { continue }
