@@ -25,8 +25,7 @@ final class HostEffects: EffectHandler {
   private(set) var arrivals = Arrivals()
   /// The end of the lease that the guardian knows of.
   private var beatUntil: Instant?
-  /// What happened in this turn, to be noted when it is over.
-  private var events: [Event] = []
+  private let events: EventBatch
 
   /// - Parameter didLeave: Called when the agent may end.
   init(
@@ -43,6 +42,7 @@ final class HostEffects: EffectHandler {
     self.guardian = guardian
     self.services = services
     self.didLeave = didLeave
+    events = EventBatch(services.journal)
     neighbours = Neighbours(kernel, services.journal)
     routers = VirtualRouters(services.journal)
     network = HostNetwork(kernel, lease, services.journal)
@@ -94,15 +94,14 @@ final class HostEffects: EffectHandler {
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
     case .journal(let event):
       arrivals.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
-      events.append(event)
-      if events.count == 1 { NIOLoopBound(self, eventLoop: driver.eventLoop).execute { $0.noteEvents() } }
+      events.add(event, on: driver.eventLoop)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)
     case .keepVoters(let names): services.store.keepVoters(names)
     case .keepMaintenance(let on, let until):
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
     case .left:
-      noteEvents()
+      events.flush()
       lease.leave(isClean: network.present.isEmpty)
       didLeave()
     }
@@ -116,11 +115,6 @@ final class HostEffects: EffectHandler {
     if cause != nil, network.own.faults[settings.node.boundAddresses[route.path]] != nil { return }
     guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }
     services.journal.note(route.event(news, settings))
-  }
-
-  private func noteEvents() {
-    if !events.isEmpty { services.journal.note(events) }
-    events = []
   }
 
   private func runHook(

@@ -50,12 +50,16 @@ final class WitnessEffects: EffectHandler {
   let transport: HeartbeatTransport
   private let services: Services
   private let didLeave: @Sendable () -> Void
+  private let events: EventBatch
+  /// The removals that the node has asked for, which are answered together.
+  private let removals = Pile<Input>()
   /// Heartbeats that this host does not let go.
   fileprivate(set) var sending = SendingFaults()
 
   /// - Parameter didLeave: Called when the node has said goodbye.
   init(transport: HeartbeatTransport, services: Services, didLeave: @escaping @Sendable () -> Void) {
     (self.transport, self.services, self.didLeave) = (transport, services, didLeave)
+    events = EventBatch(services.journal)
   }
 
   func drain(into driver: NodeDriver) { transport.drain(into: driver) }
@@ -68,7 +72,7 @@ final class WitnessEffects: EffectHandler {
       if let news = sending.note(cause, on: route, at: BootClock.now) {
         services.journal.note(route.event(news, driver.settings))
       }
-    case .journal(let event): services.journal.note(event)
+    case .journal(let event): events.add(event, on: driver.eventLoop)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)
     case .keepVoters(let names): services.store.keepVoters(names)
@@ -77,8 +81,10 @@ final class WitnessEffects: EffectHandler {
     case .removeAddresses(let group, let operation, _):
       // There are none. The node asks for that once, when it begins.
       let answer = Input.addressesChanged(group: group, operation: operation, failure: nil)
-      NIOLoopBound(driver, eventLoop: driver.eventLoop).execute { $0.handle(answer) }
-    case .left: didLeave()
+      if removals.add(answer) { driver.bound.execute { [removals] in $0.handleTogether(removals.takeAll()) } }
+    case .left:
+      events.flush()
+      didLeave()
     // For who holds a group.
     case .advertise, .limit, .answer, .allowAddresses, .beat, .obituary, .beginLease, .renewLease, .beginMandate,
       .renewMandate,
