@@ -59,8 +59,15 @@ extension ConfigurationReport {
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
     let who = isMixed ? " for " + available.joined(separator: ", ") : ""
     let line = "available\(who): in a split network each side with a live host answers, so there may be two masters"
-    return (configuration.settings.hasQuorum ? majorityLines : [])
+    return (configuration.settings.hasQuorum ? majorityLines + pacingLines : [])
       + (available.isEmpty ? [] : [(isMixed ? "            " : "Safety      ") + line])
+  }
+
+  /// What many groups add to the time of a failover.
+  private var pacingLines: [String] {
+    let pacing = configuration.settings.pacing
+    return pacing > .zero
+      ? ["            so many groups move in turns, the last one up to \(pacing.readable) after the first"] : []
   }
 
   /// Who decides, and what may fail.

@@ -60,6 +60,19 @@ struct ManyGroupsTests {
     #expect(isHolding)
   }
 
+  @Test("Of a thousand groups that need votes a hundred move at once, and the others a few at a time")
+  func pacing() throws {
+    var pacer = Pacer()
+    let now = Instant(nanoseconds: 1_000_000_000)
+    let slots = (0..<1000).map { _ in pacer.reserve(at: now) }
+    let batches = Dictionary(grouping: slots) { $0 }.mapValues(\.count)
+    #expect(batches[now] == 100)
+    #expect(batches.filter { $0.key != now }.values.max() == 25)
+    let last = try #require(slots.max())
+    #expect(last <= now + Pacer.delay(ofGroups: 1000))
+    #expect(pacer.reserve(at: last) == last)
+  }
+
   private func answers(_ effects: [Effect]) -> [Input] {
     effects.compactMap { effect in
       switch effect {

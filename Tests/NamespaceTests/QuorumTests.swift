@@ -25,6 +25,19 @@ extension BatonTests {
       )
     }
 
+    @Test("Hundreds of groups get their votes at the start, in a handover and after a power-off")
+    func manyGroups() throws {
+      let workspace = try Workspace()
+      defer { workspace.close() }
+      var measurement = ScaleMeasurement(agent: try Baton(directory: BatonTests.programs))
+      (measurement.loads, measurement.hasWitness) = ([.init(groups: 200)], true)
+      (measurement.interval, measurement.duration) = (.seconds(1), .seconds(2))
+      // It throws where the addresses do not come.
+      for finding in try measurement.run(workspace: workspace, narrate: { _ in }) {
+        #expect(finding.passed != false, "\(finding.subject): \(finding.measured)")
+      }
+    }
+
     private func live(through event: QuorumMeasurement.Event, etcd: EtcdPlan? = nil) throws {
       let workspace = try Workspace()
       defer { workspace.close() }

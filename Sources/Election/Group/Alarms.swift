@@ -21,8 +21,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
   // For an operator.
   case request
-  // As a voter.
-  case vote
+  // As a voter, and behind other groups that need votes.
+  case vote, slot
   // For the journal.
   case vacancy
 }

@@ -15,6 +15,7 @@ extension Group {
       castVote(context, &outbox)
       resolveRequest(context, &outbox)
       if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
+        settleSlot(context)
         router == nil ? noteTenure(context, &outbox) : noteRouterTenure(context, &outbox)
         return cancelUnneededHooks(&outbox)
       }

@@ -74,6 +74,8 @@ package struct Group: Hashable, Codable, Sendable {
   var vote: Vote?
   /// The vote of an arbiter outside of the cluster, while it is wanted.
   var arbiterVote: ArbiterVote?
+  /// When it may move, while many others do.
+  var slot: Instant?
   /// Who holds the group, as it was last noted. It decides nothing.
   var tenure = Tenure.unknown
   /// What `evaluate` waits for.

@@ -12,7 +12,7 @@ struct Inquiry: Hashable, Codable, Sendable {
   /// Any report is news, even if it is what the node said before.
   var takesAnyReport = false
 
-  /// The time between two questions.
+  /// The least time between two questions.
   static let spacing: Duration = .milliseconds(10)
 }
 
@@ -33,10 +33,11 @@ extension Group {
   /// Asks the others to report on the group, now and every few milliseconds.
   mutating func requestReports(_ context: Context, _ outbox: inout Outbox) {
     inquiry.takesAnyReport = true
-    if let askedAt = inquiry.askedAt, wait(for: .reports, until: askedAt + Inquiry.spacing, context) { return }
+    let spacing = max(Inquiry.spacing, context.roundTime)
+    if let askedAt = inquiry.askedAt, wait(for: .reports, until: askedAt + spacing, context) { return }
     inquiry.askedAt = context.now
     inquiry.isDue = true
     outbox.isDirty = true
-    _ = wait(for: .reports, until: context.now + Inquiry.spacing, context)
+    _ = wait(for: .reports, until: context.now + spacing, context)
   }
 }

@@ -30,13 +30,14 @@ extension Group {
     return lacking(node) > lacking(master ?? context.here)
   }
 
-  /// Asks a node whether it can take over. Always a change.
+  /// Asks a node whether it can take over, unless many other groups move first. Whether it did.
   mutating func offer(
     to successor: Int,
     cause: HandoverCause,
     _ context: Context,
     _ outbox: inout Outbox
   ) -> Bool {
+    if cause != .operator, waitForSlot(context, &outbox) { return false }
     let patience = settings.hooks[.beforePromote]?.timeout ?? .zero
     begin(Handover(.offer, with: successor, cause: cause, patience: patience, context), context, &outbox)
     // What the node answered to an earlier offer is no answer to this one.

@@ -7,10 +7,11 @@ extension Node {
   static let repeatsOfChange = 2
   /// How many come early after a peer was admitted: it waits to hear who is master.
   static let repeatsOfAdmission = 10
-  /// What each group adds to the least time between two heartbeats.
-  static let timeToSpeak: Duration = .microseconds(4)
   /// How early they come.
   static let repeatDelay: Duration = .milliseconds(20)
+
+  /// The least time between two heartbeats. Thousands of groups take a while to speak of, for this node and for those who listen.
+  var speakingTime: Duration { .microseconds(30) * (groups.count * sessions.count) }
 
   /// Sends the regular heartbeat, and sets the time of the next: a little early, so that nodes do not fall into step.
   mutating func sendHeartbeat(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
@@ -24,8 +25,7 @@ extension Node {
     if let end = schedule.fastUntil, turn.now < end, census.contains(.isListening) {
       interval = min(interval, max(interval / 16, .milliseconds(5)))
     }
-    // Thousands of groups take a while to speak of, for this node and for those who listen.
-    interval = min(rhythm, max(interval, Self.timeToSpeak * groups.count))
+    interval = min(rhythm, max(interval, speakingTime))
     schedule.repeats = max(schedule.repeats - 1, 0)
     schedule.next = turn.now + interval.scaled(by: Double.random(in: Timing.earliest...1, using: &generator))
     turn.changed.removeAll()
@@ -61,7 +61,8 @@ extension Node {
   /// Has the next regular heartbeat, which may be a minute away, come soon, and so those after it.
   mutating func repeatSoon(at now: Instant) {
     schedule.repeats = max(schedule.repeats, Self.repeatsOfChange)
-    schedule.next = schedule.next.map { min($0, now + Self.repeatDelay) }
+    let soon = now + max(Self.repeatDelay, speakingTime)
+    schedule.next = schedule.next.map { min($0, soon) }
   }
 
   /// Reports to a peer on all groups, over every path.
@@ -112,6 +113,8 @@ extension Node {
     let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit)
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
+      // One answer will do for all parts.
+      let challenge = part.startIndex == 0 ? challenge : 0
       append(part, to: index, path: path, challenge: challenge, response: response, flags: flags, &turn)
     }
   }

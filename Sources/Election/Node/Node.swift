@@ -143,6 +143,8 @@ package struct Node: Hashable, Codable, Sendable {
   ) -> [Effect] {
     guard !hasLeft else { return [] }
     var turn = Turn(at: now, under: lease)
+    turn.outbox.pacer = polling.pacer
+    defer { polling.pacer = turn.outbox.pacer }
     noticeLateness(&turn)
     noticeLossOfMandate(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
@@ -242,6 +244,7 @@ package struct Node: Hashable, Codable, Sendable {
       fadingInterfaces: Set(fadingLinks.keys),
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
+      roundTime: speakingTime,
       leaseEnds: lease.ends ?? now,
       isGated: settings.isGated,
       kernelPatience: timing.kernelPatience(forAddresses: directory.addressCount),

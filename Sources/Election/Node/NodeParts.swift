@@ -18,6 +18,8 @@ package struct Directory: Hashable, Codable, Sendable {
   let addressCount: Int
   /// Whether any group needs a majority.
   let hasQuorum: Bool
+  /// How long a group may have to wait for others to move first.
+  let pacing: Duration
   /// Whether this node takes part in no group, and has a vote at most.
   let servesNothing: Bool
 
@@ -30,6 +32,7 @@ package struct Directory: Hashable, Codable, Sendable {
     addressLifetime = settings.addressLifetime
     addressCount = settings.addressCount
     hasQuorum = settings.hasQuorum
+    pacing = settings.pacing
     servesNothing = !settings.serves(settings.here)
   }
 }

@@ -123,7 +123,7 @@ extension Group {
   var isMoving: Bool {
     switch phase {
     case .acquiring, .releasing: true
-    case .holding: handover != nil
+    case .holding: handover != nil || slot != nil
     case nil: handover?.phase == .release
     }
   }

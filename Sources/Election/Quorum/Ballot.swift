@@ -40,6 +40,8 @@ package struct Ballot: Hashable, Sendable {
   package let leaseEnds: [Instant?]
   /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
   let mandate: Instant?
+  /// How long a group may have to wait for others to move first.
+  let pacing: Duration
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?
@@ -152,6 +154,8 @@ extension Group {
     if handover?.phase != .ready, let end = permits.withdrawnUntil, wait(for: .vote, until: end, context) {
       return false
     }
+    // What is handed over has waited for its slot on the old master.
+    if permits.claimedAt == nil, offerer(context) == nil, waitForSlot(context, &outbox) { return false }
     permits.withdrawnUntil = nil
     let start = permits.claimedAt ?? (handover?.phase == .ready ? handover?.since : nil) ?? context.now
     if permits.claimedAt == nil {

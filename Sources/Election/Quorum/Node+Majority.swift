@@ -14,6 +14,8 @@ struct Polling: Hashable, Codable, Sendable {
   /// When the last regular heartbeat was sent, and when it is asked for again while no majority has answered it.
   var sentAt = Instant(nanoseconds: 0)
   var askAt: Instant?
+  /// When further groups may move.
+  var pacer = Pacer()
 }
 
 extension Node {
@@ -33,6 +35,7 @@ extension Node {
       answered: answered,
       leaseEnds: leaseEnds,
       mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
+      pacing: directory.pacing,
       arbiterVotes: settings.arbiterVotes,
       arbiterLease: arbiterLease
     )
