@@ -11,7 +11,12 @@ extension Node {
   static let repeatDelay: Duration = .milliseconds(20)
 
   /// The least time between two heartbeats. Thousands of groups take a while to speak of, for this node and for those who listen.
-  var speakingTime: Duration { .microseconds(30) * (groups.count * sessions.count) }
+  var speakingTime: Duration {
+    let usual = Duration.microseconds(30) * (groups.count * sessions.count)
+    guard directory.pacing > .zero else { return usual }
+    // A slow host falls behind with so many votes, which its answers show. More of them would keep it from catching up.
+    return max(usual, min(askingPause, timing.interval))
+  }
 
   /// Sends the regular heartbeat, and sets the time of the next: a little early, so that nodes do not fall into step.
   mutating func sendHeartbeat(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {

@@ -179,7 +179,7 @@ extension Node {
   }
 
   /// How long an answer may take before its question counts as lost.
-  private var askingPause: Duration {
+  var askingPause: Duration {
     max(timing.challengeSpacing, (sessions.map(\.worstRoundTrip).max() ?? .zero) * 2)
   }
 }
