@@ -81,6 +81,20 @@ struct ElectorateTests {
     #expect(promised() == "d")
   }
 
+  @Test func `who has voted for another claimant does not claim for ever`() throws {
+    var node = try LoneNode(settings { ($0.nodes, $0.hasQuorum) = (3, true) })
+    _ = node.handle(.start)
+    var rival = record
+    (rival.votes, rival.isClaiming, rival.effectivePriority) = (true, true, 250)
+    // It claims the group as well once its patience with the rival is over.
+    let claims = (0..<200).map { _ in
+      node.hear([rival])
+      return node.node.groups[0].record(node.node.context(at: node.now)).isClaiming
+    }
+    #expect(node.node.status(at: node.now).groups[0].votes?.promisedTo == 2)
+    #expect(claims.drop { !$0 }.contains(false))
+  }
+
   @Test func `who starts with other voters than before has no vote until those that stay have the same file`() throws {
     let settings = try settings { ($0.nodes, $0.hasQuorum) = (3, true) }
     var voter = record

@@ -164,7 +164,11 @@ extension Group {
     }
     castVote(context, &outbox)
     // One that has just begun has no vote to give yet, and may have those of others.
-    if let vote, vote.node != context.here { return false }
+    if let vote, vote.node != context.here {
+      // Who has this node's vote may have given its own to this node.
+      withdrawClaim(madeAt: start, context, &outbox)
+      return false
+    }
     // And lately: a voter is bound for a lease from then, and the kernel has one mandate for all groups.
     let lease = context.timing.heldLease
     let latest = max(start, context.now - lease / 2, ballot.mandate.map { $0 - lease } ?? start)
@@ -186,17 +190,14 @@ extension Group {
     permits.isRefused = peers.indices.contains { node in
       context.peers[node].isTwoWay && hasAnswered(node) && peers[node].record?.grants == false
     }
-    if permits.isRefused, votes + open < ballot.majority, handover?.phase != .ready,
-      !wait(for: .vote, until: start + context.timing.detectionTime(), context)
-    {
-      withdrawClaim(context, &outbox)
-    }
+    if permits.isRefused, votes + open < ballot.majority { withdrawClaim(madeAt: start, context, &outbox) }
     return false
   }
 
-  /// Gives back the votes that this node has. They may be split between nodes that do not hear each other, so that none has a majority.
+  /// Gives back the votes that this node has, once it has claimed in vain for a detection time. They may be split, so that none has a majority.
   /// Each lets go for a time of its own length, and whoever comes back first gets them all.
-  private mutating func withdrawClaim(_ context: Context, _ outbox: inout Outbox) {
+  private mutating func withdrawClaim(madeAt start: Instant, _ context: Context, _ outbox: inout Outbox) {
+    if handover?.phase == .ready || wait(for: .vote, until: start + context.timing.detectionTime(), context) { return }
     let end = context.now + context.timing.detectionTime() * (context.here + 1)
     (permits.claimedAt, permits.withdrawnUntil, arbiterVote) = (nil, end, nil)
     outbox.isDirty = true
