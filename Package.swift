@@ -170,7 +170,7 @@ let package = Package(
       "Simulation",
       ["Arbitration", "Election", "Execution", "Health", "Supervision", "Wire", "Configuration", "Vocabulary"]
     ),
-    executable("simulate", ["Simulation", "Recording", "Election", "Vocabulary", argumentParser]),
+    executable("simulate", ["Simulation", "Recording", "Election", "System", "Vocabulary", argumentParser]),
 
     // Everything that takes bytes from outside, each as one function that a fuzzer or a test feeds.
     library(

@@ -3,6 +3,7 @@
 import Vocabulary
 import ArgumentParser
 import Simulation
+import System
 
 #if canImport(Glibc)
   import Glibc
@@ -107,11 +108,7 @@ struct Tally {
   }
 
   /// What this process has used. A search is as thorough on a busy machine as on an idle one, and only takes longer.
-  static var processorTime: Duration {
-    var time = timespec()
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
-    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
-  }
+  static var processorTime: Duration { .seconds(ProcessUsage.current.processorSeconds) }
 
   func report() {
     let elapsed = Self.processorTime

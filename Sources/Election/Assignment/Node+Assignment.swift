@@ -99,7 +99,7 @@ extension Node {
       // Most configurations differ in something else than addresses.
       if isNew, agreement.hasDisagreement || !agreement.isAsHere(record) { isNews = true }
     }
-    if forgetFormerGroups(of: session, by: heartbeat, at: now) { isNews = true }
+    if forgetFormerGroups(of: session, by: heartbeat, isNews: isNews, at: now) { isNews = true }
     if agreement.peers[id]?.entries.isEmpty == true { agreement.peers[id] = nil }
     if isNews { agreement.reviewSoon(at: now) }
   }
@@ -112,11 +112,17 @@ extension Node {
   }
 
   /// Forgets the groups that a peer has no more. Whether there were any.
-  private mutating func forgetFormerGroups(of session: PeerSession, by heartbeat: Heartbeat, at now: Instant) -> Bool {
+  private mutating func forgetFormerGroups(
+    of session: PeerSession,
+    by heartbeat: Heartbeat,
+    isNews: Bool,
+    at now: Instant
+  ) -> Bool {
     // Each regular heartbeat mentions all groups.
     let oldest = now - Agreement.memory(session.timing)
     let served = heartbeat.groups.filter { $0.priority > 0 }
-    let names = Dictionary(served.map { ($0.addresses, $0.id) }, uniquingKeysWith: min)
+    // A new name is news. Without any, the addresses of thousands of groups need not be looked up for each datagram.
+    let names = !isNews ? [:] : Dictionary(served.map { ($0.addresses, $0.id) }, uniquingKeysWith: min)
     // Who has the same file and names no addresses has just the groups of that file.
     let isSettled = heartbeat.fingerprint == directory.fingerprint && served.contains(where: \.addresses.isEmpty)
     let known = directory.groups

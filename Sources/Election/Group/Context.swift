@@ -27,7 +27,7 @@ package struct Context: Sendable {
   /// The worst recent round trip to any peer.
   package var roundTrip: Duration
   /// How long it takes to ask about all groups and to read the answers. Whoever asks again sooner only makes them wait longer.
-  package var roundTime: Duration
+  package var speakingTime: Duration
   /// When this node's lease ends; now, if it has none.
   package var leaseEnds: Instant
   /// Whether the kernel closes a gate when this node may not answer.
@@ -74,7 +74,7 @@ package struct Context: Sendable {
   /// How long a phase of a handover is repeated before it has failed.
   package static let phaseDeadline: Duration = .milliseconds(500)
   /// The time between repeats of a phase.
-  package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, roundTime), .milliseconds(100))) }
+  package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, speakingTime), .milliseconds(100))) }
 }
 
 /// The nodes of a cluster in the order of the configuration, as every conclusion asks for them.

@@ -33,7 +33,7 @@ extension Group {
   /// Asks the others to report on the group, now and every few milliseconds.
   mutating func requestReports(_ context: Context, _ outbox: inout Outbox) {
     inquiry.takesAnyReport = true
-    let spacing = max(Inquiry.spacing, context.roundTime)
+    let spacing = max(Inquiry.spacing, context.speakingTime)
     if let askedAt = inquiry.askedAt, wait(for: .reports, until: askedAt + spacing, context) { return }
     inquiry.askedAt = context.now
     inquiry.isDue = true

@@ -244,7 +244,7 @@ package struct Node: Hashable, Codable, Sendable {
       fadingInterfaces: Set(fadingLinks.keys),
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
-      roundTime: speakingTime,
+      speakingTime: speakingTime,
       leaseEnds: lease.ends ?? now,
       isGated: settings.isGated,
       kernelPatience: timing.kernelPatience(forAddresses: directory.addressCount),
