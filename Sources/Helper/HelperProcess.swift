@@ -54,6 +54,8 @@ package final class HelperProcess: Sendable {
     end: @escaping @Sendable () -> Void
   ) {
     set_thread_name(name)
+    // Each program that runs takes five descriptors.
+    FileLimit.raise()
     signal(SIGPIPE, SIG_IGN)
     var none = sigset_t()
     sigemptyset(&none)
@@ -70,6 +72,8 @@ package final class HelperProcess: Sendable {
       guard client >= 0 else {
         // The listener was shut.
         if errno == EINVAL { return }
+        // Who waits is still there, and descriptors are free again only when some program ends.
+        if Errno.current.isShortage { usleep(10_000) }
         continue
       }
       let connection = HelperConnection(owning: client)

@@ -19,9 +19,11 @@ final class HookService: Sendable {
 
   private struct State {
     var settings: Settings?
-    /// Groups that are not configured any more, whose hooks may still have to be notified of that.
-    var former: [GroupSettings] = []
+    /// The groups, and those of the configuration before, whose hooks may still have to be notified that they are gone.
+    var groups: [WireID: GroupSettings] = [:]
     var queues: [QueueName: HookQueue] = [:]
+    /// One for each kind of queue, so that no promotion waits for hooks that are notified.
+    var lines: [Hook.Queue: StartLine<QueueName>] = [:]
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
     var whenIdle: (@Sendable () -> Void)?
@@ -48,7 +50,7 @@ final class HookService: Sendable {
   func configure(_ settings: Settings) {
     eventLoop.execute { [state] in
       let known = state.value.settings?.groups ?? []
-      state.value.former = known.filter { group in !settings.groups.contains { $0.name == group.name } }
+      state.value.groups = Dictionary((known + settings.groups).map { (WireID(name: $0.name), $0) }) { _, new in new }
       state.value.settings = settings
     }
   }
@@ -75,7 +77,7 @@ final class HookService: Sendable {
     let time = Timestamp.now
     eventLoop.execute { [self] in
       guard let settings = state.value.settings,
-        let group = settings.groups.first(where: { $0.name == event.name.group }), let command = group.hooks[hook]
+        let group = state.value.groups[WireID(name: event.name.group)], let command = group.hooks[hook]
       else { return }
       let message = HookMessage(hook, of: server, event, time, group, settings)
       add(HookJob(hook: hook, command: command, message: message, operation: nil, whenOver: nil))
@@ -104,7 +106,8 @@ final class HookService: Sendable {
   /// Stops a hook that nobody waits for any more, or leaves it out if it has not had its turn.
   func cancel(_ group: WireID, _ operation: UInt64) {
     eventLoop.execute { [self] in
-      for name in state.value.queues.keys where WireID(name: name.group) == group {
+      guard let group = state.value.groups[group] else { return }
+      for name in [QueueName(group.name, .beforeRelease), QueueName(group.name, .beforePromote)] {
         if let run = state.value.queues[name]?.running, run.job.operation == operation { stop(run.command) }
         if let job = state.value.queues[name]?.remove(operation) { skipped(job, "nobody waits for it any more") }
       }
@@ -139,7 +142,7 @@ final class HookService: Sendable {
     _ whenOver: (@Sendable (String?) -> Void)? = nil
   ) -> HookJob? {
     guard let settings = state.value.settings,
-      let group = (settings.groups + state.value.former).first(where: { WireID(name: $0.name) == group }),
+      let group = state.value.groups[group],
       let command = group.hooks[hook]
     else { return nil }
     let message = HookMessage(hook, transition, time, group, settings)
@@ -156,14 +159,32 @@ final class HookService: Sendable {
   }
 
   private func startNext(in name: QueueName) {
-    guard let job = state.value.queues[name]?.takeNext() else { return }
+    state.value.lines[name.queue, default: StartLine()].join(name)
+    advance(name.queue)
+  }
+
+  private func advance(_ line: Hook.Queue) {
+    while let name = state.value.lines[line]?.next() {
+      if let job = state.value.queues[name]?.takeNext() { start(job, in: name) }
+    }
+  }
+
+  private func leaveLine(_ name: QueueName) {
+    state.value.lines[name.queue]?.leave(name)
+    advance(name.queue)
+  }
+
+  private func start(_ job: HookJob, in name: QueueName) {
+    state.value.lines[name.queue]?.noteStarting(name)
     let invocation = Invocation(
       arguments: job.command.arguments,
       user: job.command.user,
       environment: job.message.environment,
       input: (try? job.message.line()) ?? []
     )
-    let command = RunningCommand.start(invocation) { [self] result in
+    let command = RunningCommand.start(invocation) { [self] in
+      eventLoop.execute { [self] in leaveLine(name) }
+    } ended: { [self] result in
       eventLoop.execute { [self] in ended(result, in: name) }
     }
     let timer = eventLoop.scheduleTask(in: TimeAmount(job.command.timeout)) { [self] in overdue(command, in: name) }
@@ -189,6 +210,7 @@ final class HookService: Sendable {
     run.timer.cancel()
     state.value.queues[name]?.running = nil
     if !run.isOverdue { finish(run.job, HookReport.Run(result, since: run.since)) }
+    leaveLine(name)
     startNext(in: name)
     callIfIdle()
   }

@@ -36,15 +36,18 @@ package final class RunningCommand: Sendable {
 
   /// Starts a command.
   ///
-  /// - Parameter ended: Called once, on the command's thread, when it has ended or could not be started; nothing of it is
-  ///   under way any more, but for processes that it made, that are not in its process group and that it left behind. It
-  ///   may not use the command.
+  /// - Parameters:
+  ///   - began: Called on the command's thread when there is a process.
+  ///   - ended: Called once, on the command's thread, when it has ended or could not be started; nothing of it is
+  ///     under way any more, but for processes that it made, that are not in its process group and that it left behind. It
+  ///     may not use the command.
   package static func start(
     _ command: Invocation,
+    began: (@Sendable () -> Void)? = nil,
     ended: @escaping @Sendable (CommandResult) -> Void
   ) -> RunningCommand {
     let running = RunningCommand(command, ended)
-    if let code = Thread.start({ running.run() }) {
+    if let code = Thread.start({ running.run(began) }) {
       running.finish(.noMeans("\(SystemError("start a thread", code: code))"))
     }
     return running
@@ -102,10 +105,12 @@ package final class RunningCommand: Sendable {
 
   // MARK: On the thread
 
-  private func run() {
+  private func run(_ began: (() -> Void)?) {
     let end: CommandEnd
     do throws(StartFailure) {
-      end = attend(try start())
+      let child = try start()
+      began?()
+      end = attend(child)
     } catch {
       end = error.isShortage ? .noMeans(error.cause) : .notStarted(error.cause)
     }

@@ -41,9 +41,13 @@ package final class HelperConnection: Sendable {
   /// - Returns: Its bytes, and descriptors for the caller to close; no bytes when the other end is gone.
   package func receive() throws(Errno) -> (bytes: [UInt8], descriptors: [Int32]) {
     var descriptors = [Int32](repeating: -1, count: Int(MOST_DESCRIPTORS))
-    var bytes = [UInt8](repeating: 0, count: Self.largestMessage)
-    let count = receive_with_descriptors(number, &bytes, bytes.count, &descriptors)
-    guard count >= 0 else { throw .current }
+    // Not filled, so that it takes no memory while hundreds of connections wait.
+    let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.largestMessage, alignment: 8)
+    defer { bytes.deallocate() }
+    let count = receive_with_descriptors(number, bytes.baseAddress, bytes.count, &descriptors)
+    guard count >= 0 else {
+      throw errno == EAGAIN ? Errno(code: EAGAIN, detail: "the helper did not answer in time") : .current
+    }
     return (Array(bytes[..<count]), descriptors.filter { $0 >= 0 })
   }
 
