@@ -25,9 +25,7 @@ package final class Announcer: Sendable {
     } catch {
       throw SystemError("open packet socket", cause: error)
     }
-    if !setSocketOption(socket.number, level: SOL_SOCKET, SO_SNDBUFFORCE, to: Self.sendBuffer) {
-      setSocketOption(socket.number, level: SOL_SOCKET, SO_SNDBUF, to: Self.sendBuffer)
-    }
+    setSendBuffer(socket.number, bytes: Self.sendBuffer)
   }
 
   /// Announces each address once: IPv4 by an ARP request and an ARP reply, IPv6 by a neighbour advertisement.

@@ -29,9 +29,7 @@ struct NetfilterSocket: ~Copyable, Sendable {
       throw NetfilterRefusal(error)
     }
     setReceiveBuffer(socket.number, bytes: Self.receiveBuffer)
-    if !setSocketOption(socket.number, level: SOL_SOCKET, SO_SNDBUFFORCE, to: Self.sendBuffer) {
-      setSocketOption(socket.number, level: SOL_SOCKET, SO_SNDBUF, to: Self.sendBuffer)
-    }
+    setSendBuffer(socket.number, bytes: Self.sendBuffer)
     // Short acknowledgements that say why: both are refinements, so an old kernel's refusal does no harm.
     setSocketOption(socket.number, level: SOL_NETLINK, NETLINK_CAP_ACK, to: 1)
     setSocketOption(socket.number, level: SOL_NETLINK, NETLINK_EXT_ACK, to: 1)

@@ -50,6 +50,9 @@ package func setSocketOption(_ descriptor: Int32, level: Int32, _ option: Int32,
 ///
 /// - Parameter hopLimit: How many links a packet may cross, also to a group; nil for what is usual.
 package func sendAsNetworkControl(_ descriptor: Int32, _ family: IPAddress.Family, hopLimit: UInt8? = nil) {
+  // What waits for a neighbour that is switched off counts against the buffer, up to 208 KiB for each (arp(7), unres_qlen_bytes). That
+  // is all that a socket has by default, and then nothing leaves for the others.
+  setSendBuffer(descriptor, bytes: 8 << 20)
   let isV4 = family == .v4
   let level = Int32(isV4 ? IPPROTO_IP : IPPROTO_IPV6)
   setSocketOption(descriptor, level: level, isV4 ? IP_TOS : IPV6_TCLASS, to: 0xc0)
@@ -64,5 +67,12 @@ package func sendAsNetworkControl(_ descriptor: Int32, _ family: IPAddress.Famil
 package func setReceiveBuffer(_ descriptor: Int32, bytes: Int32) {
   if !setSocketOption(descriptor, level: SOL_SOCKET, SO_RCVBUFFORCE, to: bytes) {
     setSocketOption(descriptor, level: SOL_SOCKET, SO_RCVBUF, to: bytes)
+  }
+}
+
+/// The same for what a socket has sent, and what has not left the host yet.
+package func setSendBuffer(_ descriptor: Int32, bytes: Int32) {
+  if !setSocketOption(descriptor, level: SOL_SOCKET, SO_SNDBUFFORCE, to: bytes) {
+    setSocketOption(descriptor, level: SOL_SOCKET, SO_SNDBUF, to: bytes)
   }
 }

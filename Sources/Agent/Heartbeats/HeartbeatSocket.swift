@@ -14,11 +14,10 @@ import Vocabulary
 /// A bound socket. Used on the heartbeat loop only, and never closed: it lives as long as the agent.
 struct HeartbeatSocket {
   private let descriptor: Int32
+  private let address: IPAddress
 
   /// Room for thousands of heartbeats: an agent that was away for a moment, or is flooded, loses none of its peers'.
   private static let receiveBuffer: Int32 = 2 << 20
-  /// So many datagrams are read before timers get their turn.
-  private static let datagramsAtOnce = 256
   /// More than any heartbeat has.
   private static let largestDatagram = 2048
 
@@ -27,19 +26,9 @@ struct HeartbeatSocket {
   ///
   /// - Throws: When another agent has it, for example.
   init(_ endpoint: Endpoint, _ filter: HeartbeatFilter) throws(SystemError) {
+    address = endpoint.address
     do throws(Errno) {
-      let isV4 = endpoint.address.family == .v4
-      let socket = try OwnedDescriptor.socket(
-        family: isV4 ? AF_INET : AF_INET6,
-        type: Int32(SOCK_DGRAM.rawValue),
-        protocolNumber: 0
-      )
-      sendAsNetworkControl(socket.number, endpoint.address.family)
-      for option in isV4 ? [IP_FREEBIND] : [IPV6_FREEBIND, IPV6_V6ONLY] {
-        setSocketOption(socket.number, level: Int32(isV4 ? IPPROTO_IP : IPPROTO_IPV6), option, to: 1)
-      }
-      // A router may cut what is too long for the next link, rather than drop it.
-      if isV4 { setSocketOption(socket.number, level: Int32(IPPROTO_IP), IP_MTU_DISCOVER, to: IP_PMTUDISC_DONT) }
+      let socket = try Self.open(endpoint.address.family)
       setReceiveBuffer(socket.number, bytes: Self.receiveBuffer)
       filter.program.attach(to: socket.number)
       try SocketName(endpoint.address, port: endpoint.port).use(socket.number, bind)
@@ -47,6 +36,22 @@ struct HeartbeatSocket {
     } catch {
       throw SystemError("bind the heartbeat socket to \(endpoint)", cause: error)
     }
+  }
+
+  private static func open(_ family: IPAddress.Family) throws(Errno) -> OwnedDescriptor {
+    let isV4 = family == .v4
+    let socket = try OwnedDescriptor.socket(
+      family: isV4 ? AF_INET : AF_INET6,
+      type: Int32(SOCK_DGRAM.rawValue),
+      protocolNumber: 0
+    )
+    sendAsNetworkControl(socket.number, family)
+    for option in isV4 ? [IP_FREEBIND] : [IPV6_FREEBIND, IPV6_V6ONLY] {
+      setSocketOption(socket.number, level: Int32(isV4 ? IPPROTO_IP : IPPROTO_IPV6), option, to: 1)
+    }
+    // A router may cut what is too long for the next link, rather than drop it.
+    if isV4 { setSocketOption(socket.number, level: Int32(IPPROTO_IP), IP_MTU_DISCOVER, to: IP_PMTUDISC_DONT) }
+    return socket
   }
 
   /// Looks at what comes in by another filter from now on.
@@ -63,8 +68,20 @@ struct HeartbeatSocket {
   /// - Returns: Why the host did not let it go; nil when it did.
   func send(_ datagram: [UInt8], to peer: SocketName, isConfirmed: Bool) -> Errno? {
     let flags = Int32(MSG_NOSIGNAL) | (isConfirmed ? Int32(MSG_CONFIRM) : 0)
-    let sent = peer.with { sendto(descriptor, datagram, datagram.count, flags, $0, $1) }
-    return sent < 0 ? .current : nil
+    func send(over socket: Int32) -> Errno? {
+      peer.with { sendto(socket, datagram, datagram.count, flags, $0, $1) } < 0 ? .current : nil
+    }
+    let cause = send(over: descriptor)
+    guard cause?.code == EAGAIN else { return cause }
+    // The buffer is full of what waits for hosts that are switched off: a witness has many peers, and no right to a large buffer.
+    // Another socket has its own, and peers do not look at the port that a heartbeat comes from.
+    do throws(Errno) {
+      let spare = try Self.open(address.family)
+      try SocketName(address).use(spare.number, bind)
+      return withExtendedLifetime(spare) { send(over: spare.number) }
+    } catch {
+      return error
+    }
   }
 
   /// How many datagrams the kernel has dropped, because they were not for this node or found no room (SO_MEMINFO).
@@ -94,18 +111,9 @@ struct HeartbeatSocket {
       .whenComplete { _ in loop.scheduleTask(in: .milliseconds(100)) { listen(on: loop, receive) } }
   }
 
-  /// Reads what has arrived: the node is to have it before its timer speaks. A socket that is flooded does not keep
-  /// the timers waiting, though, and lets the processor go for a moment: a real-time thread that never sleeps is ended
-  /// (`Realtime.longestRun`).
+  /// Reads what has arrived: the node is to have it before its timer speaks.
   func drain(_ receive: (UnsafeRawBufferPointer) -> Void) {
-    withUnsafeTemporaryAllocation(byteCount: Self.largestDatagram, alignment: 8) { buffer in
-      for _ in 0..<Self.datagramsAtOnce {
-        let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
-        guard count >= 0 else { return }
-        receive(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-      }
-      usleep(50)
-    }
+    readDatagrams(from: descriptor, upTo: Self.largestDatagram) { datagram, _ in receive(datagram) }
   }
 }
 
