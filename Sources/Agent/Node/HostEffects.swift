@@ -42,7 +42,7 @@ final class HostEffects: EffectHandler {
     self.guardian = guardian
     self.services = services
     self.didLeave = didLeave
-    events = EventBatch(services.journal)
+    events = EventBatch { services.journal.note($0) }
     neighbours = Neighbours(kernel, services.journal)
     routers = VirtualRouters(services.journal)
     network = HostNetwork(kernel, lease, services.journal)
@@ -73,7 +73,7 @@ final class HostEffects: EffectHandler {
       // A challenge goes to a suspect, of whom nothing is known just now.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
       let cause = transport.send(heartbeat, to: peer, isConfirmed: isConfirmed)
-      noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), driver.settings)
+      noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       obituaries.keep(transport.encode(heartbeat), for: heartbeat, to: peer, driver.settings)
@@ -108,13 +108,16 @@ final class HostEffects: EffectHandler {
     return nil
   }
 
-  func drain(into driver: NodeDriver) { transport.drain(into: driver) }
+  func drain(into driver: NodeDriver) {
+    transport.drain(into: driver)
+    routers.drain()
+  }
 
-  private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, _ settings: Settings) {
+  private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {
     // That an address of the node is missing has been said, and explains it.
-    if cause != nil, network.own.faults[settings.node.boundAddresses[route.path]] != nil { return }
+    if cause != nil, network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
     guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }
-    services.journal.note(route.event(news, settings))
+    services.journal.note(route.event(news, driver.settings))
   }
 
   private func runHook(

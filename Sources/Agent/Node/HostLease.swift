@@ -234,7 +234,8 @@ final class HostLease {
     return loss == .expired ? .mandateExpired : loss
   }
 
-  /// Moves the end of the lease or of the mandate.
+  /// Moves the end of the lease or of the mandate. Inlined, so that the key path is not interpreted with each heartbeat.
+  @inline(__always)
   private func move(
     _ end: ReferenceWritableKeyPath<HostLease, Instant?>,
     to until: Instant,

@@ -22,7 +22,7 @@ protocol EffectHandler: AnyObject {
   /// - Returns: Why the lease that the effect needed is lost; nil when it is not.
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss?
 
-  /// Hands the driver the heartbeats that have arrived.
+  /// Hands the driver the heartbeats and advertisements that have arrived.
   func drain(into driver: NodeDriver)
 }
 
@@ -72,7 +72,9 @@ final class NodeDriver: HeartbeatReceiver {
     }
   }
   /// Whether the addresses of a group are here.
-  func holds(_ group: WireID) -> Bool { node.index(of: group).map { node.groups[$0].isHolding } ?? false }
+  func holds(_ group: WireID) -> Bool {
+    ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
+  }
   /// What the configuration says of a group; nil when it is not configured (any more).
   func settings(of group: WireID) -> GroupSettings? { node.index(of: group).map { node.settings.groups[$0] } }
   /// When a peer's agent last spoke; nil for never.
@@ -80,7 +82,10 @@ final class NodeDriver: HeartbeatReceiver {
     node.sessions.first { node.settings.nodes[$0.node].name == peer }?.lastHeard
   }
   /// Whether this node and another, by its position, hear each other.
-  func isTwoWay(with peer: Int) -> Bool { node.isTwoWay(with: peer) }
+  func isTwoWay(with peer: Int) -> Bool { ask { $0.isTwoWay(with: peer) } }
+
+  /// Asks the node as if it were changed. Else it would be copied first, which costs more than the questions of each heartbeat.
+  private func ask<Answer>(_ question: (inout Node) -> Answer) -> Answer { question(&node) }
 
   // MARK: Inputs
 
@@ -128,7 +133,7 @@ final class NodeDriver: HeartbeatReceiver {
   private func settle() {
     setTimer()
     // A look at all groups costs much, and most often nobody waits for one.
-    if requests.canSettle(isMoving: node.isMoving, at: clock) { requests.settle(status) }
+    if requests.canSettle(isMoving: ask { $0.isMoving }, at: clock) { requests.settle(status) }
   }
 
   /// Carries effects out; how the lease was lost, if it was.
@@ -146,7 +151,7 @@ final class NodeDriver: HeartbeatReceiver {
   }
 
   private func setTimer() {
-    guard let deadline = node.nextDeadline else { return }
+    guard let deadline = ask({ $0.nextDeadline }) else { return }
     // To wake up for nothing costs more than another timer.
     if let timer, timer.at <= deadline, deadline - timer.at < Self.timerSlack { return }
     timer?.task.cancel()

@@ -1,4 +1,4 @@
-// The socket of one virtual router: raw IP packets of protocol 112 on one interface, from the host's own address there. It needs
+// The socket of the virtual routers of a link: raw IP packets of protocol 112 on one interface, from the host's own address there. It needs
 // CAP_NET_RAW, which the agent has for announcements anyway.
 
 import CLinux
@@ -33,6 +33,11 @@ final class RouterSocket {
   private var channel: (any Channel)?
   private var isClosed = false
 
+  /// Room for several rounds of all 255 routers that a link can have.
+  private static let receiveBuffer: Int32 = 1 << 20
+  /// More than an advertisement of 255 IPv6 addresses has.
+  private static let largestPacket = 4200
+
   /// - Throws: Such as EPERM without CAP_NET_RAW.
   init(_ place: Place) throws(SystemError) {
     self.place = place
@@ -48,6 +53,7 @@ final class RouterSocket {
         throw .current
       }
       if isV4 { try Self.setUpV4(socket.number, place) } else { try Self.setUpV6(socket.number, place) }
+      setReceiveBuffer(socket.number, bytes: Self.receiveBuffer)
       descriptor = socket.release()
     } catch {
       throw SystemError("open a socket for VRRP on \(place.interface)", cause: error)
@@ -115,6 +121,7 @@ final class RouterSocket {
   func listen(on loop: any EventLoop, _ receive: @escaping @Sendable (Packet) -> Void) {
     let bound = NIOLoopBound(self, eventLoop: loop)
     DatagramBootstrap(group: loop)
+      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestPacket))
       .channelInitializer { [place] channel in
         channel.eventLoop.makeCompletedFuture {
           try channel.pipeline.syncOperations.addHandler(PacketReceiver(place, receive))
@@ -130,9 +137,16 @@ final class RouterSocket {
         loop.scheduleTask(in: .milliseconds(100)) { if !bound.value.isClosed { bound.value.listen(on: loop, receive) } }
       }
   }
+
+  /// Reads now what has arrived.
+  func drain(_ receive: (Packet) -> Void) {
+    readDatagrams(from: descriptor, upTo: Self.largestPacket) { bytes, sender in
+      if let packet = place.packet(in: Array(bytes), from: sender) { receive(packet) }
+    }
+  }
 }
 
-/// Takes the IP header off, and hands on what came from this link.
+/// Hands packets on.
 private final class PacketReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
@@ -146,10 +160,20 @@ private final class PacketReceiver: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let envelope = Self.unwrapInboundIn(data)
     let bytes = Array(envelope.data.readableBytesView)
-    guard let packet = place.own.family == .v4 ? packetV4(bytes) : packetV6(bytes, envelope.remoteAddress) else {
-      return
+    if let packet = envelope.remoteAddress.withSockAddr({ name, _ in place.packet(in: bytes, from: name) }) {
+      receive(packet)
     }
-    receive(packet)
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {}
+}
+
+extension RouterSocket.Place {
+  /// What was read, without its IP header; nil unless it came from this link.
+  fileprivate func packet(in bytes: [UInt8], from sender: UnsafePointer<sockaddr>) -> RouterSocket.Packet? {
+    guard own.family == .v6 else { return packetV4(bytes) }
+    let destination = isUnicast ? own : Advertisement.group(of: .v6)
+    return IPAddress(sender).map { RouterSocket.Packet(message: bytes, source: $0, destination: destination) }
   }
 
   /// A raw IPv4 socket gets the header, too (RFC 791).
@@ -157,17 +181,9 @@ private final class PacketReceiver: ChannelInboundHandler {
     guard let first = bytes.first, bytes.count >= 20 else { return nil }
     let length = Int(first & 0xf) * 4
     // One that a router has passed on is not of this link.
-    guard (20...bytes.count).contains(length), place.isUnicast || bytes[8] == Advertisement.timeToLive,
+    guard (20...bytes.count).contains(length), isUnicast || bytes[8] == Advertisement.timeToLive,
       let source = IPAddress(bytes: bytes[12..<16]), let destination = IPAddress(bytes: bytes[16..<20])
     else { return nil }
     return RouterSocket.Packet(message: Array(bytes[length...]), source: source, destination: destination)
   }
-
-  private func packetV6(_ bytes: [UInt8], _ sender: SocketAddress) -> RouterSocket.Packet? {
-    guard let source = sender.withSockAddr({ name, _ in IPAddress(name) }) else { return nil }
-    let destination = place.isUnicast ? place.own : Advertisement.group(of: .v6)
-    return RouterSocket.Packet(message: bytes, source: source, destination: destination)
-  }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 }

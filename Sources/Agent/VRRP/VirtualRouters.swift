@@ -1,4 +1,5 @@
-// The virtual routers of this host: a socket for each, and what is refused before a group gets to see it.
+// The virtual routers of this host: their sockets, and what is refused before a group gets to see it. A socket hears all virtual
+// routers of its link, so those of one link share one: else each advertisement would be read once for each group.
 
 import Election
 import Glibc
@@ -13,7 +14,6 @@ final class VirtualRouters {
   private struct Router {
     let settings: RouterSettings
     let place: RouterSocket.Place?
-    let socket: RouterSocket?
     /// What was advertised last.
     var latest: Advertisement?
     /// What was refused and reported: each sender and cause once.
@@ -27,7 +27,14 @@ final class VirtualRouters {
     }
   }
 
+  /// A socket, and the groups that listen to it, by the number of their virtual router.
+  private struct Link {
+    let socket: RouterSocket
+    var groups: [UInt8: [WireID]] = [:]
+  }
+
   private let journal: JournalService
+  private var links: [RouterSocket.Place: Link] = [:]
   private var routers: [WireID: Router] = [:]
   private var driver: NIOLoopBound<NodeDriver>?
 
@@ -42,33 +49,42 @@ final class VirtualRouters {
   /// Follows a configuration, or changes of interfaces and addresses.
   func configure(_ settings: Settings) {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
-    let here = InterfaceAddress.all()
-    var former = routers
-    routers = [:]
-    for group in settings.groups where group.priorities[settings.here] != nil {
-      guard let router = group.vrrp else { continue }
+    let virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
+    let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
+    let names = Set(settings.groups.compactMap(\.virtualAddresses.first?.interface))
+    let indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
+    // A group that is gone stays for now: it may still have to say that this host stops.
+    for group in settings.groups {
       let id = WireID(name: group.name)
-      let place = place(of: group, router, settings, here)
-      if let old = former[id], old.settings == router, old.place == place, old.socket != nil {
-        routers[id] = old
-        former[id] = nil
-      } else {
-        routers[id] = Router(settings: router, place: place, socket: place.flatMap { open($0, for: id, group.name) })
+      guard let router = group.vrrp, group.priorities[settings.here] != nil else {
+        routers[id] = nil
+        continue
+      }
+      let place = place(of: group, router, settings, own, indices)
+      if routers[id]?.settings != router || routers[id]?.place != place {
+        routers[id] = Router(settings: router, place: place)
       }
     }
-    let configured = settings.groupIDs
-    for (id, old) in former {
-      // A group that is gone may still have to say that this host stops.
-      if configured.contains(id) { old.socket?.close() } else { routers[id] = old }
-    }
+    settleLinks()
   }
 
   /// Closes what belongs to groups that are gone.
   func closeRemoved(_ settings: Settings) {
     let configured = settings.groupIDs
-    for (id, old) in routers where !configured.contains(id) {
-      old.socket?.close()
-      routers[id] = nil
+    routers = routers.filter { configured.contains($0.key) }
+    settleLinks()
+  }
+
+  /// Has a socket wherever a router is, and nowhere else.
+  private func settleLinks() {
+    var former = links
+    links = [:]
+    for place in Set(routers.values.compactMap(\.place)) {
+      links[place] = (former.removeValue(forKey: place)?.socket ?? open(place)).map { Link(socket: $0) }
+    }
+    for link in former.values { link.socket.close() }
+    for (id, router) in routers {
+      if let place = router.place { links[place]?.groups[router.settings.number, default: []].append(id) }
     }
   }
 
@@ -81,39 +97,45 @@ final class VirtualRouters {
     of group: GroupSettings,
     _ router: RouterSettings,
     _ settings: Settings,
-    _ here: [InterfaceAddress]
+    _ here: [InterfaceAddress],
+    _ indices: [String: UInt32]
   ) -> RouterSocket.Place? {
     guard let first = group.virtualAddresses.first else { return nil }
     let (family, isUnicast) = (first.address.family, !router.peers.isEmpty)
-    let virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let candidates = here.filter { $0.interface == first.interface && $0.address.family == family }.map(\.address)
-      .filter { !virtual.contains($0) && (family == .v4 || isUnicast != $0.isLinkLocal) }
+      .filter { family == .v4 || isUnicast != $0.isLinkLocal }
     let own = candidates.first(where: settings.node.boundAddresses.contains) ?? candidates.first
-    let index = if_nametoindex(first.interface)
-    guard let own, index != 0 else { return nil }
+    guard let own, let index = indices[first.interface], index != 0 else { return nil }
     return RouterSocket.Place(interface: first.interface, index: Int32(index), own: own, isUnicast: isUnicast)
   }
 
-  private func open(_ place: RouterSocket.Place, for group: WireID, _ name: String) -> RouterSocket? {
+  private func open(_ place: RouterSocket.Place) -> RouterSocket? {
     guard let driver else { return nil }
     do throws(SystemError) {
       let socket = try RouterSocket(place)
       let bound = NIOLoopBound(self, eventLoop: driver.eventLoop)
-      socket.listen(on: driver.eventLoop) { packet in bound.value.take(packet, for: group) }
+      socket.listen(on: driver.eventLoop) { packet in bound.value.take(packet, at: place) }
       return socket
     } catch {
-      journal.warn("\(name): \(error); it hears no other router")
+      journal.warn("\(error); no other router is heard there")
       return nil
     }
   }
 
   // MARK: Receiving
 
+  /// Reads now what has arrived.
+  func drain() {
+    for (place, link) in links { link.socket.drain { take($0, at: place) } }
+  }
+
+  private func take(_ packet: RouterSocket.Packet, at place: RouterSocket.Place) {
+    guard packet.message.count > 1, packet.source != place.own else { return }
+    for group in links[place]?.groups[packet.message[1]] ?? [] { take(packet, for: group) }
+  }
+
   private func take(_ packet: RouterSocket.Packet, for group: WireID) {
-    // Each socket hears all virtual routers of the link.
-    guard let router = routers[group], let place = router.place, packet.message.count > 1,
-      packet.message[1] == router.settings.number, packet.source != place.own
-    else { return }
+    guard let router = routers[group], let place = router.place else { return }
     do throws(Advertisement.Refusal) {
       let advertisement = try Advertisement(packet.message, from: packet.source, to: packet.destination)
       if let mismatch = router.settings.mismatch(of: advertisement, from: packet.source) {
@@ -143,7 +165,7 @@ final class VirtualRouters {
 
   /// Sends an advertisement to the other routers.
   func send(_ advertisement: Advertisement, for group: WireID) {
-    guard let router = routers[group], let place = router.place, let socket = router.socket else { return }
+    guard let router = routers[group], let place = router.place, let socket = links[place]?.socket else { return }
     routers[group]?.latest = advertisement
     for destination in router.destinations {
       let message = advertisement.encode(from: place.own, to: destination, router.settings.checksum)

@@ -59,7 +59,7 @@ final class WitnessEffects: EffectHandler {
   /// - Parameter didLeave: Called when the node has said goodbye.
   init(transport: HeartbeatTransport, services: Services, didLeave: @escaping @Sendable () -> Void) {
     (self.transport, self.services, self.didLeave) = (transport, services, didLeave)
-    events = EventBatch(services.journal)
+    events = EventBatch { services.journal.note($0) }
   }
 
   func drain(into driver: NodeDriver) { transport.drain(into: driver) }

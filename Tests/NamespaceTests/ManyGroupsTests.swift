@@ -1,0 +1,92 @@
+// What only shows with many groups: buffers that fill, and work that grows with the square of their number.
+
+import Control
+import Drill
+import Testing
+import Vocabulary
+
+extension BatonTests {
+  @Suite("Many groups")
+  struct ManyGroupsTests {
+    @Test("Nodes that are switched off do not keep the others from hearing each other")
+    func absentNodes() throws {
+      try inLab(groups: 200, absent: 5) { pair in
+        try pair.expectToLast("alpha alone has them", for: .seconds(7)) { held(in: pair) == [200, 0] }
+        for host in pair.lab.hosts { #expect(!pair.log(of: host).contains("EAGAIN")) }
+      }
+    }
+
+    @Test("The virtual routers of a link share a socket, and each hears its own master")
+    func virtualRouters() throws {
+      try inLab(groups: 200, each: { "protocol: vrrp, virtual-router: \($0)," }) { pair in
+        try pair.expectToLast("alpha alone has them", for: .seconds(5)) { held(in: pair) == [200, 0] }
+        let sockets = try #require(Files.text(of: "/proc/\(try pair.agent(of: pair.beta))/net/raw"))
+        // Where others have a port, raw sockets have their protocol.
+        #expect(sockets.split(separator: "\n").count { $0.contains(":0070 ") } == 1)
+        try pair.lab.inject(.powerOff(pair.alpha))
+        try pair.wait(for: "beta to take over") { held(in: pair)[1] == 200 }
+      }
+    }
+
+    @Test("The hooks of a thousand groups all run, side by side")
+    func hooks() throws {
+      let hook = "hooks: { master: [/bin/sleep, '5'], timeout: 60s },"
+      try inLab(groups: 1000, interval: "2s", each: { _ in hook }) { pair in
+        let runs = { pair.status(of: pair.alpha)?.groups.compactMap { $0.hooks?.first?.last } ?? [] }
+        try pair.wait(for: "all hooks to end", atMost: .seconds(90)) {
+          MonotonicClock.sleep(for: .seconds(2))
+          return runs().count == 1000
+        }
+        #expect(Set(runs().filter { !$0.succeeded }.map(\.result)) == [])
+      }
+    }
+
+    /// Gives a pair to a test once alpha has all groups.
+    ///
+    /// - Parameters:
+    ///   - absent: How many more nodes the file names, whose addresses nobody has.
+    ///   - keys: What else a group has, by its number.
+    private func inLab(
+      groups: Int,
+      absent: Int = 0,
+      interval: String = "500ms",
+      each keys: (Int) -> String = { _ in "" },
+      _ body: (DaemonPair) throws -> Void
+    ) throws {
+      try DaemonPair.inLab { pair in
+        let nodes =
+          pair.lab.hosts.map { ($0.name, $0.addresses[0]) } + (0..<absent).map { ("off\($0)", "10.77.0.\(50 + $0)") }
+        let priorities = nodes.enumerated().map { "\($1.0): \(200 - 20 * $0)" }.joined(separator: ", ")
+        let lines = (1...groups).map {
+          "  g\($0): { \(keys($0)) virtual-addresses: [10.88.\($0 / 256).\($0 % 256)/32 on eth0], priority: { \(priorities) } }"
+        }
+        for host in pair.lab.hosts {
+          let text = """
+            cluster: lab
+            node: \(host.name)
+            key-file: key
+            safety: available
+            heartbeat: { interval: \(interval) }
+            nodes: { \(nodes.map { "\($0): { address: \($1) }" }.joined(separator: ", ")) }
+            groups:
+            \(lines.joined(separator: "\n"))
+
+            """
+          try Files.write(text, to: pair.configurationPath(on: host))
+          // As under systemd.
+          try pair.start(on: host, environment: ["prlimit", "--nofile=1024:"])
+        }
+        try pair.wait(for: "alpha to have all", atMost: .seconds(60)) { held(in: pair) == [groups, 0] }
+        try body(pair)
+      }
+    }
+
+    /// How many virtual addresses each host has.
+    private func held(in pair: DaemonPair) -> [Int] {
+      pair.lab.hosts.map { host in
+        let listing = try? pair.ip(host.namespace, "-oneline", "address", "show", "to", "10.88.0.0/16")
+        return (listing ?? "").split(separator: "\n").count
+      }
+    }
+  }
+}
