@@ -25,6 +25,7 @@ extension BatonTests {
         #expect(sockets.split(separator: "\n").count { $0.contains(":0070 ") } == 1)
         try pair.lab.inject(.powerOff(pair.alpha))
         try pair.wait(for: "beta to take over") { held(in: pair)[1] == 200 }
+        try pair.expectToLast("beta keeps them") { held(in: pair)[1] == 200 }
       }
     }
 

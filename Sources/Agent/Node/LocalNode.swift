@@ -62,7 +62,7 @@ final class LocalNode: DrivenNode {
   func networkChanged(_ events: [NetworkEvent]) {
     host.network.changed(events, for: driver)
     host.neighbours.changed(events, for: driver)
-    host.routers.changed(driver.settings)
+    host.routers.changed(events, for: driver)
   }
 
   /// Applies a new configuration that was found to be good, and the keys that belong to it.

@@ -4,6 +4,7 @@
 import Election
 import Glibc
 import Guardian
+import LinuxNetwork
 import NIOCore
 import System
 import VRRP
@@ -36,6 +37,9 @@ final class VirtualRouters {
   private let journal: JournalService
   private var links: [RouterSocket.Place: Link] = [:]
   private var routers: [WireID: Router] = [:]
+  /// All virtual addresses, and the groups' interfaces; 0 for one that is missing.
+  private var virtual: Set<IPAddress> = []
+  private var indices: [String: UInt32] = [:]
   private var driver: NIOLoopBound<NodeDriver>?
 
   init(_ journal: JournalService) { self.journal = journal }
@@ -49,10 +53,10 @@ final class VirtualRouters {
   /// Follows a configuration, or changes of interfaces and addresses.
   func configure(_ settings: Settings) {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
-    let virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
+    virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
-    let names = Set(settings.groups.compactMap(\.virtualAddresses.first?.interface))
-    let indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
+    let names = Set(settings.groups.compactMap { $0.virtualAddresses.first?.interface })
+    indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
     // A group that is gone stays for now: it may still have to say that this host stops.
     for group in settings.groups {
       let id = WireID(name: group.name)
@@ -60,7 +64,7 @@ final class VirtualRouters {
         routers[id] = nil
         continue
       }
-      let place = place(of: group, router, settings, own, indices)
+      let place = place(of: group, router, settings, own)
       if routers[id]?.settings != router || routers[id]?.place != place {
         routers[id] = Router(settings: router, place: place)
       }
@@ -88,8 +92,20 @@ final class VirtualRouters {
     }
   }
 
-  /// Looks for interfaces and addresses that have changed.
-  func changed(_ settings: Settings) { if !routers.isEmpty { configure(settings) } }
+  /// Looks for interfaces and own addresses that have changed. That takes too long to do it for each virtual address that moves.
+  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+    if !routers.isEmpty, events.contains(where: mayMovePlace) { configure(driver.settings) }
+  }
+
+  private func mayMovePlace(_ event: NetworkEvent) -> Bool {
+    switch event {
+    case .addressAdded(let installed), .addressRemoved(let installed): !virtual.contains(installed.address)
+    case .link(let link): link.names.contains { indices[$0] != nil }
+    case .linkRemoved(let name): indices[name] != nil
+    case .overflow: true
+    case .routingRemoved: false
+    }
+  }
 
   /// The interface of the first address, and the host's own address there: the one that it has as a node, else the first one that
   /// does not move.
@@ -97,8 +113,7 @@ final class VirtualRouters {
     of group: GroupSettings,
     _ router: RouterSettings,
     _ settings: Settings,
-    _ here: [InterfaceAddress],
-    _ indices: [String: UInt32]
+    _ here: [InterfaceAddress]
   ) -> RouterSocket.Place? {
     guard let first = group.virtualAddresses.first else { return nil }
     let (family, isUnicast) = (first.address.family, !router.peers.isEmpty)
