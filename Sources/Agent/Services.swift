@@ -100,7 +100,6 @@ final class Services: Sendable {
   func connect(_ node: any NodeAccess, _ probes: ProbeRunner? = nil, _ manager: ServiceManager? = nil) {
     status.connect(node)
     if let probes { router.connect(probes) }
-    watchers.begin()
     if let manager { journal.follow(StatusSummary(status, manager, on: eventLoop).noteEvent) }
     journal.follow { [flights] record in
       if record.isIncident { flights.keep(incident: record.message, node.capture) }

@@ -43,6 +43,17 @@ struct WatchersTests {
     #expect(stage.encoded.all.count == encodings + 3)
   }
 
+  @Test func `a watcher sees the status once a second, also one that comes after all others have left`() {
+    stage.connect()
+    for _ in 0..<2 {
+      let watcher = stage.watch(all)
+      stage.loop.advanceTime(by: .milliseconds(3500))
+      #expect(watcher.lines.all.count == 4)
+      watcher.leave()
+      stage.loop.advanceTime(by: .seconds(5))
+    }
+  }
+
   @Test func `without watchers nobody looks`() {
     stage.connect()
     stage.watch(all).leave()

@@ -36,8 +36,8 @@ final class Watchers: Sendable {
   private let state: NIOLoopBoundBox<State>
   /// Several events of one moment make one report.
   private let debouncer: Debouncer
-  /// How often watchers see what changes without an event, such as round-trip times.
-  private static let refresh: TimeAmount = .seconds(1)
+  /// Has watchers see what changes without an event, such as round-trip times. It rests while there are none.
+  private let refresh: Debouncer
 
   /// - Parameter encode: Makes bytes of an answer.
   init(
@@ -52,11 +52,7 @@ final class Watchers: Sendable {
     self.encode = encode
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
     debouncer = Debouncer(.milliseconds(20), on: eventLoop)
-  }
-
-  /// Begins to look by itself every second. Any thread may call this.
-  func begin() {
-    eventLoop.scheduleRepeatedTask(initialDelay: Self.refresh, delay: Self.refresh) { [self] _ in showStatus() }
+    refresh = Debouncer(.seconds(1), on: eventLoop)
   }
 
   /// Adds a client, and shows it how things stand now.
@@ -101,6 +97,7 @@ final class Watchers: Sendable {
   }
 
   private func show(_ look: Result<Snapshot, Failure>, to watchers: [Watcher]) {
+    refresh.schedule { [self] in showStatus() }
     for (scope, watchers) in Dictionary(grouping: watchers, by: \.scope) {
       guard case .status(let group) = scope else { continue }
       let line = encode(response(look, only: group))
