@@ -5,6 +5,14 @@ import PackageDescription
 // what is named here. What decides is pure: it imports nothing but the standard library and its like (Wire: and Crypto).
 
 let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
+// Docs/Decisions/0049-price-of-a-heartbeat.md
+let hotCodeTogether: LinkerSetting = .unsafeFlags(
+  [
+    "-use-ld=lld", "-Xlinker", "--no-warn-symbol-ordering",
+    "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/etc/hot-functions.txt",
+  ],
+  .when(configuration: .release)
+)
 
 let nioConcurrency: Target.Dependency = .product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
@@ -36,8 +44,8 @@ func library(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target
   .target(name: name, dependencies: dependencies, swiftSettings: strict)
 }
 
-func executable(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-  .executableTarget(name: name, dependencies: dependencies, swiftSettings: strict)
+func executable(_ name: String, _ dependencies: [Target.Dependency], linked: [LinkerSetting] = []) -> Target {
+  .executableTarget(name: name, dependencies: dependencies, swiftSettings: strict, linkerSettings: linked)
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
@@ -132,7 +140,8 @@ let package = Package(
       [
         "Agent", "Guardian", "Helper", "Probes", "Configuration", "Control", "LinuxNetwork", "System", "Vocabulary",
         "CLinux", logging,
-      ]
+      ],
+      linked: [hotCodeTogether]
     ),
     // What a host is like, for the command line.
     library("Survey", ["Configuration", "Election", "LinuxNetwork", "System", "Vocabulary"]),
@@ -227,7 +236,7 @@ let package = Package(
     tests(
       "Agent",
       [
-        "Arbitration", "Balancing", "baton", "Configuration", "Control", "Election", "Guardian", "Health",
+        "Arbitration", "Balancing", "baton", "Configuration", "Control", "Drill", "Election", "Guardian", "Health",
         "LinuxNetwork", "Probes", "Recording", "Wire", "System", "Vocabulary", "CLinux", nioConcurrency, nioCore,
         nioEmbedded, nioPosix, logging,
       ]

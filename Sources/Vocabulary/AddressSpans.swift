@@ -3,7 +3,7 @@
 // it does not have, and never the other way round.
 
 /// A set of addresses, as spans.
-package struct AddressSpans: Hashable, Codable, Sendable {
+public struct AddressSpans: Hashable, Codable, Sendable {
   /// Each within one family; those that were made here in ascending order.
   package let spans: [ClosedRange<IPAddress>]
 
@@ -11,7 +11,10 @@ package struct AddressSpans: Hashable, Codable, Sendable {
   package static let most = 24
 
   /// Spans as they were read.
-  package init(spans: [ClosedRange<IPAddress>] = []) { self.spans = spans }
+  package init(spans: [ClosedRange<IPAddress>]) { self.spans = spans }
+
+  /// No address.
+  public init() { spans = [] }
 
   /// The spans of some addresses.
   package init(of addresses: some Sequence<IPAddress>, most: Int = most) {
@@ -26,7 +29,8 @@ package struct AddressSpans: Hashable, Codable, Sendable {
     self.spans = Self.joined(spans, most: most)
   }
 
-  package var isEmpty: Bool { spans.isEmpty }
+  /// Whether there is no address.
+  public var isEmpty: Bool { spans.isEmpty }
 
   /// Whether an address is among them.
   package func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }

@@ -4,25 +4,25 @@
 // a clock. Some instants come from other hosts: a sum that no number holds becomes the nearest one, and never a trap.
 
 /// A point in time, in nanoseconds since an arbitrary origin that is fixed for one run of an agent.
-package struct Instant: Hashable, Comparable, Codable, Sendable {
+public struct Instant: Hashable, Comparable, Codable, Sendable {
   /// Nanoseconds since the origin.
-  package var nanoseconds: Int64
+  public var nanoseconds: Int64
 
-  package init(nanoseconds: Int64) {
+  public init(nanoseconds: Int64) {
     self.nanoseconds = nanoseconds
   }
 
-  package static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
+  public static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
 
-  package static func + (instant: Instant, span: Duration) -> Instant {
+  public static func + (instant: Instant, span: Duration) -> Instant {
     Instant(nanoseconds: instant.nanoseconds.addingSaturated(span.nanoseconds))
   }
 
-  package static func - (instant: Instant, span: Duration) -> Instant {
+  public static func - (instant: Instant, span: Duration) -> Instant {
     Instant(nanoseconds: instant.nanoseconds.subtractingSaturated(span.nanoseconds))
   }
 
-  package static func - (later: Instant, earlier: Instant) -> Duration {
+  public static func - (later: Instant, earlier: Instant) -> Duration {
     Duration(wholeNanoseconds: later.nanoseconds.subtractingSaturated(earlier.nanoseconds))
   }
 }

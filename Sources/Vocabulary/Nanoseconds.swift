@@ -2,32 +2,32 @@
 
 extension Duration {
   /// The duration in whole nanoseconds, rounded towards zero; a span of more than 292 years counts as so many.
-  package var nanoseconds: Int64 {
+  public var nanoseconds: Int64 {
     // Most spans are shorter than nine seconds, and need no division of 128 bits.
     if let attoseconds = Int64(exactly: attoseconds) { return attoseconds / 1_000_000_000 }
     return Int64(clamping: attoseconds / 1_000_000_000)
   }
 
   /// What the standard library's operators come to, without their detour over any kind of integer.
-  package static func * (span: Duration, factor: Int) -> Duration {
+  public static func * (span: Duration, factor: Int) -> Duration {
     Duration(attoseconds: span.attoseconds * Int128(factor))
   }
-  package static func / (span: Duration, divisor: Int) -> Duration {
+  public static func / (span: Duration, divisor: Int) -> Duration {
     Duration(attoseconds: span.attoseconds / Int128(divisor))
   }
 
   /// This duration times a fraction, such as 1.75 intervals.
-  package func scaled(by factor: Double) -> Duration {
+  public func scaled(by factor: Double) -> Duration {
     let product = Double(nanoseconds) * factor
     return Duration(wholeNanoseconds: product < 0x1p63 ? Int64(max(product, -0x1p63)) : .max)
   }
 
   /// This duration, doubled so many times, and no longer than a limit.
-  package func doubled(_ times: Int, atMost limit: Duration) -> Duration {
+  public func doubled(_ times: Int, atMost limit: Duration) -> Duration {
     // No limit is so far off that a day, or a nanosecond, needs more doublings, and none overflows.
     min(self * (1 << min(times, 47)), limit)
   }
 
   /// What `nanoseconds(_:)` makes of it, without the detour over any kind of number.
-  package init(wholeNanoseconds: Int64) { self.init(attoseconds: Int128(wholeNanoseconds) * 1_000_000_000) }
+  public init(wholeNanoseconds: Int64) { self.init(attoseconds: Int128(wholeNanoseconds) * 1_000_000_000) }
 }

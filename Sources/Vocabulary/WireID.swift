@@ -2,27 +2,27 @@
 // things in any order. The configuration refuses two names whose hashes collide.
 
 /// The wire identity of a node or group: FNV-1a of its name, never 0.
-package struct WireID: Hashable, Comparable, Sendable, CustomStringConvertible, Codable {
+public struct WireID: Hashable, Comparable, Sendable, CustomStringConvertible, Codable {
   /// The number that goes onto the wire; 0 stands for nobody.
-  package let rawValue: UInt32
+  public let rawValue: UInt32
 
-  package init(rawValue: UInt32) {
+  public init(rawValue: UInt32) {
     self.rawValue = rawValue
   }
 
   /// The identity that belongs to a name.
-  package init(name: String) {
+  public init(name: String) {
     let hash = fnv1a(name.utf8)
     let folded = UInt32(truncatingIfNeeded: hash ^ hash >> 32)
     rawValue = folded == 0 ? 1 : folded
   }
 
   /// Nobody.
-  package static let none = WireID(rawValue: 0)
+  public static var none: WireID { WireID(rawValue: 0) }
 
-  package static func < (a: WireID, b: WireID) -> Bool { a.rawValue < b.rawValue }
+  public static func < (a: WireID, b: WireID) -> Bool { a.rawValue < b.rawValue }
 
-  package var description: String { String(rawValue, radix: 16) }
+  public var description: String { String(rawValue, radix: 16) }
 }
 
 /// The 64-bit FNV-1a hash (RFC 9923, section 2): stable across builds and hosts, unlike `Hasher`. Not a MAC.

@@ -12,13 +12,15 @@ struct ByteReader {
     self.bytes = bytes
   }
 
+  /// How many bytes have not been read.
+  var remaining: Int { bytes.count - offset }
   /// Whether everything has been read.
   var isAtEnd: Bool { offset == bytes.count }
 
   /// Reads one integer; nil when fewer bytes are left than it has.
   mutating func read<Integer: FixedWidthInteger>(_ type: Integer.Type = Integer.self) -> Integer? {
     let width = MemoryLayout<Integer>.size
-    guard bytes.count - offset >= width else { return nil }
+    guard remaining >= width else { return nil }
     let value = bytes.loadUnaligned(fromByteOffset: offset, as: Integer.self)
     offset += width
     return Integer(bigEndian: value)
@@ -29,7 +31,7 @@ struct ByteReader {
 
   /// Reads one block; nil when it is cut short.
   mutating func readBlock() -> Block? {
-    guard let type = read(UInt8.self), let length = read(UInt16.self), bytes.count - offset >= Int(length) else {
+    guard let type = read(UInt8.self), let length = read(UInt16.self), remaining >= Int(length) else {
       return nil
     }
     let value = UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + Int(length)])

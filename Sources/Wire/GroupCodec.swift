@@ -54,10 +54,8 @@ extension ByteWriter {
         writer.writeBlock(BlockType.service.rawValue) { $0.write(masterSince.nanoseconds) }
       }
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
-      for (type, addresses) in [(BlockType.addresses, record.addresses), (.leaving, record.leaving)]
-      where !addresses.isEmpty {
-        writer.writeBlock(type.rawValue) { $0.write(addresses) }
-      }
+      if !record.addresses.isEmpty { writer.writeBlock(BlockType.addresses.rawValue) { $0.write(record.addresses) } }
+      if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
     }
   }
 

@@ -51,7 +51,7 @@ package struct HeartbeatCodec: Sendable {
     writer.write(keys.signingID)
     Self.write(heartbeat, to: &writer)
     let mac = writer.withWritten { keys.sign($0) }
-    writer.write(contentsOf: mac)
+    mac.withUnsafeBytes { writer.write(contentsOf: $0) }
     return writer.bytes
   }
 
@@ -149,6 +149,7 @@ package struct HeartbeatCodec: Sendable {
   /// Parses what follows the key id; the MAC has been found to hold.
   private static func parse(_ reader: inout ByteReader) -> Heartbeat? {
     guard var heartbeat = parseHeader(&reader) else { return nil }
+    heartbeat.groups.reserveCapacity(reader.remaining / GroupRecord.leastSize)
     while !reader.isAtEnd {
       guard var block = reader.readBlock() else { return nil }
       guard block.type == BlockType.group.rawValue else { continue }

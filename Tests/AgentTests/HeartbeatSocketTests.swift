@@ -1,5 +1,6 @@
 // What reaches the agent of all that is sent to its port, and what is said of heartbeats that do not leave.
 
+import CLinux
 import Election
 import LinuxNetwork
 import NIOConcurrencyHelpers
@@ -9,6 +10,8 @@ import System
 import Testing
 import Vocabulary
 import Wire
+
+import enum Drill.Tool
 
 @testable import Agent
 
@@ -28,10 +31,7 @@ struct HeartbeatSocketTests {
     receiver.listen(on: group.next()) { datagram in
       counts.withLockedValue { if datagram.last == 1 { $0.good += 1 } else { $0.bad += 1 } }
     }
-    var good = [UInt8](repeating: 0, count: Heartbeat.emptySize)
-    for mark in HeartbeatCodec.marks(cluster: settings.clusterID, receiver: WireID(name: settings.node.name)) {
-      for place in 0..<4 { good[mark.offset + place] = UInt8(truncatingIfNeeded: mark.value >> (24 - 8 * place)) }
-    }
+    var good = marked(for: settings, size: Heartbeat.emptySize)
     good[good.count - 1] = 1
     var bad = good
     bad[23] ^= 1
@@ -52,6 +52,55 @@ struct HeartbeatSocketTests {
     // About one in sixteen of 1100.
     #expect((10..<300).contains(passed))
     #expect(Int(receiver.dropped) == 1100 - passed)
+  }
+
+  @Test(arguments: [IPAddress.Family.v4, .v6])
+  func `a heartbeat leaves though the buffer is full of those for hosts that are switched off`(
+    family: IPAddress.Family
+  ) throws {
+    let arrived = Collector<Result<Int, any Error>>()
+    SideThread.start { arrived.take(Result { try sendBehindSilentHosts(family) }) }
+    waitUntil("all is sent") { !arrived.all.isEmpty }
+    #expect(try arrived.all.first?.get() == 1)
+  }
+
+  /// Sends much to hosts that are not there, and one datagram to this one, in a network of this thread's own. How many arrive.
+  private func sendBehindSilentHosts(_ family: IPAddress.Family) throws -> Int {
+    guard unshare(CLONE_NEWNET) == 0 else { throw SystemError.last("make a network namespace") }
+    let network = """
+      link add eth0 up type veth peer name eth1
+      link set eth1 up
+      link set lo up
+      address add 10.0.0.1/24 dev eth0
+      address add fd00::1/64 dev eth0 nodad
+
+      """
+    try Tool.run(["ip", "-batch", "-"], input: network)
+    let host = { (last: UInt32) in
+      family == .v4 ? IPAddress(v4: 10 << 24 | last) : IPAddress(v6: 0xfd << 120 | UInt128(last))
+    }
+    let settings = DriverStage.settings()
+    let socket = try HeartbeatSocket(Endpoint(address: host(1), port: 7112), HeartbeatFilter([settings]))
+    defer { socket.close() }
+    let datagram = marked(for: settings, size: Heartbeat.longest)
+    for number in Array(repeating: UInt32(2)...120, count: 100).joined() + [1] {
+      _ = socket.send(datagram, to: SocketName(host(number), port: 7112), isConfirmed: false)
+    }
+    var count = 0
+    for _ in 0..<200 where count == 0 {
+      usleep(10_000)
+      socket.drain { _ in count += 1 }
+    }
+    return count
+  }
+
+  /// A datagram that the kernel takes for a heartbeat to this node.
+  private func marked(for settings: Settings, size: Int) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: size)
+    for mark in HeartbeatCodec.marks(cluster: settings.clusterID, receiver: WireID(name: settings.node.name)) {
+      for place in 0..<4 { bytes[mark.offset + place] = UInt8(truncatingIfNeeded: mark.value >> (24 - 8 * place)) }
+    }
+    return bytes
   }
 }
 

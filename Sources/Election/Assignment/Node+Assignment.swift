@@ -12,7 +12,7 @@ package struct Agreement: Hashable, Codable, Sendable {
   /// What is told of each group; nothing while all agree.
   private(set) var reports: [WireID: Report] = [:]
   /// The groups by their addresses.
-  private(set) var owners: [AddressSpans: WireID] = [:]
+  private var owners: [AddressSpans: WireID] = [:]
   /// Whether the groups are not yet as the configuration has them.
   private(set) var isDeferred = false
   /// What the configurations disagree about.
@@ -44,8 +44,15 @@ package struct Agreement: Hashable, Codable, Sendable {
     record.addresses.isEmpty || record.leaving.isEmpty && reports[record.id]?.addresses == record.addresses
   }
 
+  /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
+  func index(of record: GroupRecord, from peer: WireID, in groups: [WireID: Int]) -> Int? {
+    if let index = groups[record.id] { return isFormerName(record, of: peer) ? nil : index }
+    guard let id = owners[record.addresses], peers[peer]?.entries[id] == nil else { return nil }
+    return groups[id]
+  }
+
   /// Whether a peer says that it has a group no more, whose addresses it has under another name.
-  func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
+  private func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
     guard record.priority == 0, record.addresses.isEmpty, let report = reports[record.id] else { return false }
     return peers[peer]?.entries.values.contains { $0.addresses == report.addresses } ?? false
   }
@@ -61,30 +68,25 @@ package struct Agreement: Hashable, Codable, Sendable {
 extension Node {
   // MARK: Telling and hearing
 
-  /// What is reported to a peer on a group.
-  mutating func report(on index: Int, to session: PeerSession, _ context: Context) -> GroupRecord {
+  /// What is reported on some groups in a session.
+  mutating func records(on indices: some Collection<Int>, to session: Int, at now: Instant) -> [GroupRecord] {
+    let (context, node) = (context(at: now), sessions[session].node)
+    var records: [GroupRecord] = []
+    records.reserveCapacity(indices.count)
     // As if it were changed, so that it is asked where it is: an array hands out a copy, which costs more than the question.
-    let ask = { (group: inout Group) in group.record(context, to: session.node) }
-    var record = ask(&groups[index])
-    guard !agreement.reports.isEmpty, record.priority > 0 || record.votes, let report = agreement.reports[record.id]
-    else {
-      return record
+    let ask = { (group: inout Group) in group.record(context, to: node) }
+    for index in indices { records.append(ask(&groups[index])) }
+    guard !agreement.reports.isEmpty else { return records }
+    let differs = sessions[session].report.map { $0.fingerprint != directory.fingerprint } ?? false
+    for (place, index) in indices.enumerated() where records[place].priority > 0 || records[place].votes {
+      let departing = groups[index].departing.values.joined()
+      guard let report = agreement.reports[records[place].id], differs || agreement.isDeferred || !departing.isEmpty
+      else { continue }
+      records[place].addresses =
+        departing.isEmpty ? report.addresses : AddressSpans(of: groups[index].addresses + departing)
+      records[place].leaving = report.leaving
     }
-    let differs = session.report.map { $0.fingerprint != directory.fingerprint } ?? false
-    let departing = groups[index].departing.values.joined()
-    guard differs || agreement.isDeferred || !departing.isEmpty else { return record }
-    record.addresses = departing.isEmpty ? report.addresses : AddressSpans(of: groups[index].addresses + departing)
-    record.leaving = report.leaving
-    return record
-  }
-
-  /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
-  func index(of record: GroupRecord, from session: PeerSession) -> Int? {
-    if let index = index(of: record.id) { return agreement.isFormerName(record, of: session.id) ? nil : index }
-    guard let id = agreement.owners[record.addresses], agreement.peers[session.id]?.entries[id] == nil else {
-      return nil
-    }
-    return index(of: id)
+    return records
   }
 
   /// Takes what a peer says of addresses.
@@ -108,7 +110,7 @@ extension Node {
   /// another group, and a master's report would be lost on a group that is about to have the same addresses.
   func isUrgent(_ record: GroupRecord, from session: PeerSession) -> Bool {
     record.handover == .release && record.handoverPeer == directory.members.ids[settings.here]
-      || record.state == .master && index(of: record, from: session) == nil
+      || record.state == .master && agreement.index(of: record, from: session.id, in: directory.groups) == nil
   }
 
   /// Forgets the groups that a peer has no more. Whether there were any.

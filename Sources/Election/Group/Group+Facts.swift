@@ -66,13 +66,9 @@ extension Group {
     answering: Instant,
     under fingerprint: UInt64?
   ) -> Bool {
-    peers[node].said = said
-    peers[node].answered = answering
-    peers[node].spokenUnder = fingerprint
+    let isNews = peers[node].note(record, said: said, answering: answering, under: fingerprint)
+    guard isNews || inquiry.takesAnyReport else { return false }
     let former = peers[node].record
-    let endsDoubt = peers[node].revokedAt.map { answering >= $0 } ?? false
-    if endsDoubt { peers[node].revokedAt = nil }
-    guard former != record || endsDoubt || inquiry.takesAnyReport else { return false }
     // It was master and has given way, or may have been out of hearing; neighbours may know its address.
     let isFirst = former == nil && record.state != .master
     let yieldsNow = record.hasYielded && former?.hasYielded != true

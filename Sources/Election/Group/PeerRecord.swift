@@ -48,6 +48,14 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     return record?.hearsClaim == true && answered.map { $0 >= claim } ?? false
   }
 
+  /// Notes that the node has spoken. Whether that tells anything new.
+  mutating func note(_ new: GroupRecord, said: Instant, answering: Instant, under fingerprint: UInt64?) -> Bool {
+    (self.said, answered, spokenUnder) = (said, answering, fingerprint)
+    guard let revoked = revokedAt, answering >= revoked else { return record != new }
+    revokedAt = nil
+    return true
+  }
+
   /// What the node has said counts no longer.
   mutating func forget() { (record, said, answered, refusedUntil, revokedAt) = (nil, nil, nil, nil, nil) }
 }

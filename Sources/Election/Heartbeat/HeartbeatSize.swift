@@ -22,28 +22,33 @@ extension Heartbeat {
     var parts: [ArraySlice<GroupRecord>] = []
     var start = 0
     var size = emptySize
-    for (index, record) in records.enumerated() {
-      let recordSize = record.encodedSize
+    for index in records.indices {
+      let recordSize = records[index].encodedSize
       if size + recordSize > limit, index > start {
         parts.append(records[start..<index])
         (start, size) = (index, emptySize)
       }
       size += recordSize
     }
-    return parts + [records[start...]]
+    parts.append(records[start...])
+    return parts
   }
 }
 
 extension GroupRecord {
-  /// The bytes that the record takes in a heartbeat: 20 when it says nothing but what all say.
+  /// The bytes of a record that says nothing but what all say.
+  package static let leastSize = blockSize + 17
+
+  /// The bytes that the record takes in a heartbeat.
   package var encodedSize: Int {
-    var size = Self.blockSize + 17
+    var size = Self.leastSize
     if masterSince != nil { size += Self.blockSize + 8 }
     if handover != .none { size += Self.blockSize + 6 }
     if verdicts != 0 { size += Self.blockSize + Self.size(ofVerdicts: verdicts) }
     if let findings { size += Self.blockSize + 4 + Self.size(ofVerdicts: findings.verdicts) }
     if lacking > 0 { size += Self.blockSize + 2 }
-    for addresses in [addresses, leaving] where !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
+    if !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
+    if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }
     return size
   }
 

@@ -34,6 +34,7 @@ extension Node {
   /// Takes for lost what has not come back in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
     if reach.settle(at: turn.now) { updateAll(&turn) }
+    guard !fadingLinks.isEmpty else { return }
     let lost = fadingLinks.filter { $0.value <= turn.now }.keys.sorted()
     for interface in lost {
       fadingLinks[interface] = nil

@@ -86,7 +86,9 @@ extension Node {
 
   /// Reports at once on the groups that a peer asks about.
   private mutating func answerInquiry(_ heartbeat: Heartbeat, from index: Int, _ turn: inout Turn) {
-    turn.changed += heartbeat.groups.compactMap { self.index(of: $0, from: sessions[index]) }
+    turn.changed += heartbeat.groups.compactMap {
+      agreement.index(of: $0, from: sessions[index].id, in: directory.groups)
+    }
     if heartbeat.groups.contains(where: { removed.contains($0.id) }) { repeatSoon(at: turn.now) }
   }
 
@@ -98,7 +100,7 @@ extension Node {
     if agreement.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) { review(&turn) }
     var changed: [Int] = []
     for var record in heartbeat.groups {
-      guard let group = self.index(of: record, from: session) else { continue }
+      guard let group = agreement.index(of: record, from: session.id, in: directory.groups) else { continue }
       if !groups[group].terms.isInReach(record.term) {
         groups[group].refuseTerm(of: &record, from: session.node, named: name(of: session), &turn.outbox)
       }

@@ -32,14 +32,14 @@ extension Node {
     }
     interval = min(rhythm, max(interval, speakingTime))
     schedule.repeats = max(schedule.repeats - 1, 0)
-    schedule.next = turn.now + interval.scaled(by: Double.random(in: Timing.earliest...1, using: &generator))
+    schedule.next = turn.now + interval.scaled(by: generator.number(in: Timing.earliest...1))
     turn.changed.removeAll()
     for index in spoken {
       sessions[index].spokenAt = turn.now
       let needsProof = sessions[index].bootID == nil || sessions[index].isChallenged(at: turn.now)
       // Voters answer a master at once; but for those whose vote it does not need.
       let isAsked = census.contains(.needsGrants) && needsVote(of: sessions[index])
-      let question = isAsked ? UInt64.random(in: 1...UInt64.max, using: &generator) : 0
+      let question = isAsked ? generator.nonce() : 0
       let challenge = needsProof ? sessions[index].admissionChallenge(at: turn.now, using: &generator) : question
       sendAll(to: index, challenge: challenge, &turn)
       askForSizes(of: index, &turn, using: &generator)
@@ -52,13 +52,11 @@ extension Node {
   mutating func reportChanges(_ turn: inout Turn) {
     guard !turn.changed.isEmpty, !schedule.isMute, schedule.next != nil else { return }
     repeatSoon(at: turn.now)
-    let context = context(at: turn.now)
     let subjects = Set(turn.changed).sorted()
     let flags: Heartbeat.Flags = subjects.contains { groups[$0].inquiry.isDue } ? .asks : []
     for index in subjects { groups[index].inquiry.isDue = false }
     for index in sessions.indices {
-      let session = sessions[index]
-      let records = subjects.map { report(on: $0, to: session, context) }
+      let records = records(on: subjects, to: index, at: turn.now)
       for path in sessions[index].paths.indices { send(records, to: index, path: path, flags: flags, &turn) }
     }
   }
@@ -78,9 +76,8 @@ extension Node {
     flags: Heartbeat.Flags = [],
     _ turn: inout Turn
   ) {
-    let context = context(at: turn.now)
-    let session = sessions[index]
-    let records = groups.indices.map { report(on: $0, to: session, context) } + removed.records
+    var records = records(on: groups.indices, to: index, at: turn.now)
+    records += removed.records
     for path in sessions[index].paths.indices {
       send(records, to: index, path: path, challenge: challenge, response: response, flags: flags, &turn)
     }
@@ -94,12 +91,11 @@ extension Node {
   ) {
     for path in sessions[index].paths.indices where sessions[index].paths[path].size.isDue(at: turn.now) {
       guard sessions[index].isAlive else { return }
-      let (context, session) = (context(at: turn.now), sessions[index])
-      // No more than may fit: a record has at least 20 bytes.
-      let records = groups.indices.prefix(Heartbeat.longest / 20).map { report(on: $0, to: session, context) }
+      let fitting = groups.indices.prefix(Heartbeat.longest / GroupRecord.leastSize)
+      let records = records(on: fitting, to: index, at: turn.now)
       guard let part = Heartbeat.parts(of: records).first else { return }
-      let nonce = UInt64.random(in: 1...UInt64.max, using: &generator)
-      let failure = session.paths[path].challengeFailure
+      let nonce = generator.nonce()
+      let failure = sessions[index].paths[path].challengeFailure
       sessions[index].paths[path].size.ask(nonce, failure: failure, at: turn.now)
       append(part, to: index, path: path, challenge: nonce, response: 0, flags: [], &turn)
     }

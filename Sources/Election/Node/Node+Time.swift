@@ -27,7 +27,7 @@ extension Node {
     case .none: break
     case .challenge:
       for path in sessions[index].paths.indices {
-        let nonce = UInt64.random(in: 1...UInt64.max, using: &generator)
+        let nonce = generator.nonce()
         send([], to: index, path: path, challenge: nonce, &turn)
       }
     case .dead(let silence, let challenges):

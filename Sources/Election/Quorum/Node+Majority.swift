@@ -173,7 +173,7 @@ extension Node {
     dropUnsupported(&turn)
     for index in sessions.indices where (sessions[index].heardUs ?? .init(nanoseconds: 0)) < polling.sentAt {
       for path in sessions[index].paths.indices {
-        send([], to: index, path: path, challenge: UInt64.random(in: 1...UInt64.max, using: &generator), &turn)
+        send([], to: index, path: path, challenge: generator.nonce(), &turn)
       }
     }
   }

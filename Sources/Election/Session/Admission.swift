@@ -31,7 +31,7 @@ struct Admission: Hashable, Codable, Sendable {
   /// One nonce stands for a second, so that answers that cross a slow network still find it.
   mutating func challenge(at now: Instant, using generator: inout some RandomNumberGenerator) -> UInt64 {
     if let drawnAt, now - drawnAt < .seconds(1) { return nonce }
-    nonce = UInt64.random(in: 1...UInt64.max, using: &generator)
+    nonce = generator.nonce()
     drawnAt = now
     earlierCandidate = candidate
     return nonce

@@ -1,0 +1,25 @@
+// What a node draws. It is compiled without knowing its generator, and the standard library's `random(in:using:)` would then work out
+// each step of its arithmetic at run time.
+
+extension RandomNumberGenerator {
+  /// A number for a challenge; never 0, which stands for none.
+  mutating func nonce() -> UInt64 { max(next(), 1) }
+
+  /// Any number in a range, each as likely as another.
+  mutating func number(in range: ClosedRange<Double>) -> Double {
+    AnyGenerator.number(in: range) { next() }
+  }
+}
+
+private struct AnyGenerator: RandomNumberGenerator {
+  let draw: () -> UInt64
+
+  func next() -> UInt64 { draw() }
+
+  static func number(in range: ClosedRange<Double>, draw: () -> UInt64) -> Double {
+    withoutActuallyEscaping(draw) { draw in
+      var generator = AnyGenerator(draw: draw)
+      return Double.random(in: range, using: &generator)
+    }
+  }
+}
