@@ -126,7 +126,7 @@ final class Host {
   var startedAt: Int64 = 0
   /// The configuration file.
   var plan: Plan
-  /// When a file was last replaced that wanted a majority.
+  /// When its agent last decided anything by a file that wants a majority. One that is held up reads a new file late.
   var neededMajorityAt: Int64 = .min / 2
 
   /// Whether its software is of a later version than this.

@@ -112,6 +112,7 @@ extension World {
     case .reconfigure(let settings): hosts[host].kernel.gate.elected = settings.electedAddresses
     default: break
     }
+    if agent.node.settings.groups.contains(where: { $0.safety == .quorum }) { hosts[host].neededMajorityAt = now }
     // However quick, no two inputs are handled at one instant of the host's clock.
     let time = max(hosts[host].clock.time(at: now), agent.lastTime + .nanoseconds(1))
     agent.lastTime = time

@@ -168,7 +168,6 @@ extension World {
     guard hosts[host].plan != plan, hosts[host].agent != nil, let settings = try? settings(of: host, plan) else {
       return
     }
-    if hosts[host].plan.hasQuorum { hosts[host].neededMajorityAt = now }
     hosts[host].plan = plan
     // Peers and paths may have changed.
     hosts[host].agent?.obituaries = []

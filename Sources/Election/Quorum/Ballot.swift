@@ -146,7 +146,11 @@ extension Group {
   /// Whether a majority lets this node have the group. Each of them has to say so after it heard that this node wants it now: what it
   /// said to an earlier claim, it may have promised to somebody else since.
   mutating func obtainMajority(in term: UInt64, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let ballot = ballot(context), needsMajority else { return true }
+    guard let ballot = ballot(context), needsMajority else {
+      // There are no votes to leave to others any more.
+      if permits.withdrawnUntil.take() != nil { outbox.isDirty = true }
+      return true
+    }
     guard hearsMajority(context) else {
       dropClaim(&outbox)
       return false
