@@ -2,6 +2,7 @@
 
 import Control
 import Drill
+import Glibc
 import Testing
 import Vocabulary
 
@@ -26,6 +27,25 @@ extension BatonTests {
         try pair.lab.inject(.powerOff(pair.alpha))
         try pair.wait(for: "beta to take over") { held(in: pair)[1] == 200 }
         try pair.expectToLast("beta keeps them") { held(in: pair)[1] == 200 }
+      }
+    }
+
+    @Test("Virtual routers get their socket when the shortage is over that kept it from them")
+    func lateSocket() throws {
+      try inLab(groups: 3, each: { "protocol: vrrp, virtual-router: \($0)," }) { pair in
+        let limit = ["ip", "netns", "exec", pair.beta.namespace, "sysctl", "--write"]
+        try pair.end(pair.beta, by: SIGTERM)
+        try Tool.run(limit + ["net.ipv4.igmp_max_memberships=0"])
+        try pair.start(on: pair.beta)
+        let warnings = {
+          pair.log(of: pair.beta).split(separator: "\n").count { $0.contains("no other router is heard") }
+        }
+        try pair.wait(for: "beta to say so") { warnings() > 0 }
+        try pair.expectToLast("it says so once", for: .seconds(3)) { warnings() == 1 }
+        try Tool.run(limit + ["net.ipv4.igmp_max_memberships=20"])
+        try pair.wait(for: "beta to hear alpha") {
+          pair.log(of: pair.beta).contains("is open now") && held(in: pair) == [3, 0]
+        }
       }
     }
 

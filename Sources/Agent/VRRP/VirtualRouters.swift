@@ -36,6 +36,9 @@ final class VirtualRouters {
 
   private let journal: JournalService
   private var links: [RouterSocket.Place: Link] = [:]
+  /// Where no socket could be opened, which has been said; and the next attempt.
+  private var failed: Set<RouterSocket.Place> = []
+  private var retry: Scheduled<Void>?
   private var routers: [WireID: Router] = [:]
   /// All virtual addresses, and the groups' interfaces; 0 for one that is missing.
   private var virtual: Set<IPAddress> = []
@@ -83,13 +86,20 @@ final class VirtualRouters {
   private func settleLinks() {
     var former = links
     links = [:]
-    for place in Set(routers.values.compactMap(\.place)) {
+    let places = Set(routers.values.compactMap(\.place))
+    for place in places {
       links[place] = (former.removeValue(forKey: place)?.socket ?? open(place)).map { Link(socket: $0) }
     }
     for link in former.values { link.socket.close() }
     for (id, router) in routers {
       if let place = router.place { links[place]?.groups[router.settings.number, default: []].append(id) }
     }
+    failed = places.subtracting(links.keys)
+    retry.take()?.cancel()
+    guard !failed.isEmpty, let eventLoop = driver?.eventLoop else { return }
+    // No event says when a shortage is over.
+    let bound = NIOLoopBound(self, eventLoop: eventLoop)
+    retry = eventLoop.scheduleTask(in: .milliseconds(250)) { bound.value.settleLinks() }
   }
 
   /// Looks for interfaces and own addresses that have changed. That takes too long to do it for each virtual address that moves.
@@ -130,9 +140,10 @@ final class VirtualRouters {
       let socket = try RouterSocket(place)
       let bound = NIOLoopBound(self, eventLoop: driver.eventLoop)
       socket.listen(on: driver.eventLoop) { packet in bound.value.take(packet, at: place) }
+      if failed.contains(place) { journal.inform("the socket for VRRP on \(place.interface) is open now") }
       return socket
     } catch {
-      journal.warn("\(error); no other router is heard there")
+      if !failed.contains(place) { journal.warn("\(error); no other router is heard there") }
       return nil
     }
   }
