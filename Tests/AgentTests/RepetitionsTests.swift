@@ -43,6 +43,20 @@ struct RepetitionsTests {
     #expect(kept["the agent woke up 302 ms late"] == 1)
   }
 
+  @Test func `the hooks of many groups leave room for why they ran, and for one that fares otherwise`() {
+    note(.peerAlive(node: "beta"))
+    for number in 1...2000 {
+      let cause = number == 1500 ? "odd" : "usual"
+      stage.journal.note(HostEvent.hookSkipped(group: "g\(number)", hook: "master", term: 1, cause: cause))
+    }
+    stage.loop.run()
+    stage.loop.advanceTime(by: Self.window)
+    #expect(kept["beta is heard"] == 1)
+    #expect(kept["g1500: hook master of term 1 was left out: odd"] == 1)
+    let held = 1999 - Repetitions.mostHooks - Repetitions.burst
+    #expect(stage.journal.last(1, after: nil).first?.fields["repeats"] == "\(held)")
+  }
+
   @Test func `what differs in more than a number is not the same`() {
     for number in 0..<50 { note(.peerAlive(node: "node\(number)")) }
     #expect(kept.count == 50)

@@ -8,12 +8,15 @@ import Control
 struct Repetitions {
   /// How many records of one sort a window lets through.
   static let burst = 8
+  /// How many sorts of records about hooks a window tells apart by their group. Those of a thousand groups would leave nothing else in
+  /// the journal, and the status has the last run of each.
+  static let mostHooks = 100
 
   /// What makes records say the same: all but the numbers in them.
   private struct Sort: Hashable {
     let kind: String
-    let group: String?
-    let message: [Substring]
+    private(set) var group: String?
+    private(set) var message: [Substring]
 
     init(_ record: EventRecord) {
       kind = record.kind
@@ -22,6 +25,12 @@ struct Repetitions {
         let bare = word.drop { $0 == "(" }.prefix { $0 != ")" && $0 != ":" && $0 != "," && $0 != ";" }
         return Double(bare) == nil ? word : "#"
       }
+    }
+
+    /// Makes it the same for all groups.
+    mutating func dropGroup() {
+      guard let name = group.take() else { return }
+      message.removeAll { $0 == "\(name):" }
     }
   }
 
@@ -32,13 +41,18 @@ struct Repetitions {
   }
 
   private var counts: [Sort: Count] = [:]
+  private var hooks = 0
 
   /// Whether nothing was said in this window.
   var isEmpty: Bool { counts.isEmpty }
 
   /// Whether a record is to be kept and shown.
   mutating func admit(_ record: EventRecord) -> Bool {
-    let sort = Sort(record)
+    var sort = Sort(record)
+    if record.kind == "hook", counts[sort] == nil {
+      hooks += 1
+      if hooks > Self.mostHooks { sort.dropGroup() }
+    }
     guard counts[sort, default: Count()].passed >= Self.burst else {
       counts[sort, default: Count()].passed += 1
       return true
@@ -55,6 +69,7 @@ struct Repetitions {
   mutating func endWindow() -> [(count: Int, last: EventRecord)] {
     let held = counts.values.compactMap(\.held).sorted { $0.last.time < $1.last.time }
     counts = counts.compactMapValues { $0.held == nil ? nil : Count(passed: Self.burst) }
+    hooks = 0
     return held
   }
 }
