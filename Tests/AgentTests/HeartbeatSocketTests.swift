@@ -58,15 +58,12 @@ struct HeartbeatSocketTests {
   func `a heartbeat leaves though the buffer is full of those for hosts that are switched off`(
     family: IPAddress.Family
   ) throws {
-    let arrived = Collector<Result<Int, any Error>>()
-    SideThread.start { arrived.take(Result { try sendBehindSilentHosts(family) }) }
-    waitUntil("all is sent") { !arrived.all.isEmpty }
-    #expect(try arrived.all.first?.get() == 1)
+    let arrived = try inNetworkOfItsOwn { try sendBehindSilentHosts(family) }
+    #expect(arrived == 1)
   }
 
-  /// Sends much to hosts that are not there, and one datagram to this one, in a network of this thread's own. How many arrive.
+  /// Sends much to hosts that are not there, and one datagram to this one. How many arrive.
   private func sendBehindSilentHosts(_ family: IPAddress.Family) throws -> Int {
-    guard unshare(CLONE_NEWNET) == 0 else { throw SystemError.last("make a network namespace") }
     let network = """
       link add eth0 up type veth peer name eth1
       link set eth1 up

@@ -24,19 +24,7 @@ struct HostLeaseTests {
   }
 
   /// A gate in a network namespace that belongs to it alone.
-  private static func gateOfItsOwn() throws -> LeaseGate {
-    let made = Collector<Result<LeaseGate, any Error>>()
-    SideThread.start {
-      made.take(
-        Result {
-          guard unshare(CLONE_NEWNET) == 0 else { throw SystemError.last("make a network namespace") }
-          return try LeaseGate()
-        }
-      )
-    }
-    waitUntil("there is a gate") { !made.all.isEmpty }
-    return try #require(made.all.first).get()
-  }
+  private static func gateOfItsOwn() throws -> LeaseGate { try inNetworkOfItsOwn { try LeaseGate() } }
 
   @Test(arguments: [true, false])
   func `without a gate a lease ends by the clock`(isWanted: Bool) {

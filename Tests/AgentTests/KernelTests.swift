@@ -79,17 +79,6 @@ struct KernelTests {
     try kernel.addresses().contains { $0.virtualAddress == Self.address }
   }
 
-  /// A kernel's tables in a network namespace of their own, which a socket belongs to from its beginning.
-  static func kernelOfItsOwn() throws -> Kernel {
-    let result = NIOLockedValueBox<Result<Kernel, any Error>?>(nil)
-    SideThread.start {
-      let made = Result { () throws -> Kernel in
-        guard unshare(CLONE_NEWNET) == 0 else { throw AgentError.system("unshare: errno \(errno)") }
-        return try Kernel()
-      }
-      result.withLockedValue { $0 = made }
-    }
-    waitUntil("a network namespace") { result.withLockedValue { $0 != nil } }
-    return try #require(result.withLockedValue { $0 }).get()
-  }
+  /// A kernel's tables in a network namespace of their own.
+  static func kernelOfItsOwn() throws -> Kernel { try inNetworkOfItsOwn { try Kernel() } }
 }
