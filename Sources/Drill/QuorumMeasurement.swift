@@ -19,6 +19,7 @@ package struct QuorumMeasurement: Sendable {
     case loss = "30 % of all frames are lost"
     case handover = "the operator moves the address"
     case stop = "the master's agent is stopped"
+    case failedProbe = "the master's probe fails"
     // Where etcd decides.
     case etcdAway = "etcd does not answer for a while"
     case leaderDies = "the standby's host loses power, then etcd's leader dies"
@@ -48,13 +49,14 @@ package struct QuorumMeasurement: Sendable {
     var findings: [Finding] = []
     for event in events {
       narrate("quorum: \(event.rawValue)")
-      var measured: [Measurement] = []
-      for _ in 0..<runs { measured.append(try measure(event, agent, workspace)) }
+      let measured = try measure(event, agent, hosts: 3, workspace)
       var other: [Measurement] = []
-      if let yardstick, event.isOfPairs {
-        for _ in 0..<runs { other.append(try measure(event, yardstick, workspace)) }
-      }
+      if let yardstick, event.isOfPairs { other = try measure(event, yardstick, hosts: 2, workspace) }
       findings.append(finding(event, measured, beside: other))
+      // A few runs say more of the moments that they hit.
+      if event == .powerOff, etcd == nil, runs >= 5 {
+        findings.append(comparison(of: measured, withPair: try measure(event, agent, hosts: 2, workspace)))
+      }
     }
     if etcd != nil {
       narrate("quorum: \(duration.readable) of rest, with etcd and with a witness")
@@ -88,13 +90,27 @@ package struct QuorumMeasurement: Sendable {
     )
   }
 
+  /// All runs, each at another moment between two heartbeats. Loss lasts, and hits all moments in one run.
   private func measure(
     _ event: Event,
     _ agent: any FailoverAgent,
+    hosts: Int,
+    _ workspace: Workspace
+  ) throws(DrillError) -> [Measurement] {
+    try (0..<(event == .loss ? 1 : runs)).map { run throws(DrillError) in
+      try measure(event, agent, hosts: hosts, after: interval * run / runs, workspace)
+    }
+  }
+
+  private func measure(
+    _ event: Event,
+    _ agent: any FailoverAgent,
+    hosts: Int,
+    after delay: Duration,
     _ workspace: Workspace
   ) throws(DrillError) -> Measurement {
     var plan = ClusterPlan(interval: interval)
-    plan.hasWitness = agent is Baton
+    plan.hasWitness = hosts > 2
     plan.etcd = plan.hasWitness ? etcd : nil
     // As on machines of their own.
     Precedence.take(Precedence.hosts)
@@ -102,7 +118,7 @@ package struct QuorumMeasurement: Sendable {
     let bench = try Bench(
       agent: agent,
       plan: plan,
-      size: plan.hasWitness ? 3 : 2,
+      size: hosts,
       workspace: workspace,
       fallbackService: fallbackService
     )
@@ -110,6 +126,7 @@ package struct QuorumMeasurement: Sendable {
     try bench.settle()
     // The first host has begun with etcd's word, and gives it back once both have agreed for two seconds.
     if plan.etcd != nil { MonotonicClock.sleep(for: .seconds(4)) }
+    MonotonicClock.sleep(for: delay)
     let changes = agent.stateChanges(on: bench.alpha)
     var measurement = try bench.measure(restingFor: interval * 4 + .milliseconds(500)) { () throws(DrillError) in
       try perform(event, bench, agent)
@@ -147,6 +164,7 @@ package struct QuorumMeasurement: Sendable {
       MonotonicClock.sleep(for: duration)
     case .handover: try agent.handOver(from: alpha, to: beta)
     case .stop: bench.agents[alpha.number].signal(SIGTERM)
+    case .failedProbe: try bench.services[alpha.number].fallSick()
     case .etcdAway: return try outlastEtcd(bench)
     case .leaderDies, .leaderHangs, .slowEtcd:
       guard let etcd else { return }
@@ -207,6 +225,17 @@ package struct QuorumMeasurement: Sendable {
     return usual + (event.movesInOrder ? .milliseconds(20) : .milliseconds(2500))
   }
 
+  private func comparison(of quorum: [Measurement], withPair pair: [Measurement]) -> Finding {
+    let medians = [quorum, pair].map { $0.map(\.outage).sorted()[runs / 2] }
+    return Finding(
+      subject: "the same in a pair",
+      measured: "outage \(medians[1].readable)",
+      budget: "a quorum takes 1.1 times as long at most",
+      passed: medians[0] <= medians[1].scaled(by: 1.1),
+      figures: ["medianMilliseconds": medians[1].milliseconds]
+    )
+  }
+
   private func finding(_ event: Event, _ all: [Measurement], beside others: [Measurement]) -> Finding {
     let outages = all.map(\.outage).sorted()
     let (median, worst) = (outages[outages.count / 2], outages[outages.count - 1])
@@ -238,7 +267,7 @@ extension QuorumMeasurement.Event {
     case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .etcdAway, .leaderDies, .leaderHangs,
       .slowEtcd:
       true
-    case .powerOff, .masterAlone, .oneWay, .twoDie, .handover, .stop: false
+    case .powerOff, .masterAlone, .oneWay, .twoDie, .handover, .stop, .failedProbe: false
     }
   }
 
@@ -246,21 +275,21 @@ extension QuorumMeasurement.Event {
   fileprivate var isOfPairs: Bool {
     switch self {
     case .powerOff, .masterAlone, .oneWay, .loss, .stop: true
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .twoDie, .handover, .etcdAway, .leaderDies,
-      .leaderHangs, .slowEtcd:
+    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .twoDie, .handover, .failedProbe, .etcdAway,
+      .leaderDies, .leaderHangs, .slowEtcd:
       false
     }
   }
 
-  fileprivate var movesInOrder: Bool { self == .handover || self == .stop }
+  fileprivate var movesInOrder: Bool { [.handover, .stop, .failedProbe].contains(self) }
 
   fileprivate func budget(_ timing: Timing) -> Duration {
     switch self {
     case .powerOff, .masterAlone, .oneWay: timing.detectionTime() + .milliseconds(20)
     // Without a majority nobody answers. Then the witness begins.
     case .twoDie: timing.interval * 5 + timing.detectionTime() * 3 + .seconds(1)
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .handover, .stop, .etcdAway, .leaderDies,
-      .leaderHangs, .slowEtcd:
+    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .handover, .stop, .failedProbe, .etcdAway,
+      .leaderDies, .leaderHangs, .slowEtcd:
       .milliseconds(3)
     }
   }

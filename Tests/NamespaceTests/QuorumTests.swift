@@ -8,7 +8,7 @@ extension BatonTests {
   struct QuorumTests {
     @Test(
       "However the network splits, one host answers, and never two",
-      arguments: [.masterAlone, .standbyAlone, .betweenBoth, .witnessReturns, .twoDie, .handover]
+      arguments: [.masterAlone, .standbyAlone, .betweenBoth, .witnessReturns, .twoDie, .handover, .failedProbe]
         as [QuorumMeasurement.Event]
     )
     func partitions(event: QuorumMeasurement.Event) throws { try live(through: event) }
