@@ -22,6 +22,17 @@ struct HostAddresses: ~Copyable, Sendable {
     let services = try HostServices()
     self.socket = socket
     self.services = services
+    warmUp()
+  }
+
+  /// Goes through an addition, and adds nothing. Swift's runtime searches for each generic type when it is first used, which would
+  /// make a standby's first takeover a millisecond longer.
+  private mutating func warmUp() {
+    let address = VirtualAddress(address: IPAddress(v4: 0), prefixLength: 8, interface: "lo")
+    _ = try? places(of: [address]).index(of: address)
+    routes.note(address, on: 0)
+    _ = routes.forget(address, on: 0)
+    _ = add([], lifetime: nil)
   }
 
   mutating func addresses() throws(Errno) -> [InstalledAddress] {

@@ -40,8 +40,8 @@ package final class LeaseGate: Sendable {
     var renewals: [LeaseGateSet: NetfilterBatch] = [:]
     /// What is guarded, as far as this value knows.
     var addresses = GuardedAddresses([])
-    /// The generation of nf_tables in which the gate was found to be in order, its own renewals included; nil when there is
-    /// none.
+    /// The generation of nf_tables in which the gate was found to be in order, its own renewals, openings and closings
+    /// included; nil when there is none.
     var generation: UInt32?
     /// Whether the last renewal has shown that this was still the generation.
     var isConfirmed = false
@@ -150,7 +150,7 @@ extension LeaseGate {
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func close(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
-    guard !addresses.isEmpty else { return }
+    guard addresses.contains(where: self.addresses.contains) else { return }
     var batch = changes.close(self.addresses, holding: addresses)
     try commit(&batch, .close)
   }
@@ -289,7 +289,9 @@ extension LeaseGate {
     do throws(NetfilterRefusal) {
       try state.withLock { state throws(NetfilterRefusal) in
         try state.socket.commit(&batch)
-        state.generation = nil
+        // These two always make a generation, and leave in order what was. A comparison would cost as much as all addresses.
+        let isCounted = operation == .open || operation == .close
+        (state.generation, state.isConfirmed) = (isCounted ? state.generation.map { $0 &+ 1 } : nil, false)
       }
     } catch {
       throw LeaseGateError(error, operation)

@@ -108,7 +108,7 @@ struct LeaseGateChanges {
         for set in table.addressSets where set.isHeld {
           let closed = addresses.content(of: set, holding: holding)
           add(closed, to: set, in: table, &batch)
-          change(table.keys(of: closed, in: set), of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+          change(table.keys(of: closed, in: set).map(\.bytes), of: set, in: table, NFT_MSG_DELSETELEM, &batch)
         }
       }
     }
@@ -248,7 +248,7 @@ extension LeaseGateChanges {
     in table: LeaseGateTable,
     _ batch: inout NetfilterBatch
   ) {
-    change(table.keys(of: addresses, in: set), of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
+    change(table.keys(of: addresses, in: set).map(\.bytes), of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
   }
 
   /// Takes all elements out of a set, if there are any.

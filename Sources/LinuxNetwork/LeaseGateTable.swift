@@ -106,12 +106,18 @@ enum LeaseGateTable: CaseIterable {
   }
 
   /// What stands in a set of this table for these addresses, each once.
-  func keys(of addresses: [VirtualAddress], in set: LeaseGateSet) -> [[UInt8]] {
+  func keys(of addresses: [VirtualAddress], in set: LeaseGateSet) -> Set<LeaseGateKey> {
     let family: IPAddress.Family = self == .ip6 ? .v6 : .v4
-    return addresses.filter { $0.address.family == family }
-      .compactMap { set.key(of: $0) }
-      .uniqued()
+    return Set(addresses.compactMap { $0.address.family == family ? set.key(of: $0).map(LeaseGateKey.init) : nil })
   }
+}
+
+/// An element of a set, as the kernel has it.
+struct LeaseGateKey: Hashable {
+  let bytes: [UInt8]
+
+  /// In one piece: thousands are compared between two heartbeats.
+  func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
 }
 
 /// One of the sets of a table.

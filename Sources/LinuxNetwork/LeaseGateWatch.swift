@@ -42,8 +42,8 @@ extension LeaseGate {
       guard try readMarks() == state.withLock({ $0.marks }) else { return false }
       for table in LeaseGateTable.allCases {
         for set in table.addressSets {
-          let wanted = Set(table.keys(of: addresses.content(of: set, holding: holding), in: set))
-          guard Set(try list(set, in: table).map(\.key)) == wanted else { return false }
+          let wanted = table.keys(of: addresses.content(of: set, holding: holding), in: set)
+          guard Set(try list(set, in: table).map { LeaseGateKey(bytes: $0.key) }) == wanted else { return false }
         }
       }
     } catch .notInstalled {
@@ -92,7 +92,7 @@ extension LeaseGate {
     var found: [VirtualAddress] = []
     for (table, set) in [(LeaseGateTable.ip, LeaseGateSet.guarded), (.ip6, .guarded), (.ip6, .guardedLink)] {
       do throws(LeaseGateError) {
-        let keys = Set(try list(set, in: table, of: LeaseGateChanges(name: other)).map(\.key))
+        let keys = Set(try list(set, in: table, of: LeaseGateChanges(name: other)).map { LeaseGateKey(bytes: $0.key) })
         // A link-local address counts together with its interface.
         found += addresses.filter { address in
           address.address.isLinkLocal == (set == .guardedLink)

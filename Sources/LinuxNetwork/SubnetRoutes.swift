@@ -55,7 +55,10 @@ struct SubnetRoutes {
 
   /// Notes that an address is held no longer; the route that is to go with it, if it was the last one that needed that.
   mutating func forget(_ address: VirtualAddress, on interface: Int32) -> SubnetRoute? {
-    guard let subnet = Subnet(of: address, on: interface), var way = ways[subnet] else { return nil }
+    // Taken out, so that its addresses are not copied for each one that goes.
+    guard let subnet = Subnet(of: address, on: interface), var way = ways.removeValue(forKey: subnet) else {
+      return nil
+    }
     way.addresses.remove(address.address)
     ways[subnet] = way.addresses.isEmpty ? nil : way
     return way.addresses.isEmpty && way.isNeeded == true ? SubnetRoute(subnet: subnet, source: nil) : nil

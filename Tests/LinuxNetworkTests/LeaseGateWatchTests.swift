@@ -33,6 +33,25 @@ extension KernelTests {
       #expect(stage.gate.isUndisturbed())
     }
 
+    @Test func itsOwnOpeningsAndClosingsDisturbNobodyAndHideNoOtherChange() throws {
+      try stage.gate.install(both)
+      try stage.gate.begin(for: GateStage.long)
+      let stranger = VirtualAddress(address: IPAddress(v4: 1), prefixLength: 32, interface: "eth0")
+      let changes = [
+        { try stage.gate.open([GateStage.v4], for: GateStage.long) }, { try stage.gate.close([GateStage.v6]) },
+        { try stage.gate.close([stranger]) },
+      ]
+      try changes[0]()
+      for (number, change) in changes.enumerated() {
+        #expect(try isIntact())
+        try change()
+        #expect(stage.gate.isUndisturbed())
+        try stage.pair.host.command("nft add table inet mine\(number)")
+        try change()
+        #expect(!stage.gate.isUndisturbed())
+      }
+    }
+
     @Test(
       arguments: [
         "flush ruleset", "delete table arp baton", "flush table ip baton", "flush table ip6 baton",
