@@ -59,8 +59,8 @@ extension ConfigurationReport {
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
     let who = isMixed ? " for " + available.joined(separator: ", ") : ""
     let line = "available\(who): in a split network each side with a live host answers, so there may be two masters"
-    return (configuration.settings.hasQuorum ? majorityLines + pacingLines : [])
-      + (available.isEmpty ? [] : [(isMixed ? "            " : "Safety      ") + line])
+    return (configuration.settings.hasQuorum ? majorityLines : [])
+      + (available.isEmpty ? [] : [(isMixed ? "            " : "Safety      ") + line]) + pacingLines
   }
 
   /// What many groups add to the time of a failover.

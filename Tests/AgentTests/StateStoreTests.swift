@@ -45,6 +45,22 @@ struct StateStoreTests {
     #expect(written.all.last?.terms == ["web": 8] && written.all.last?.longestIntervalMicroseconds == 2_000_000)
   }
 
+  @Test func `the terms of thousands of groups that move in turns are written once`() {
+    var settings = DriverStage.settings()
+    settings.groups += (1...1000).map { [first = settings.groups[0]] number in
+      var group = first
+      group.name += "\(number)"
+      return group
+    }
+    store.configure(settings)
+    for group in settings.groups {
+      store.keepTerm(9, of: WireID(name: group.name))
+      loop.advanceTime(by: .milliseconds(1))
+    }
+    loop.advanceTime(by: .seconds(2))
+    #expect(written.all.map(\.terms.count) == [1, 1, 1001])
+  }
+
   @Test func `maintenance is written at once, with all that waited`() {
     store.keepTerm(6, of: Self.web)
     let until = Timestamp(milliseconds: 1_800_000_000_000)

@@ -29,13 +29,7 @@ struct ManyGroupsTests {
 
   @Test("What the kernel answers for many groups at once is one change of the gate and one round of heartbeats")
   func together() throws {
-    var many = try settings()
-    let group = many.groups[0]
-    many.groups = (0..<40).map { number in
-      var group = group
-      group.name = "web\(number)"
-      return group
-    }
+    let many = try many(40)
     var dice = Dice(seed: 1)
     var now = Instant(nanoseconds: 1_000_000_000)
     var node = Node(settings: many, bootID: 7, at: now)
@@ -64,13 +58,46 @@ struct ManyGroupsTests {
   func pacing() throws {
     var pacer = Pacer()
     let now = Instant(nanoseconds: 1_000_000_000)
-    let slots = (0..<1000).map { _ in pacer.reserve(at: now) }
+    let slots = (0..<1000).map { _ in pacer.reserve(.takeover, .quorum, at: now) }
     let batches = Dictionary(grouping: slots) { $0 }.mapValues(\.count)
     #expect(batches[now] == 100)
     #expect(batches.filter { $0.key != now }.values.max() == 25)
     let last = try #require(slots.max())
-    #expect(last <= now + Pacer.delay(ofGroups: 1000))
-    #expect(pacer.reserve(at: last) == last)
+    #expect(last <= now + Pacer.delay(of: .takeover, Array(repeating: .quorum, count: 1000)))
+    #expect(pacer.reserve(.takeover, .quorum, at: last) == last)
+  }
+
+  @Test(
+    "Past a thousand groups a turn looks at a thousand, and takes over 500",
+    arguments: [(1000, 1000), (1500, 500)]
+  )
+  func turns(count: Int, most: Int) throws {
+    var dice = Dice(seed: 1)
+    var now = Instant(nanoseconds: 1_000_000_000)
+    var node = Node(settings: try many(count), bootID: 7, at: now)
+    var answers = self.answers(node.handle(.start, at: now, using: &dice))
+    let end = now + node.timing.detectionTime() + node.settings.pacing + .milliseconds(10)
+    var batches: [Int] = []
+    for _ in 0..<200 where now < end {
+      _ = node.handle(answers, at: now, using: &dice)
+      now = min(max(now, node.nextDeadline ?? end), end)
+      answers = self.answers(node.handle(.timer, at: now, using: &dice))
+      if !answers.isEmpty, batches.isEmpty { #expect(node.groups.count { $0.publicState != .initial } == 1000) }
+      if !answers.isEmpty { batches.append(answers.count) }
+    }
+    #expect(batches.max() == most)
+    #expect(batches.reduce(0, +) == count)
+  }
+
+  private func many(_ count: Int) throws -> Settings {
+    var many = try settings()
+    let group = many.groups[0]
+    many.groups = (0..<count).map { number in
+      var group = group
+      group.name = "web\(number)"
+      return group
+    }
+    return many
   }
 
   private func answers(_ effects: [Effect]) -> [Input] {

@@ -23,6 +23,9 @@ final class StateStore: Sendable {
   /// Many terms change together when many groups move; they are written once.
   private let debouncer: Debouncer
   private static let delay: TimeAmount = .milliseconds(50)
+  /// Thousands move in turns, and their file takes longer to write than a turn lasts.
+  private let slowDebouncer: Debouncer
+  private static let manyGroups = 1000
   /// A disk that is full may have room again.
   private let retry: Debouncer
   static let retryDelay: TimeAmount = .seconds(5)
@@ -33,6 +36,7 @@ final class StateStore: Sendable {
     self.write = write
     state = .makeBoxSendingValue(State(file: file), eventLoop: eventLoop)
     debouncer = Debouncer(Self.delay, on: eventLoop)
+    slowDebouncer = Debouncer(.seconds(2), on: eventLoop)
     retry = Debouncer(Self.retryDelay, on: eventLoop)
   }
 
@@ -49,7 +53,7 @@ final class StateStore: Sendable {
 
   /// Keeps the highest term known of a group.
   func keepTerm(_ term: UInt64, of group: WireID) {
-    change(at: .soon) { state in
+    change(at: .afterMoves) { state in
       guard let name = state.groups[group], term > state.file.terms[name] ?? 0 else { return false }
       state.file.terms[name] = term
       return true
@@ -108,7 +112,7 @@ final class StateStore: Sendable {
     }
   }
 
-  private enum Moment { case now, soon }
+  private enum Moment { case now, soon, afterMoves }
 
   /// - Parameter change: Changes the file; whether it did.
   private func change(at moment: Moment, _ change: @escaping @Sendable (inout State) -> Bool) {
@@ -117,7 +121,9 @@ final class StateStore: Sendable {
       state.value.isChanged = true
       switch moment {
       case .now: writeIfChanged()
-      case .soon: debouncer.schedule { [self] in writeIfChanged() }
+      case .afterMoves where state.value.groups.count > Self.manyGroups:
+        slowDebouncer.schedule { [self] in writeIfChanged() }
+      case .soon, .afterMoves: debouncer.schedule { [self] in writeIfChanged() }
       }
     }
   }

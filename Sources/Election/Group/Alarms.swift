@@ -21,8 +21,10 @@ package enum Alarm: Hashable, Codable, Sendable {
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
   // For an operator.
   case request
-  // As a voter, and behind other groups that need votes.
-  case vote, slot
+  // As a voter.
+  case vote
+  // Behind many other groups.
+  case slot, turn
   // For the journal.
   case vacancy
 }

@@ -28,6 +28,8 @@ package struct Context: Sendable {
   package var roundTrip: Duration
   /// How long it takes to ask about all groups and to read the answers. Whoever asks again sooner only makes them wait longer.
   package var speakingTime: Duration
+  /// How long a group may have to wait for others to move first.
+  package var pacing: Duration
   /// When this node's lease ends; now, if it has none.
   package var leaseEnds: Instant
   /// Whether the kernel closes a gate when this node may not answer.

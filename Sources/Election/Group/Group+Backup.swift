@@ -55,7 +55,7 @@ extension Group {
     // While a successor has our release, the group is on its way.
     guard handover?.phase != .release else { return false }
     if let end = context.drainingUntil, wait(for: .draining, until: end, context) { return false }
-    let delay = context.timing.rankDelay + context.roundTrip * 2 + (ballot(context)?.pacing ?? .zero)
+    let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.
     let better = betterNodes(context)
     // For as long as this node could not take over itself, it has not waited for anybody.
@@ -91,6 +91,8 @@ extension Group {
       dropPermits(&outbox)
       return false
     }
+    // One that needs votes waits when it asks for them.
+    if !needsMajority, !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
     return promote(
       term: terms.next,
       because: takeoverReason(context),

@@ -39,7 +39,7 @@ extension Group {
       if isNoted { return }
       start = since
     }
-    let end = start + max(Self.vacancy, context.timing.detectionTime() * 2)
+    let end = start + max(Self.vacancy, context.timing.detectionTime() * 2) + context.pacing
     tenure = .vacant(since: start, isNoted: context.now >= end)
     if context.now >= end { return outbox.journal(.vacant(group: settings.name, for: context.now - start)) }
     // One that can take the group looks at it often enough.

@@ -37,7 +37,7 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) -> Bool {
-    if cause != .operator, waitForSlot(context, &outbox) { return false }
+    if cause != .operator, waitForSlot(of: .handover, context, &outbox) { return false }
     let patience = settings.hooks[.beforePromote]?.timeout ?? .zero
     begin(Handover(.offer, with: successor, cause: cause, patience: patience, context), context, &outbox)
     // What the node answered to an earlier offer is no answer to this one.

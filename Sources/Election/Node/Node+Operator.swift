@@ -31,7 +31,8 @@ extension Node {
   mutating func leave(_ turn: inout Turn) {
     guard !isLeaving else { return }
     let patience = groups.map(\.settings.hookPatience).max() ?? .zero
-    departure = .under(deadline: turn.now + Self.leaveTime + patience)
+    let pacing = Pacer.delay(of: .handover, settings.groups.map(\.safety))
+    departure = .under(deadline: turn.now + Self.leaveTime + patience + pacing)
     updateAll(&turn)
   }
 

@@ -14,7 +14,7 @@ extension Node {
   var speakingTime: Duration {
     let usual = Duration.microseconds(30) * (groups.count * sessions.count)
     guard directory.pacing > .zero else { return usual }
-    // A slow host falls behind with so many votes, which its answers show. More of them would keep it from catching up.
+    // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching up.
     return max(usual, min(askingPause, timing.interval))
   }
 

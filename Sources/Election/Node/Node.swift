@@ -245,6 +245,7 @@ package struct Node: Hashable, Codable, Sendable {
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
       speakingTime: speakingTime,
+      pacing: directory.pacing,
       leaseEnds: lease.ends ?? now,
       isGated: settings.isGated,
       kernelPatience: timing.kernelPatience(forAddresses: directory.addressCount),
@@ -268,16 +269,21 @@ package struct Node: Hashable, Codable, Sendable {
     if let index = index(of: id) { update([index], &turn, change) }
   }
 
-  /// Changes the facts of several groups and lets each conclude.
+  /// Changes the facts of several groups and lets each conclude. Of thousands most do so in later turns, so that heartbeats are sent and
+  /// read in between.
   mutating func update(
     _ indices: some Sequence<Int>,
     _ turn: inout Turn,
     _ change: (inout Group, Context, inout Outbox) -> Void = { _, _, _ in }
   ) {
     let context = context(at: turn.now)
-    for index in indices {
+    for (count, index) in indices.enumerated() {
       change(&groups[index], context, &turn.outbox)
-      groups[index].evaluate(context, &turn.outbox)
+      if count < Pacer.mostAtOnce {
+        groups[index].evaluate(context, &turn.outbox)
+      } else {
+        groups[index].waitForTurn(context)
+      }
       recount(index, &turn)
       if turn.outbox.isDirty { turn.changed.append(index) }
       turn.outbox.isDirty = false

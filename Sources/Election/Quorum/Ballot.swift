@@ -40,8 +40,6 @@ package struct Ballot: Hashable, Sendable {
   package let leaseEnds: [Instant?]
   /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
   let mandate: Instant?
-  /// How long a group may have to wait for others to move first.
-  let pacing: Duration
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?
@@ -159,7 +157,7 @@ extension Group {
       return false
     }
     // What is handed over has waited for its slot on the old master.
-    if permits.claimedAt == nil, offerer(context) == nil, waitForSlot(context, &outbox) { return false }
+    if permits.claimedAt == nil, offerer(context) == nil, waitForSlot(of: .takeover, context, &outbox) { return false }
     permits.withdrawnUntil = nil
     let start = permits.claimedAt ?? (handover?.phase == .ready ? handover?.since : nil) ?? context.now
     if permits.claimedAt == nil {

@@ -35,7 +35,6 @@ extension Node {
       answered: answered,
       leaseEnds: leaseEnds,
       mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
-      pacing: directory.pacing,
       arbiterVotes: settings.arbiterVotes,
       arbiterLease: arbiterLease
     )
