@@ -26,6 +26,9 @@ package struct QuorumMeasurement: Sendable {
     case leaderHangs = "the standby's host loses power, then etcd's leader hangs"
     case slowEtcd = "the standby's host loses power, and etcd takes up to 30 ms for each step"
 
+    /// Its word on the command line, such as `power-off`.
+    package var name: String { "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : "\($0)" }.joined() }
+
     /// What a cluster with a witness can go through.
     package static let ofWitness = allCases.filter { ![.etcdAway, .leaderDies, .leaderHangs, .slowEtcd].contains($0) }
   }

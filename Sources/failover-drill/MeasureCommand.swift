@@ -8,6 +8,16 @@ import Glibc
 extension ServiceMeasurement.Part: ExpressibleByArgument {}
 extension VRRPForm: ExpressibleByArgument {}
 
+extension QuorumMeasurement.Event: ExpressibleByArgument {
+  package init?(argument: String) {
+    guard let event = Self.allCases.first(where: { $0.name == argument }) else { return nil }
+    self = event
+  }
+
+  package static var allValueStrings: [String] { allCases.map(\.name) }
+  package static var allValueDescriptions: [String: String] { [:] }
+}
+
 /// `failover-drill measure lease`: what the lease costs; `measure probes`: what many probes do; `measure services`: what
 /// probes make of real servers; `measure flood`: what floods of worthless datagrams do; `measure scale`: how many groups and
 /// addresses are borne.
@@ -81,6 +91,9 @@ struct MeasureCommand: ParsableCommand {
 
   @Option(help: "With services, quorum and vrrp: how often each event is measured.")
   var runs = 11
+
+  @Option(name: .customLong("event"), help: "With quorum: what happens; may be repeated. All events unless given.")
+  var events: [QuorumMeasurement.Event] = []
 
   @Option(help: "With quorum: have so many members of etcd in place of the witness, 1 or 3.")
   var etcd: Int?
@@ -214,6 +227,11 @@ struct MeasureCommand: ParsableCommand {
         measurement.etcd?.onLoss = "drop"
       }
     }
+    if let odd = events.first(where: { !measurement.events.contains($0) }) {
+      let known = measurement.events.map(\.name).joined(separator: ", ")
+      throw DrillError("measure", odd.name, "with these options there is only \(known); see --etcd")
+    }
+    if !events.isEmpty { measurement.events = events }
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
