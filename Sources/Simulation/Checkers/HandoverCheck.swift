@@ -11,6 +11,7 @@
 //   new configuration, another operator; or its timers are late;
 // - its kernel refused to add addresses or to open the gate, or its hook a promotion; but not that a removal was refused;
 // - another host was master meanwhile: what becomes of it then is no matter of this handover;
+// - the arbiter, whose vote it may need, is in trouble or has just been;
 // - the next handover has begun, and is judged by itself;
 // - a majority is needed only now, since the last of the nodes has just come, and too many of them have just begun to have a vote.
 
@@ -171,7 +172,9 @@ final class HandoverCheck {
     let verdict = world.plan.hasProbes ? (world.plan.probeInterval * 5).nanoseconds : 0
     let isLate = state.lastUnattended >= began - doubt || !state.isPrompt
     let isWell = state.services[group].allSatisfy { $0.state == .well && $0.seen.isEmpty }
-    if world.plan.arbiterLoss != nil, world.arbiter.troubledAt + Arbiter.recovery.nanoseconds >= began { return true }
+    let isTroubled =
+      !world.arbiter.isWell(at: world.now) || world.arbiter.troubledAt + Arbiter.recovery.nanoseconds >= began
+    if world.plan.arbiterLoss != nil, isTroubled { return true }
     if world.plan.hasQuorum, !hasMajorityOfVoters(world) { return true }
     return touchedAt[host] >= began - verdict || refusedAt[host] >= began || isLate || !isWell
       || attempts[Place(host: host, group: group)]?.since != began || state.linksDown.contains("eth0")
