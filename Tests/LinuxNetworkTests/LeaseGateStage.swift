@@ -94,7 +94,8 @@ final class Talk: Sendable {
     let milliseconds = Int32(
       patience.components.seconds * 1_000 + patience.components.attoseconds / 1_000_000_000_000_000
     )
-    guard poll(&watched, 1, milliseconds) == 1 else { return nil }
+    // A time that is over already would mean for ever.
+    guard poll(&watched, 1, max(milliseconds, 0)) == 1 else { return nil }
     var number = 0
     let count = withUnsafeMutableBytes(of: &number) { recv(server.number, $0.baseAddress, $0.count, 0) }
     return count == MemoryLayout<Int>.size ? number : nil

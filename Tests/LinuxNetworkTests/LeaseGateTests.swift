@@ -199,7 +199,7 @@ private final class Connection {
   private func receive(_ number: Int32, _ patience: Duration) -> UInt8? {
     var watched = pollfd(fd: number, events: Int16(POLLIN), revents: 0)
     let milliseconds = patience.components.seconds * 1_000 + patience.components.attoseconds / 1_000_000_000_000_000
-    guard poll(&watched, 1, Int32(milliseconds)) == 1 else { return nil }
+    guard poll(&watched, 1, Int32(max(milliseconds, 0))) == 1 else { return nil }
     var byte: UInt8 = 0
     return read(number, &byte, 1) == 1 ? byte : nil
   }
