@@ -37,6 +37,8 @@ package struct QuorumMeasurement: Sendable {
   package var events = Event.ofWitness
   /// The etcd cluster that takes the place of the witness.
   package var etcd: EtcdPlan?
+  /// Whether to measure as well what etcd costs while nothing happens.
+  package var measuresRest = false
   package var interval = Settings.defaultInterval
   package var runs = 5
   /// How long frames are lost, and etcd is away.
@@ -61,7 +63,7 @@ package struct QuorumMeasurement: Sendable {
         findings.append(comparison(of: measured, withPair: try measure(event, agent, hosts: 2, workspace)))
       }
     }
-    if etcd != nil {
+    if measuresRest {
       narrate("quorum: \(duration.readable) of rest, with etcd and with a witness")
       findings.append(try costAtRest(workspace))
     }

@@ -222,6 +222,7 @@ struct MeasureCommand: ParsableCommand {
         etcd > 1 || ![.leaderDies, .leaderHangs].contains($0)
       }
       measurement.etcd = EtcdPlan(members: etcd, speaksTLS: tls)
+      measurement.measuresRest = events.isEmpty
       if dropsWithoutEtcd {
         measurement.events = [.powerOff, .masterAlone, .handover, .stop, .etcdAway]
         measurement.etcd?.onLoss = "drop"

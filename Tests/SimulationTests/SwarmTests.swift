@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Simulated swarm")
 struct SwarmTests {
-  /// How many seeds each part runs; all of them take less than a minute. `make sim` runs many more.
+  /// How many seeds each part runs; all of them take a few minutes. `make sim` runs many more.
   private static let seeds: UInt64 = 64
 
   @Test("no history breaks a promise", arguments: 0..<8 as Range<UInt64>)
