@@ -60,8 +60,16 @@ final class Services: Sendable {
   private let recorder: Recorder
   let flights: FlightFiles
 
-  /// - Parameter state: What an earlier incarnation left.
-  init(_ state: StateFile, stateDirectory: String, logger: Logger, threads: ServiceThreads = ServiceThreads()) {
+  /// - Parameters:
+  ///   - state: What an earlier incarnation left.
+  ///   - signOfLife: How often the agent marks on disk that it is alive.
+  init(
+    _ state: StateFile,
+    stateDirectory: String,
+    logger: Logger,
+    threads: ServiceThreads = ServiceThreads(),
+    signOfLife: TimeAmount = JournalService.signOfLife
+  ) {
     eventLoop = threads.control
     recorder = Recorder(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
     let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [recorder] problem in
@@ -81,7 +89,7 @@ final class Services: Sendable {
     flights = FlightFiles(stateDirectory: stateDirectory, journal)
     router = RequestRouter(status, journal, watchers, flights, balancing, on: eventLoop)
     journal.follow(watchers.publish)
-    journal.begin()
+    journal.begin(signOfLife: signOfLife)
   }
 
   /// Learns which groups there are, and their hooks and addresses.

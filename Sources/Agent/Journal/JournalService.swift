@@ -37,10 +37,10 @@ final class JournalService: Sendable {
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
   }
 
-  /// Begins with how the agent before this one ended, and gives signs of life from then on.
-  func begin() {
+  /// Begins with how the agent before this one ended, and gives signs of life so often from then on.
+  func begin(signOfLife: TimeAmount) {
     archive.findFormerRun { [self] in note(.started(version: "\(Version.current)", after: $0)) }
-    eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.signOfLife) { [self] _ in
+    eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: signOfLife) { [self] _ in
       noteClock()
       if !state.value.hasLeft { archive.markAlive() }
     }

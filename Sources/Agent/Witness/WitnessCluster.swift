@@ -37,7 +37,14 @@ final class WitnessCluster {
     let directories = [commons.options.runtimeDirectory, commons.options.stateDirectory, runtime, state]
     claim = try HostClaim(settings, directories: directories, logger)
     let memory = StateFile.remembered(in: state, logger)
-    let services = Services(memory, stateDirectory: state, logger: logger, threads: commons.threads)
+    // It answers for nothing, and its disk may be a memory card that fifty clusters share.
+    let services = Services(
+      memory,
+      stateDirectory: state,
+      logger: logger,
+      threads: commons.threads,
+      signOfLife: .minutes(1)
+    )
     services.configure(settings)
     self.services = services
     server = try ControlServer.start(
