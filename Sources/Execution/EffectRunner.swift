@@ -45,6 +45,8 @@ package struct EffectRunner: Sendable {
     switch effect {
     case .limit(let until): limit = until
     case .send, .advertise: if let limit, now >= limit { noteLoss(.expired) }
+    // The guardian has not heard of the renewal in time. It has closed the gate, and told the peers that this agent is gone.
+    case .beat: if let limit, now >= limit + Timing.kernelTick { noteLoss(.expired) }
     default: break
     }
     return loss != nil && effect.isUnderLease ? .leaveOut(effect) : .carryOut(effect)

@@ -81,6 +81,14 @@ struct EffectRunnerTests {
     #expect(loss == .expired)
   }
 
+  @Test("a lease that was renewed in time is lost when the guardian hears of that too late", arguments: [false, true])
+  func lateBeat(isLate: Bool) {
+    let time = isLate ? Self.end + Timing.kernelTick : Self.late
+    let (done, loss) = run([(Self.limit, Self.start), (Self.renew, Self.start), (Self.beat, time)])
+    #expect(done == [Self.limit, Self.renew, Self.beat])
+    #expect(loss == (isLate ? .expired : nil))
+  }
+
   @Test("an agent that has given everything up may say so, however late it is")
   func withoutLease() {
     let (done, loss) = run([(Self.close, Self.late), (Self.send, Self.late)])
