@@ -65,6 +65,20 @@ struct ElectorateTests {
   }
 
   @Test(arguments: [false, true])
+  func `voters are named as missing only where the rest is no majority`(isAlone: Bool) throws {
+    var node = try LoneNode(settings { ($0.nodes, $0.hasQuorum) = (3, true) })
+    _ = node.handle(.start)
+    var voter = record
+    (voter.votes, voter.grants) = (true, true)
+    for _ in 0..<50 { node.hear([voter]) }
+    let effects = isAlone ? node.run(for: .seconds(1)) : node.handle(.leaseLost(.mandateExpired))
+    let reasons = effects.compactMap { effect -> Reason? in
+      if case .journal(.transition(_, .master, _, _, let reason)) = effect { reason } else { nil }
+    }
+    #expect(reasons == [.noMajority(missing: isAlone ? ["b", "c"] : [], of: 3)])
+  }
+
+  @Test(arguments: [false, true])
   func `a promise stays with its node when a reload changes the places of the nodes`(isMaster: Bool) throws {
     var settings = try settings { ($0.nodes, $0.hasQuorum) = (4, true) }
     settings.groups[0].preempt = false

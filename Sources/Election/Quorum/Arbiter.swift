@@ -121,7 +121,7 @@ extension Node {
     guard groups[index].needsLease, groups[index].needsMajority,
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true
     else { return }
-    let reason = noMajority(at: turn.now)
+    let reason = noMajority(at: turn.now, groups[index].support(of: settings.here))
     update([index], &turn) { group, _, outbox in group.stepDown(because: reason, &outbox) }
   }
 

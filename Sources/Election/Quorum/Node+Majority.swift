@@ -149,8 +149,11 @@ extension Node {
     let missing = sessions.filter {
       ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
     }
-    let names = missing.map { directory.members.names[$0.node] } + (settings.arbiter == nil ? [] : ["the arbiter"])
-    return .noMajority(missing: names, of: settings.nodes.count + (settings.arbiter == nil ? 0 : 1))
+    let names = (missing.map(\.node) + (hasOtherVoters ? [settings.here] : [])).map { directory.members.names[$0] }
+    let arbiter = settings.arbiter == nil ? [] : ["the arbiter"]
+    // Where the rest is a majority, this host was late with their answers. A witness that nobody asked is not to blame for that.
+    let isDenied = settings.nodes.count - names.count < settings.majority
+    return .noMajority(missing: isDenied ? names + arbiter : [], of: settings.nodes.count + arbiter.count)
   }
 
   // MARK: Asking
