@@ -155,6 +155,16 @@ extension LeaseGate {
     try commit(&batch, .close)
   }
 
+  /// The same for all addresses, in a tenth of the time that it takes to name thousands.
+  ///
+  /// - Throws: `notInstalled`, `refused`.
+  package func closeAll() throws(LeaseGateError) {
+    var batch = changes.closeAll()
+    try commit(&batch, .close)
+    // Where nothing was open, the kernel has made no generation.
+    state.withLock { $0.generation = nil }
+  }
+
   /// Ends the lease, if there is one, and with that closes the gate for all addresses at once. Needs to know nothing but
   /// the gate's name, so any process may do it in another's place. Nothing to do where the gate is not installed.
   ///

@@ -59,7 +59,7 @@ struct LeaseGateChanges {
   func begin(milliseconds: UInt64) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
-        for set in table.addressSets where set.isHeld { clear(set, in: table, &batch) }
+        clearHeld(in: table, &batch)
         clear(.lease, in: table, &batch)
         add(.lease, table, milliseconds, &batch)
       }
@@ -111,6 +111,13 @@ struct LeaseGateChanges {
           change(table.keys(of: closed, in: set).map(\.bytes), of: set, in: table, NFT_MSG_DELSETELEM, &batch)
         }
       }
+    }
+  }
+
+  /// Holds nothing any more.
+  func closeAll() -> NetfilterBatch {
+    .transaction { batch in
+      for table in LeaseGateTable.allCases { clearHeld(in: table, &batch) }
     }
   }
 
@@ -254,6 +261,10 @@ extension LeaseGateChanges {
   /// Takes all elements out of a set, if there are any.
   private func clear(_ set: LeaseGateSet, in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
     batch.add(NFT_MSG_DELSETELEM, family: table.family) { put(set, into: &$0) }
+  }
+
+  private func clearHeld(in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
+    for set in table.addressSets where set.isHeld { clear(set, in: table, &batch) }
   }
 
   /// - Parameter milliseconds: The time of elements that are added; nil for ever.

@@ -65,6 +65,37 @@ struct HostLeaseTests {
   }
 
   @Test(.enabled(if: geteuid() == 0, "needs root"))
+  func `many addresses are opened a portion with each heartbeat, and none that was given up meanwhile`() throws {
+    let gate = try Self.gateOfItsOwn()
+    var settings = DriverStage.settings()
+    let all = (1...700).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
+    settings.groups[0].virtualAddresses = all
+    let lease = HostLease(settings, journal, timePerAddress: .seconds(10)) { _ throws(LeaseGateError) in gate }
+    let until = BootClock.now + .seconds(600)
+    let counts = { () throws in
+      try (0..<3).map { _ in
+        defer { #expect(lease.look() == nil) }
+        return try gate.held().count
+      }
+    }
+    #expect(lease.begin(until: until) == nil)
+    #expect(lease.open(all, until: until) == nil)
+    #expect(try counts() == [256, 512, 700])
+    lease.close(all)
+    #expect(try counts() == [0, 0, 0])
+
+    #expect(lease.open(all, until: until) == nil)
+    lease.close(Array(all[200..<600]))
+    #expect(try counts() == [200, 300, 300])
+
+    // What waits belongs to its lease.
+    lease.close(all)
+    #expect(lease.open(all, until: until) == nil)
+    #expect(lease.begin(until: until) == nil)
+    #expect(try counts() == [0, 0, 0])
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "needs root"))
   func `a gate that somebody removed is put back as it was, and noted`() throws {
     let gate = try Self.gateOfItsOwn()
     let lease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }

@@ -33,12 +33,15 @@ final class HostLease {
   private let gate: LeaseGate?
   private var others: OtherGates?
   private let journal: JournalService
+  private let timePerAddress: Duration
   /// What the configuration says, less what the host has by itself, from which nobody is to be cut off.
   private var guarded: GuardedAddresses { configured.without(spared) }
   private var configured = GuardedAddresses([])
   private var spared: Set<VirtualAddress> = []
   /// What is open while the lease lives.
   private var held: Set<VirtualAddress> = []
+  /// What is to be opened with the next heartbeats, since it was too much for one change.
+  private var waiting: [VirtualAddress] = []
   /// When the lease ends, as it was last begun or renewed; nil before that.
   private var ends: Instant?
   /// When the mandate ends; nil while nothing has needed one.
@@ -48,13 +51,17 @@ final class HostLease {
 
   /// Puts the gate up, closed, if the configuration wants one and the kernel has it.
   ///
-  /// - Parameter open: Opens the kernel's tables.
+  /// - Parameters:
+  ///   - timePerAddress: How much of the lease must be left for each address that is opened at once. A slow host takes a tenth of the
+  ///     default, and may have to ask thrice.
+  ///   - open: Opens the kernel's tables.
   init(
     _ settings: Settings,
     _ journal: JournalService,
+    timePerAddress: Duration = .microseconds(50),
     open: ((String) throws(LeaseGateError) -> LeaseGate) = { name throws(LeaseGateError) in try LeaseGate(name: name) }
   ) {
-    self.journal = journal
+    (self.journal, self.timePerAddress) = (journal, timePerAddress)
     guard settings.isGated else {
       (state, gate) = (.off, nil)
       return
@@ -75,7 +82,7 @@ final class HostLease {
 
   /// Begins a lease with nothing held; nil when that was done in time.
   func begin(until: Instant) -> LeaseLoss? {
-    (held, ends) = ([], nil)
+    (held, waiting, ends) = ([], [], nil)
     return attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.begin(for: time) }
   }
 
@@ -97,19 +104,27 @@ final class HostLease {
     attemptMandate(until: until) { (gate, time) throws(LeaseGateError) in try gate.renewMandate(for: time) }
   }
 
-  /// Opens the gate; nil when the lease was still alive.
+  /// Opens the gate; nil when the lease was still alive. Of thousands of addresses as many are opened as the lease has time for, and
+  /// the others by `look`.
   func open(_ addresses: [VirtualAddress], until: Instant) -> LeaseLoss? {
-    let loss = attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.open(addresses, for: time) }
-    if loss == nil { held.formUnion(addresses) }
+    let count = gate == nil ? .max : max(Self.few, Int((until - BootClock.now) / timePerAddress))
+    let portion = Array(addresses.prefix(count))
+    waiting += addresses.dropFirst(portion.count)
+    let loss = attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.open(portion, for: time) }
+    if loss == nil { held.formUnion(portion) }
     return loss
   }
+
+  /// So many addresses take the kernel no time to speak of.
+  private static let few = 256
 
   /// Closes the gate.
   func close(_ addresses: [VirtualAddress]) {
     held.subtract(addresses)
+    if !waiting.isEmpty { waiting = Array(Set(waiting).subtracting(addresses)) }
     guard let gate else { return }
     do throws(LeaseGateError) {
-      try gate.close(addresses)
+      if held.isEmpty, addresses.count > Self.few { try gate.closeAll() } else { try gate.close(addresses) }
     } catch .notInstalled {
       // The addresses go, and the next renewal or beginning puts the gate up again.
     } catch {
@@ -138,12 +153,12 @@ final class HostLease {
   private func guardAnew(until: Instant?) -> LeaseLoss? {
     let guarded = guarded
     if let until {
-      held.formIntersection(guarded.all)
+      (held, waiting) = (held.union(waiting).intersection(guarded.all), [])
       return attempt(until: until) { [held] (gate, time) throws(LeaseGateError) in
         try gate.update(guarded, holding: Array(held), for: time)
       }
     }
-    held = []
+    (held, waiting) = ([], [])
     do throws(LeaseGateError) {
       try gate?.install(guarded)
       return nil
@@ -163,9 +178,10 @@ final class HostLease {
 
   // MARK: What others do to the gate
 
-  /// Looks whether somebody else has changed the gate, and puts it back as it should be. To be called with each heartbeat: it
-  /// costs next to nothing while nobody changes any rules.
+  /// Brings the gate to what it should be: opens more of what waits, or puts back what somebody else has changed. To be called with
+  /// each heartbeat: it costs next to nothing while nobody changes any rules.
   func look() -> LeaseLoss? {
+    if !waiting.isEmpty, let ends { return open(exchange(&waiting, with: []), until: ends) }
     guard let gate, !gate.isUndisturbed() else { return nil }
     let begun = BootClock.now
     guard begun >= nextComparison,
@@ -221,7 +237,7 @@ final class HostLease {
   ) -> LeaseLoss? {
     let loss = move(\.ends, to: until, operation)
     // Nothing of it may be put back.
-    if loss != nil { held = [] }
+    if loss != nil { (held, waiting) = ([], []) }
     return loss
   }
 
