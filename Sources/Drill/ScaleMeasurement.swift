@@ -53,14 +53,20 @@ package struct ScaleMeasurement: Sendable {
 
   package init(agent: Baton) { self.agent = agent }
 
-  /// Measures each load in a fresh lab.
+  /// Measures each load in a fresh lab. One that the pair does not bear is a miss, and the others are measured all the same.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for load in loads {
       narrate("scale: \(load.title), \(duration.readable) of rest")
       let lab = try Lab(workspace: workspace, size: hasWitness ? 3 : 2)
       defer { lab.tearDown() }
-      findings += try measure(load, in: lab)
+      do throws(DrillError) {
+        findings += try measure(load, in: lab)
+      } catch {
+        narrate("\(error)")
+        let headline = String("\(error)".prefix { $0 != "\n" })
+        findings.append(Finding(subject: load.title, measured: headline, budget: "comes to rest", passed: false))
+      }
     }
     return findings
   }

@@ -32,7 +32,7 @@ extension BatonTests {
       var measurement = ScaleMeasurement(agent: try Baton(directory: BatonTests.programs))
       (measurement.loads, measurement.hasWitness) = ([.init(groups: 200)], true)
       (measurement.interval, measurement.duration) = (.seconds(1), .seconds(2))
-      // It throws where the addresses do not come.
+      // It is a miss where the addresses do not come.
       for finding in try measurement.run(workspace: workspace, narrate: { _ in }) {
         #expect(finding.passed != false, "\(finding.subject): \(finding.measured)")
       }
