@@ -155,7 +155,7 @@ extension LeaseGate {
     try commit(&batch, .close)
   }
 
-  /// The same for all addresses, in a tenth of the time that it takes to name thousands.
+  /// The same for all addresses, without the time that it takes to name thousands.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func closeAll() throws(LeaseGateError) {
