@@ -14,15 +14,17 @@ package struct Attention: Hashable, Sendable {
 
   /// Takes a look before more is sent.
   ///
-  /// - Parameter isDrained: Whether everything that was sent has been read.
+  /// - Parameters:
+  ///   - isDrained: Whether everything that was sent has been read.
+  ///   - addresses: How many the other end may be removing just now, for a millisecond each.
   /// - Returns: Whether patience is at an end, and the other end to be replaced. It is asked for once each time.
-  package mutating func isLost(isDrained: Bool, at now: Instant) -> Bool {
+  package mutating func isLost(isDrained: Bool, addresses: Int = 0, at now: Instant) -> Bool {
     guard !isDrained else {
       unreadSince = nil
       return false
     }
     let since = unreadSince ?? now
-    let isLost = now - since > Self.patience
+    let isLost = now - since > Self.patience + .milliseconds(addresses)
     unreadSince = isLost ? now : since
     return isLost
   }

@@ -350,6 +350,15 @@ struct AttentionTests {
     #expect(found == [false, false, true, false, true])
   }
 
+  @Test("Whoever may be removing thousands of addresses gets the time for that")
+  func busy() {
+    var attention = Attention()
+    let found = [0, 11_000, 11_001].map {
+      attention.isLost(isDrained: false, addresses: 10_000, at: Instant(nanoseconds: $0 * 1_000_000))
+    }
+    #expect(found == [false, false, true])
+  }
+
   @Test("Reading ends the wait")
   func read() {
     #expect(looks([(0, false), (900, true), (1_500, false), (2_500, false)]) == [false, false, false, false])

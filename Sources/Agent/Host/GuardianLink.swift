@@ -34,6 +34,8 @@ package final class GuardianLink: Sendable {
     var replacements = 0
     /// Whether the guardian reads.
     var attention = Attention()
+    /// How many addresses it has to take away.
+    var addresses = 0
     var isResting = false
     /// The last beat, for a new guardian, and the room for the next one.
     var beat: [UInt8] = []
@@ -101,7 +103,9 @@ package final class GuardianLink: Sendable {
       state.beat.removeAll(keepingCapacity: true)
       Message.encodeBeat(holds, due, obituaries, into: &state.beat)
       guard let channel = state.channel else { return }
-      if state.attention.isLost(isDrained: channel.isDrained, at: BootClock.now) { state.guardian.signal(SIGKILL) }
+      if state.attention.isLost(isDrained: channel.isDrained, addresses: state.addresses, at: BootClock.now) {
+        state.guardian.signal(SIGKILL)
+      }
       _ = channel.send(state.beat)
     }
   }
@@ -109,6 +113,7 @@ package final class GuardianLink: Sendable {
   /// Says what is to be done should the agent die, to this guardian and all later ones. May wait for the guardian to
   /// read, at most two seconds.
   package func setDuties(_ new: Duties) {
+    state.withLock { $0.addresses = new.addresses.count }
     duties.withLock { duties in
       duties = new
       send(new)
