@@ -44,8 +44,18 @@ package final class Announcer: Sendable {
     on chosen: [String] = [],
     isBrief: Bool = false
   ) -> [AddressFailure] {
-    var targets = Targets(announcer: self)
-    return addresses.compactMap { address in
+    var targets = AnnouncementTargets(announcer: self)
+    return announce(addresses, on: chosen, isBrief: isBrief, &targets)
+  }
+
+  /// The same as one of many calls in a row, for which the interfaces are looked at once.
+  package func announce(
+    _ addresses: [VirtualAddress],
+    on chosen: [String],
+    isBrief: Bool,
+    _ targets: inout AnnouncementTargets
+  ) -> [AddressFailure] {
+    addresses.compactMap { address in
       do throws(Errno) {
         let (places, failure) = try targets.all(for: address, on: chosen)
         for target in places {
@@ -62,7 +72,12 @@ package final class Announcer: Sendable {
   ///
   /// - Parameter chosen: The interfaces to ask on; where there are none, that of each address.
   package func ask(about addresses: [VirtualAddress], on chosen: [String] = []) {
-    var targets = Targets(announcer: self)
+    var targets = AnnouncementTargets(announcer: self)
+    ask(about: addresses, on: chosen, &targets)
+  }
+
+  /// The same as one of many calls in a row.
+  package func ask(about addresses: [VirtualAddress], on chosen: [String], _ targets: inout AnnouncementTargets) {
     for address in addresses {
       for target in (try? targets.all(for: address, on: chosen).places) ?? [] {
         try? send(AddressProbeFrame.frame(for: address.address, at: target.hardwareAddress), to: target)
@@ -129,15 +144,15 @@ package final class Announcer: Sendable {
 }
 
 /// Where the addresses of one round are announced; each interface is looked at once.
-private struct Targets {
-  let announcer: Announcer
+package struct AnnouncementTargets {
+  private let announcer: Announcer
   private var known: [String: Result<Target?, Errno>] = [:]
   private var others: [InterfaceAddress]?
 
-  init(announcer: Announcer) { self.announcer = announcer }
+  package init(announcer: Announcer) { self.announcer = announcer }
 
   /// Where an address is announced, and which of the chosen places cannot be used.
-  mutating func all(for address: VirtualAddress, on chosen: [String]) throws(Errno) -> (
+  fileprivate mutating func all(for address: VirtualAddress, on chosen: [String]) throws(Errno) -> (
     places: [Target], failure: Errno?
   ) {
     var (places, failure) = ([Target](), Errno?.none)

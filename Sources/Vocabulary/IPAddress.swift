@@ -48,14 +48,16 @@ package struct IPAddress: Hashable, Sendable {
     case 16: family = .v6
     default: return nil
     }
-    number = bytes.reduce(0) { $0 << 8 | UInt128($1) }
+    // Other targets call this unspecialised, where each byte of a collection costs several calls.
+    number = bytes.withContiguousStorageIfAvailable(Self.number) ?? Array(bytes).withUnsafeBufferPointer(Self.number)
+  }
+
+  private static func number(of bytes: UnsafeBufferPointer<UInt8>) -> UInt128 {
+    bytes.reduce(0) { $0 << 8 | UInt128($1) }
   }
 
   /// The address in network order: 4 or 16 bytes.
-  package var bytes: [UInt8] {
-    let count = family == .v4 ? 4 : 16
-    return (0..<count).map { UInt8(truncatingIfNeeded: number >> (8 * (count - 1 - $0))) }
-  }
+  package var bytes: [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0.suffix(width / 8)) } }
 
   /// The number of bits in an address of this family: 32 or 128.
   package var width: Int { family.width }

@@ -15,6 +15,12 @@ package struct VirtualAddress: Hashable, Sendable, CustomStringConvertible, Coda
     self.interface = interface
   }
 
+  /// A name takes longer than all the rest, and only link-local addresses need it to be told apart.
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(address.number)
+    if address.isLinkLocal { hasher.combine(interface) }
+  }
+
   /// `10.0.0.5/24 on eth0`
   package var description: String { "\(address)/\(prefixLength) on \(interface)" }
 

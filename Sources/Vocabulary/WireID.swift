@@ -27,6 +27,11 @@ public struct WireID: Hashable, Comparable, Sendable, CustomStringConvertible, C
 
 /// The 64-bit FNV-1a hash (RFC 9923, section 2): stable across builds and hosts, unlike `Hasher`. Not a MAC.
 package func fnv1a(_ bytes: some Sequence<UInt8>) -> UInt64 {
+  // Other targets call this unspecialised, where each byte of a sequence costs several calls.
+  bytes.withContiguousStorageIfAvailable(fnv1a(buffer:)) ?? Array(bytes).withUnsafeBufferPointer(fnv1a(buffer:))
+}
+
+private func fnv1a(buffer bytes: UnsafeBufferPointer<UInt8>) -> UInt64 {
   var hash: UInt64 = 0xcbf2_9ce4_8422_2325
   for byte in bytes {
     hash ^= UInt64(byte)

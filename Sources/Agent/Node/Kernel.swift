@@ -63,6 +63,7 @@ final class Kernel: Sendable {
     case work(@Sendable () -> Void)
     case change(Change)
     case announcement(Announcement)
+    case question([VirtualAddress], interfaces: [String])
   }
 
   private struct Change: Sendable {
@@ -122,7 +123,7 @@ final class Kernel: Sendable {
 
   /// Asks the neighbours about addresses that this host does not have. That needs no lease, since nobody learns anything from it.
   func ask(about addresses: [VirtualAddress], on interfaces: [String]) {
-    perform { [announcer] in announcer.ask(about: addresses, on: interfaces) }
+    submit(.question(addresses, interfaces: interfaces))
   }
 
   private func submit(_ job: Job) {
@@ -135,18 +136,24 @@ final class Kernel: Sendable {
   private func work() {
     var changes: [Change] = []
     var count = 0
+    var targets = AnnouncementTargets(announcer: announcer)
     for job in jobs.takeAll() {
       if case .change(let next) = job, changes.last?.isLike(next) ?? true, count < Self.addressesAtOnce {
         changes.append(next)
         count += next.addresses.count
         continue
       }
+      // They may make interfaces.
+      if !changes.isEmpty { targets = AnnouncementTargets(announcer: announcer) }
       carryOut(changes)
       (changes, count) = ([], 0)
       switch job {
-      case .work(let work): work()
+      case .work(let work):
+        work()
+        targets = AnnouncementTargets(announcer: announcer)
       case .change(let change): (changes, count) = ([change], change.addresses.count)
-      case .announcement(let announcement): carryOut(announcement)
+      case .announcement(let announcement): carryOut(announcement, &targets)
+      case .question(let addresses, let interfaces): announcer.ask(about: addresses, on: interfaces, &targets)
       }
     }
     carryOut(changes)
@@ -191,21 +198,21 @@ final class Kernel: Sendable {
     return failures.first.map { "\($0)\(more)" }
   }
 
-  private func carryOut(_ announcement: Announcement) {
+  private func carryOut(_ announcement: Announcement, _ targets: inout AnnouncementTargets) {
     // Whoever hears it would send to a host that does not answer.
     guard isTimely else { return }
     let (addresses, interfaces) = (announcement.addresses, announcement.interfaces)
-    let failures = announcer.announce(table.placed(addresses), on: interfaces, isBrief: announcement.isBrief)
+    let failures = announcer.announce(table.placed(addresses), on: interfaces, isBrief: announcement.isBrief, &targets)
     announcement.completion(failures.first?.description)
-    if !announcement.isBrief { announcer.ask(about: addresses, on: interfaces) }
+    if !announcement.isBrief { announcer.ask(about: addresses, on: interfaces, &targets) }
   }
 
   // MARK: Routes and rules
 
-  /// Says which routes and rules go with which addresses.
-  func configure(_ plan: RoutingPlan) {
+  /// Says which routes and rules go with which addresses. That is worked out on the kernel's thread.
+  func configure(_ plan: @escaping @autoclosure @Sendable () -> RoutingPlan) {
     perform { [self] in
-      let moved = table.configure(plan)
+      let moved = table.configure(plan())
       if !moved.isEmpty, isTimely { _ = announcer.announce(table.placed(moved)) }
       reportRouting()
     }
