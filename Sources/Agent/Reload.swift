@@ -244,7 +244,7 @@ struct Reload {
     services.arbiter.configure(new.configuration)
     // Before the node adds an address, its guardian must know of that.
     guardian.setDuties(running.duties(settings))
-    running.node.execute { $0.reconfigure(settings, keys: new.keys) }
+    running.node.reconfigure(settings, keys: new.keys)
     probes.update(settings.probeSpecifications, atOnce: new.configuration.probesAtOnce)
   }
 }

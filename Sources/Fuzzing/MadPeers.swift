@@ -152,7 +152,7 @@ private struct Stage {
     case 2: handle(.maintenance(on: choice & 64 == 0, until: nil))
     case 3: handle(.maintenance(on: true, until: now + .seconds(1)))
     case 4: handle(.link(interface: "eth0", isUp: choice & 64 == 0))
-    case 5: handle(.addressLost(group: group, node.groups[0].settings.virtualAddresses[0]))
+    case 5: handle(.addressesLost(group: group, [node.groups[0].settings.virtualAddresses[0]]))
     case 6: now = now + .seconds(3)
     case 7 where choice & 64 == 0:
       let outcome: ProbeOutcome = choice & 32 == 0 ? .passed(.zero) : .refused

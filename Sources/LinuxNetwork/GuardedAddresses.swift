@@ -14,6 +14,23 @@ package struct GuardedAddresses: Hashable, Sendable {
   package var virtual: Virtual?
   /// All, to look one up among thousands.
   private let known: Set<VirtualAddress>
+  /// How many there are of each kind.
+  let counts: Counts
+
+  /// Numbers of addresses, by the sets that they stand in.
+  struct Counts: Hashable, Sendable {
+    var (v4, v6, linkLocal) = (0, 0, 0)
+
+    /// What sets are made for, so that a reload can add to them.
+    var room: Counts { Counts(v4: v4 * 2, v6: v6 * 2, linkLocal: linkLocal * 2) }
+
+    func fits(into room: Counts) -> Bool { v4 <= room.v4 && v6 <= room.v6 && linkLocal <= room.linkLocal }
+
+    /// The most that stand in a set.
+    func size(of set: LeaseGateSet, in table: LeaseGateTable) -> Int {
+      table != .ip6 ? v4 : set.isOnLink ? linkLocal : v6
+    }
+  }
 
   /// Addresses that only the interfaces of a group answer for. The number of that group is the kernel's, IFLA_GROUP.
   package struct Virtual: Hashable, Sendable {
@@ -31,20 +48,35 @@ package struct GuardedAddresses: Hashable, Sendable {
   package init(_ all: [VirtualAddress], direct: [VirtualAddress] = [], elected: Set<VirtualAddress> = []) {
     (self.all, self.direct, self.elected) = (all, direct, elected)
     known = Set(all)
+    let v4 = all.count { $0.address.family == .v4 }
+    counts = Counts(v4: v4, v6: all.count - v4, linkLocal: all.count { $0.address.isLinkLocal })
   }
 
   /// Whether an address is one of them.
-  func contains(_ address: VirtualAddress) -> Bool { known.contains(address) }
+  package func contains(_ address: VirtualAddress) -> Bool { known.contains(address) }
 
   /// The same without some of them.
   package func without(_ others: Set<VirtualAddress>) -> GuardedAddresses {
-    guard !others.isEmpty else { return self }
-    let isKept = { (address: VirtualAddress) in !others.contains(address) }
-    var rest = GuardedAddresses(all.filter(isKept), direct: direct.filter(isKept), elected: elected.subtracting(others))
-    rest.virtual = virtual.map {
-      Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup)
-    }
-    return rest
+    others.isEmpty ? self : only(all.filter { !others.contains($0) })
+  }
+
+  /// The same with these alone.
+  func only(_ some: [VirtualAddress]) -> GuardedAddresses {
+    let isKept = Set(some).contains
+    var part = GuardedAddresses(some, direct: direct.filter(isKept), elected: Set(some.filter(elected.contains)))
+    part.virtual = virtual.map { Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup) }
+    return part
+  }
+
+  /// What has to be taken out of the sets of a former gate, and what has to be put in then.
+  func difference(from former: GuardedAddresses) -> (gone: [VirtualAddress], new: [VirtualAddress]) {
+    let moved = elected.symmetricDifference(former.elected)
+      .union(Set(direct).symmetricDifference(former.direct))
+      .union(Set(virtual?.addresses ?? []).symmetricDifference(former.virtual?.addresses ?? []))
+    let gone = former.all.filter { !contains($0) || moved.contains($0) }
+    // A link-local address shares an element with the same one on other interfaces.
+    let takenOut = Set(gone.map(\.address))
+    return (gone, all.filter { !former.contains($0) || takenOut.contains($0.address) })
   }
 
   /// What belongs into a set while some of them are held.
@@ -61,6 +93,6 @@ package struct GuardedAddresses: Hashable, Sendable {
 
   /// The sets of held addresses that are ever used: each costs every packet a look.
   func openings(_ sets: LeaseGateSet...) -> [LeaseGateSet] {
-    sets.filter { $0.isElected ? !elected.isEmpty : elected.isEmpty || elected.count < Set(all).count }
+    sets.filter { $0.isElected ? !elected.isEmpty : elected.isEmpty || !elected.isSuperset(of: all) }
   }
 }

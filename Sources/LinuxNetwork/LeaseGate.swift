@@ -1,6 +1,7 @@
 // The first layer of the lease: the kernel lets the virtual addresses be answered for only as long as somebody keeps
 // saying so. When the agent dies, hangs or is late, nobody says so, and the gate closes by itself, to the kernel's tick,
-// with no process needed. (The tables are described in LeaseGateTable.swift, the transactions in LeaseGateChanges.swift.)
+// with no process needed. (The tables are described in LeaseGateTable.swift, the transactions in LeaseGateChanges.swift.
+// LeaseGateSetup.swift puts them up.)
 //
 // There is one lease for all addresses, and a list of those that are held, that is, open while the lease lives. So to
 // renew costs the same however many they are. And the lease is a chain: each renewal stands on the one before, and fails
@@ -40,6 +41,10 @@ package final class LeaseGate: Sendable {
     var renewals: [LeaseGateSet: NetfilterBatch] = [:]
     /// What is guarded, as far as this value knows.
     var addresses = GuardedAddresses([])
+    /// How many addresses the sets take.
+    var room = GuardedAddresses.Counts()
+    /// The addresses that are not yet in the sets as they should be, since they were too many for one transaction.
+    var backlog: [VirtualAddress] = []
     /// The generation of nf_tables in which the gate was found to be in order, its own renewals, openings and closings
     /// included; nil when there is none.
     var generation: UInt32?
@@ -139,11 +144,13 @@ extension LeaseGate {
   /// Opens the gate for addresses, open or not, and renews the lease for this time, in one step. They must be among those
   /// that it guards.
   ///
+  /// - Parameter most: How many are opened now. The others are left to `catchUp`.
   /// - Throws: `expired` as for `renew`, and then nothing is opened; `notInstalled`, `refused`.
-  package func open(_ addresses: [VirtualAddress], for time: Duration) throws(LeaseGateError) {
+  package func open(_ addresses: [VirtualAddress], for time: Duration, most: Int = .max) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .open)
-    var batch = changes.open(self.addresses, holding: addresses, milliseconds: milliseconds)
+    var batch = changes.open(self.addresses, holding: Array(addresses.prefix(most)), milliseconds: milliseconds)
     try commit(&batch, .open)
+    if addresses.count > most { state.withLock { $0.backlog += addresses[most...] } }
   }
 
   /// Closes the gate for these addresses at once, open or not. The lease goes on as it is.
@@ -151,6 +158,8 @@ extension LeaseGate {
   /// - Throws: `notInstalled`, `refused`.
   package func close(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
     guard addresses.contains(where: self.addresses.contains) else { return }
+    // What is not guarded yet cannot be closed.
+    if isBehind { try enter(addresses) { _ in false } }
     var batch = changes.close(self.addresses, holding: addresses)
     try commit(&batch, .close)
   }
@@ -163,6 +172,7 @@ extension LeaseGate {
     try commit(&batch, .close)
     // Where nothing was open, the kernel has made no generation.
     state.withLock { $0.generation = nil }
+    try catchUp(most: .max) { _ in false }
   }
 
   /// Ends the lease, if there is one, and with that closes the gate for all addresses at once. Needs to know nothing but
@@ -184,76 +194,9 @@ extension LeaseGate {
   }
 }
 
-// MARK: - The tables
+// MARK: - Questions
 
 extension LeaseGate {
-  /// Puts the gate up around these addresses, in one step, in place of any that is there already, of an earlier incarnation or of
-  /// an agent that died. It is closed, and no lease runs.
-  ///
-  /// - Throws: `refused`.
-  package func install(_ addresses: GuardedAddresses) throws(LeaseGateError) {
-    var batch = changes.install(addresses, holding: [], milliseconds: nil, mandate: nil)
-    try commit(&batch, .install)
-    note(addresses)
-  }
-
-  /// Lets the gate guard these addresses from now on, in one step and without a gap for those that stay.
-  ///
-  /// - Parameters:
-  ///   - addresses: What is guarded from now on.
-  ///   - holding: Those of them that are open from now on, while the lease lives.
-  ///   - time: Renews the lease, as `renew` does. With nil the lease ends, if there is one, and nothing is held.
-  /// - Throws: With a time `expired`, and the gate remains what it was; `notInstalled`, `refused`.
-  package func update(
-    _ addresses: GuardedAddresses,
-    holding: [VirtualAddress],
-    for time: Duration?
-  ) throws(LeaseGateError) {
-    var milliseconds: UInt64?
-    if let time { milliseconds = try Self.milliseconds(time, .update) }
-    var batch = changes.update(addresses, holding: time == nil ? [] : holding, milliseconds: milliseconds)
-    try commit(&batch, .update)
-    note(addresses)
-  }
-
-  /// Puts the gate up again that somebody has removed or changed, open for the addresses in `holding`, with a lease of this time and,
-  /// where there is one, a mandate of that.
-  ///
-  /// Unlike all else this opens with no chain to protect it, because the chain went with the tables. So the caller must ask
-  /// its own clock whether its lease lives, before the call and again after it, and `end` what came too late.
-  ///
-  /// - Throws: `refused`.
-  package func restore(
-    _ addresses: GuardedAddresses,
-    holding: [VirtualAddress],
-    for time: Duration,
-    mandate: Duration? = nil
-  ) throws(LeaseGateError) {
-    let milliseconds = try Self.milliseconds(time, .restore)
-    // One that is as good as over stays over.
-    let rest = mandate.flatMap { try? Self.milliseconds($0, .restore) }
-    var batch = changes.install(addresses, holding: holding, milliseconds: milliseconds, mandate: rest)
-    try commit(&batch, .restore)
-    note(addresses)
-  }
-
-  private var addresses: GuardedAddresses { state.withLock { $0.addresses } }
-
-  private func note(_ addresses: GuardedAddresses) {
-    state.withLock { $0.addresses = addresses }
-    noteMarks()
-  }
-
-  /// Takes the gate away, if it is there. From then on the addresses are not guarded: they should be gone by now.
-  ///
-  /// - Throws: `refused`.
-  package func remove() throws(LeaseGateError) { try remove(changes) }
-
-  func remove(_ changes: LeaseGateChanges) throws(LeaseGateError) {
-    var batch = changes.remove()
-    try commit(&batch, .remove)
-  }
-
   /// How long the lease still lives; nil when there is none.
   ///
   /// - Throws: `notInstalled`, `refused`.
@@ -292,7 +235,7 @@ extension LeaseGate {
 // MARK: - Transactions
 
 extension LeaseGate {
-  private func commit(
+  func commit(
     _ batch: inout NetfilterBatch,
     _ operation: LeaseGateError.Operation
   ) throws(LeaseGateError) {
@@ -342,7 +285,7 @@ extension LeaseGate {
   private static let longest = Duration.seconds(1_000_000_000)
 
   /// Whole milliseconds as the kernel takes them.
-  private static func milliseconds(
+  static func milliseconds(
     _ time: Duration,
     _ operation: LeaseGateError.Operation
   ) throws(LeaseGateError) -> UInt64 {

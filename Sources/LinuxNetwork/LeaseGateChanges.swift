@@ -17,9 +17,11 @@ struct LeaseGateChanges {
   /// The name of the tables.
   let name: String
 
-  /// Makes the tables, in place of any that are there. With a time, what is held is open from the start.
+  /// Makes the tables, in place of any that are there, and enters the first of the addresses. With a time, what is held of them
+  /// is open from the start.
   func install(
     _ addresses: GuardedAddresses,
+    first: GuardedAddresses,
     holding: [VirtualAddress],
     milliseconds: UInt64?,
     mandate: UInt64?
@@ -32,26 +34,49 @@ struct LeaseGateChanges {
           create(set, size: nil, number: UInt32(number), in: table, &batch)
           if let time { add(set, table, time, &batch) }
         }
-        fill(table, addresses, holding, &batch)
+        fill(table, addresses, first, holding, &batch)
       }
     }
   }
 
   /// Gives the tables other addresses. With a time, the lease must live; without, it ends. The chains stay where they are
   /// hooked in, and every packet meets either all of the old rules and sets or all of the new.
-  func update(_ addresses: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64?) -> NetfilterBatch {
+  func update(_ addresses: GuardedAddresses, first: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64?)
+    -> NetfilterBatch
+  {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
         if let milliseconds { renew(.lease, table, milliseconds, &batch) } else { clear(.lease, in: table, &batch) }
-        batch.add(NFT_MSG_DELRULE, family: table.family) { $0.put(NFTA_RULE_TABLE, name) }
+        deleteRules(in: table, &batch)
         for set in table.addressSets {
           batch.add(NFT_MSG_DELSET, family: table.family) { message in
             message.put(NFTA_SET_TABLE, name)
             message.put(NFTA_SET_NAME, set.rawValue)
           }
         }
-        fill(table, addresses, holding, &batch)
+        fill(table, addresses, first, holding, &batch)
       }
+    }
+  }
+
+  /// The same in the sets that are there: some addresses are taken out, others are entered, and the rules are written anew.
+  func amend(_ addresses: GuardedAddresses, gone: GuardedAddresses, first: GuardedAddresses, holding: [VirtualAddress])
+    -> NetfilterBatch
+  {
+    .transaction { batch in
+      for table in LeaseGateTable.allCases {
+        for set in table.addressSets { takeOut(gone.content(of: set, holding: gone.all), of: set, in: table, &batch) }
+        enter(first, holding, in: table, &batch)
+        deleteRules(in: table, &batch)
+        addRules(in: table, around: addresses, &batch)
+      }
+    }
+  }
+
+  /// Enters more addresses. What is held of them opens only while a lease lives, and the next one begins with nothing held.
+  func enter(_ addresses: GuardedAddresses, holding: [VirtualAddress]) -> NetfilterBatch {
+    .transaction { batch in
+      for table in LeaseGateTable.allCases { enter(addresses, holding, in: table, &batch) }
     }
   }
 
@@ -99,16 +124,13 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Holds some of the addresses no more. Adding them first makes the deletion succeed in any case. For what is not guarded any more,
-  /// the sets have no room, nor anything to close.
+  /// Holds some of the addresses no more. For what is not guarded any more, the sets have no room, nor anything to close.
   func close(_ addresses: GuardedAddresses, holding: [VirtualAddress]) -> NetfilterBatch {
     let holding = holding.filter(addresses.contains)
     return .transaction { batch in
       for table in LeaseGateTable.allCases {
         for set in table.addressSets where set.isHeld {
-          let closed = addresses.content(of: set, holding: holding)
-          add(closed, to: set, in: table, &batch)
-          change(table.keys(of: closed, in: set).map(\.bytes), of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+          takeOut(addresses.content(of: set, holding: holding), of: set, in: table, &batch)
         }
       }
     }
@@ -183,15 +205,24 @@ extension LeaseGateChanges {
   private func fill(
     _ table: LeaseGateTable,
     _ addresses: GuardedAddresses,
+    _ first: GuardedAddresses,
     _ held: [VirtualAddress],
     _ batch: inout NetfilterBatch
   ) {
     for (number, set) in table.addressSets.enumerated() {
-      let size = max(table.keys(of: addresses.all, in: set).count, 1)
+      let size = max(addresses.counts.room.size(of: set, in: table), 1)
       // After lease and mandate.
       create(set, size: size, number: UInt32(number + 2), in: table, &batch)
-      add(addresses.content(of: set, holding: held), to: set, in: table, &batch)
     }
+    enter(first, held, in: table, &batch)
+    addRules(in: table, around: addresses, &batch)
+  }
+
+  private func deleteRules(in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
+    batch.add(NFT_MSG_DELRULE, family: table.family) { $0.put(NFTA_RULE_TABLE, name) }
+  }
+
+  private func addRules(in table: LeaseGateTable, around addresses: GuardedAddresses, _ batch: inout NetfilterBatch) {
     for chain in table.chains(around: addresses) {
       // One that only some configurations need stays, empty, until the tables are made anew.
       if !table.chains.contains(chain) { create(chain, in: table, &batch) }
@@ -256,6 +287,28 @@ extension LeaseGateChanges {
     _ batch: inout NetfilterBatch
   ) {
     change(table.keys(of: addresses, in: set).map(\.bytes), of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
+  }
+
+  /// Puts addresses into all sets in which they belong.
+  private func enter(
+    _ addresses: GuardedAddresses,
+    _ held: [VirtualAddress],
+    in table: LeaseGateTable,
+    _ batch: inout NetfilterBatch
+  ) {
+    for set in table.addressSets { add(addresses.content(of: set, holding: held), to: set, in: table, &batch) }
+  }
+
+  /// Takes addresses out of a set. Adding them first makes the deletion succeed in any case.
+  private func takeOut(
+    _ addresses: [VirtualAddress],
+    of set: LeaseGateSet,
+    in table: LeaseGateTable,
+    _ batch: inout NetfilterBatch
+  ) {
+    let keys = table.keys(of: addresses, in: set).map(\.bytes)
+    change(keys, of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
+    change(keys, of: set, in: table, NFT_MSG_DELSETELEM, &batch)
   }
 
   /// Takes all elements out of a set, if there are any.

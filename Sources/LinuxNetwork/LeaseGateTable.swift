@@ -3,9 +3,9 @@
 // This is IPv4, as nft(8) lists it:
 //
 //     table ip baton {
-//       set guarded { type ipv4_addr; size 2; elements = { 10.0.0.5, 10.0.0.6 } }
-//       set held { type ipv4_addr; size 2; elements = { 10.0.0.5 } }
-//       set direct { type ipv4_addr; size 2 }
+//       set guarded { type ipv4_addr; size 4; elements = { 10.0.0.5, 10.0.0.6 } }
+//       set held { type ipv4_addr; size 4; elements = { 10.0.0.5 } }
+//       set direct { type ipv4_addr; size 4 }
 //       set lease { type ether_type; flags timeout; elements = { ip timeout 175ms expires 100ms } }
 //       chain arriving {
 //         type filter hook prerouting priority -450; policy accept;
@@ -143,6 +143,8 @@ enum LeaseGateSet: String {
 
   /// Whether its elements are addresses that are open.
   var isHeld: Bool { self == .held || self == .heldLink || isElected }
+  /// Whether they count together with an interface.
+  var isOnLink: Bool { self == .guardedLink || self == .heldLink || self == .electedLink }
   /// Whether these need a mandate.
   var isElected: Bool { self == .elected || self == .electedLink }
 

@@ -39,7 +39,7 @@ extension LeaseGate {
     // Asked first: what changes during the comparison makes another one necessary.
     let generation = state.withLock { $0.socket.generation() }
     do throws(LeaseGateError) {
-      guard try readMarks() == state.withLock({ $0.marks }) else { return false }
+      guard try hasItsMarks() else { return false }
       for table in LeaseGateTable.allCases {
         for set in table.addressSets {
           let wanted = table.keys(of: addresses.content(of: set, holding: holding), in: set)
@@ -52,6 +52,9 @@ extension LeaseGate {
     state.withLock { $0.generation = generation }
     return true
   }
+
+  /// Whether the tables and rules are those that were put up.
+  func hasItsMarks() throws(LeaseGateError) -> Bool { try readMarks() == state.withLock { $0.marks } }
 
   /// Remembers the tables and rules that were just put up.
   func noteMarks() {

@@ -81,10 +81,12 @@ extension World {
 
   private func handle(_ mail: Agent.Mail, _ host: Int) {
     switch mail {
-    case .input(.addressLost(let former, let address)):
+    case .input(.addressesLost(let former, let addresses)):
       // The kernel names the address alone, which a reload may have put into another group meanwhile.
-      let group = hosts[host].agent?.node.groups.first { $0.settings.virtualAddresses.contains(address) }
-      handle(.addressLost(group: group?.id ?? former, address), host)
+      let group = hosts[host].agent?.node.groups.first {
+        $0.settings.virtualAddresses.contains(where: addresses.contains)
+      }
+      handle(.addressesLost(group: group?.id ?? former, addresses), host)
     case .input(let input): handle(input, host)
     case .datagram(let datagram):
       guard let agent = hosts[host].agent else { return }
@@ -109,7 +111,7 @@ extension World {
     let incarnation = agent.incarnation
     switch input {
     case .start: hosts[host].kernel.gate.elected = agent.node.settings.electedAddresses
-    case .reconfigure(let settings): hosts[host].kernel.gate.elected = settings.electedAddresses
+    case .reconfigure(let settings, _): hosts[host].kernel.gate.elected = settings.electedAddresses
     default: break
     }
     if agent.node.settings.groups.contains(where: { $0.safety == .quorum }) { hosts[host].neededMajorityAt = now }

@@ -128,7 +128,7 @@ extension World {
   func addressGone(_ address: VirtualAddress, _ host: Int) {
     guard let agent = hosts[host].agent else { return }
     for group in agent.node.settings.groups where group.virtualAddresses.contains(address) {
-      let input = Input.addressLost(group: WireID(name: group.name), address)
+      let input = Input.addressesLost(group: WireID(name: group.name), [address])
       schedule(.input(input, host: host, incarnation: agent.incarnation), in: .microseconds(300))
     }
   }

@@ -74,7 +74,7 @@ struct HostLeaseTests {
     let until = BootClock.now + .seconds(600)
     let counts = { () throws in
       try (0..<3).map { _ in
-        defer { #expect(lease.look() == nil) }
+        defer { #expect(lease.look(due: until) == nil) }
         return try gate.held().count
       }
     }
@@ -86,13 +86,40 @@ struct HostLeaseTests {
 
     #expect(lease.open(all, until: until) == nil)
     lease.close(Array(all[200..<600]))
-    #expect(try counts() == [200, 300, 300])
+    #expect(try counts() == [200, 200, 300])
 
     // What waits belongs to its lease.
     lease.close(all)
     #expect(lease.open(all, until: until) == nil)
     #expect(lease.begin(until: until) == nil)
     #expect(try counts() == [0, 0, 0])
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "needs root"))
+  func `many addresses come back in portions after a flush, and a reload names only what differs`() throws {
+    let gate = try Self.gateOfItsOwn()
+    var settings = DriverStage.settings()
+    let all = (1...1000).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
+    let (first, second) = (Array(all[..<700]), Array(all[1...]))
+    settings.groups[0].virtualAddresses = first
+    let lease = HostLease(settings, journal, timePerAddress: .seconds(10)) { _ throws(LeaseGateError) in gate }
+    let until = BootClock.now + .seconds(600)
+    let catchUp = { for _ in 0..<2 { #expect(lease.look(due: until) == nil) } }
+    #expect(lease.begin(until: until) == nil)
+    #expect(lease.open(first, until: until) == nil)
+    catchUp()
+
+    try gate.remove()
+    #expect(lease.renew(until: until) == nil)
+    #expect(try gate.held().count == 256)
+    catchUp()
+    #expect(try gate.isIntact(GuardedAddresses(first), holding: first))
+
+    #expect(lease.reconfigure(GuardedAddresses(second), until: until) == nil)
+    #expect(try gate.held() == Set(first.dropFirst().map(\.address)), "what stays is open throughout")
+    #expect(gate.isBehind)
+    catchUp()
+    #expect(try gate.isIntact(GuardedAddresses(second), holding: Array(first.dropFirst())))
   }
 
   @Test(.enabled(if: geteuid() == 0, "needs root"))
@@ -122,7 +149,7 @@ struct HostLeaseTests {
       // As a saved copy would have it.
       try gate.install(GuardedAddresses([]))
       waitUntil("the next look") {
-        _ = lease.look()
+        _ = lease.look(due: BootClock.now + .seconds(60))
         return (try? gate.isIntact(GuardedAddresses([Self.address]), holding: isHeld ? [Self.address] : [])) ?? false
       }
       #expect(try (gate.remainingTime() != nil) == isHeld)
@@ -143,7 +170,7 @@ struct HostLeaseTests {
     usleep(520_000)
     try gate.install(GuardedAddresses([Self.address]))
     #expect(lease.renew(until: BootClock.now + .seconds(60)) == .expired)
-    #expect(lease.look() == nil)
+    #expect(lease.look(due: BootClock.now + .seconds(60)) == nil)
     #expect(try gate.held() == [] && gate.remainingTime() == nil)
   }
 
@@ -172,9 +199,9 @@ struct HostLeaseTests {
     let until = BootClock.now + .seconds(60)
     #expect(lease.begin(until: until) == nil)
     #expect(lease.open([Self.address, other], until: until) == nil)
-    #expect(lease.reconfigure(DriverStage.settings(), until: until) == nil)
+    #expect(lease.reconfigure(DriverStage.settings().guardedAddresses, until: until) == nil)
     #expect(try gate.held() == [Self.address.address])
-    #expect(lease.reconfigure(settings, until: nil) == nil)
+    #expect(lease.reconfigure(settings.guardedAddresses, until: nil) == nil)
     #expect(try gate.held() == [] && gate.remainingTime() == nil)
   }
 }

@@ -54,6 +54,19 @@ struct HostViewTests {
     #expect(view.present == [])
   }
 
+  @Test func `a removal that Baton has asked for is no loss, though its event comes before the answer`() {
+    var view = view
+    let installed = Self.installed(32, on: 2, tag: Self.ours)
+    view.add(installed)
+    view.expectRemoval(of: [Self.address])
+    let isLost = view.remove(installed)
+    #expect(!isLost && view.present == [])
+    view.endRemoval(of: [Self.address])
+    view.add(installed)
+    let isLostLater = view.remove(installed)
+    #expect(isLostLater)
+  }
+
   @Test(arguments: [2, 3])
   func `the host's own address bars the virtual one, unless that is held already`(index: Int32) {
     var view = view

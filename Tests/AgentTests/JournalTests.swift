@@ -3,6 +3,7 @@
 import Control
 import Election
 import Testing
+import Vocabulary
 
 @testable import Agent
 
@@ -54,6 +55,17 @@ struct JournalTests {
     #expect(records.first?.group == nil && records.first?.groups?.count == 20)
     #expect(journal.history(of: "web7", limit: 10).map(\.kind) == ["transition", "configuration"])
     #expect(journal.history(of: "mail", limit: 10).map(\.kind) == ["configuration"])
+  }
+
+  @Test func `many addresses that are put back are one record, of one group or of many`() {
+    var journal = Journal()
+    let lost = (1...20).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
+    let one = journal.note(lost.map { .addressRepaired(group: "web", $0) }, at: time)
+    #expect(one.map(\.message) == ["web: somebody removed 20 addresses; they are put back"])
+    #expect(one.first?.group == "web" && one.first?.fields == ["addresses": "20"])
+    let many = journal.note(lost.map { .addressRepaired(group: "web\($0.address.number % 10)", $0) }, at: time)
+    #expect(many.map(\.message) == ["10 groups: somebody removed addresses; they are put back"])
+    #expect(many.first?.fields == ["addresses": "20", "groups": "10"])
   }
 
   @Test func `a few groups are named one by one`() {

@@ -127,6 +127,19 @@ struct ManyGroupsTests {
     )
   }
 
+  @Test("Addresses that are lost together are put back by one request, each once")
+  func repair() throws {
+    var node = try LoneNode(settings { $0.addresses = 200 })
+    _ = node.handle(.start)
+    _ = node.run(for: .seconds(1))
+    let held = try #require(node.node.held.first)
+    let lost = Array(held.addresses.dropFirst(50))
+    let requests = node.handle(.addressesLost(group: held.group, lost + lost)).compactMap { effect in
+      if case .addAddresses(_, _, let addresses) = effect { addresses } else { nil }
+    }
+    #expect(requests == [lost])
+  }
+
   @Test("Thousands of addresses get their new lifetimes a few at a time, and all of them")
   func refresh() throws {
     var node = try LoneNode(settings { $0.addresses = 200 })

@@ -93,17 +93,17 @@ struct NodeTests {
     func repairs(_ effects: [Effect]) -> Int {
       effects.count { if case .addAddresses = $0 { true } else { false } }
     }
-    #expect(repairs(node.handle(.addressLost(group: group, address))) == 1, "the first time at once")
+    #expect(repairs(node.handle(.addressesLost(group: group, [address]))) == 1, "the first time at once")
     var times = 0
     for _ in 0..<600 {
-      times += repairs(node.handle(.addressLost(group: group, address)))
+      times += repairs(node.handle(.addressesLost(group: group, [address])))
       times += repairs(node.run(for: .milliseconds(10)))
     }
     #expect((4...12).contains(times))
     #expect(node.node.groups[0].isHolding)
     // When the other one has given up, the next loss is a first one.
     #expect(repairs(node.run(for: .seconds(10))) <= 1)
-    #expect(repairs(node.handle(.addressLost(group: group, address))) == 1)
+    #expect(repairs(node.handle(.addressesLost(group: group, [address]))) == 1)
   }
 
   @Test("One that has left says and does nothing more")

@@ -17,6 +17,16 @@ extension BatonTests {
       }
     }
 
+    @Test("Hundreds of addresses that somebody removes come back, and the log has a few lines of that")
+    func flushedAddresses() throws {
+      try inLab(groups: 300) { pair in
+        try pair.ip(pair.alpha.namespace, "address", "flush", "dev", "eth0", "to", "10.88.0.0/16")
+        let lines = { pair.log(of: pair.alpha).split(separator: "\n").count { $0.contains("put back") } }
+        try pair.wait(for: "alpha to put them back") { lines() > 0 && held(in: pair) == [300, 0] }
+        #expect(lines() < 100)
+      }
+    }
+
     @Test("The virtual routers of a link share a socket, and each hears its own master")
     func virtualRouters() throws {
       try inLab(groups: 200, each: { "protocol: vrrp, virtual-router: \($0)," }) { pair in

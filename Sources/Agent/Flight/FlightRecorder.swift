@@ -19,9 +19,10 @@ final class FlightRecorder {
   /// Whether there is a thread for it.
   typealias Background = (@escaping @Sendable () -> Void) -> Bool
 
-  /// With more groups, nothing is recorded: a checkpoint of thousands takes another thread for seconds, which they need
-  /// themselves.
-  private static let mostGroups = 200
+  /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
+  /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
+  static func bears(_ settings: Settings) -> Bool { settings.groups.count <= 200 && settings.addressCount <= 2000 }
+
   /// How often a checkpoint may be made.
   private static let pause: Duration = .seconds(10)
 
@@ -35,7 +36,6 @@ final class FlightRecorder {
     on eventLoop: any EventLoop,
     inBackground: @escaping Background = { SideThread.start($0) }
   ) {
-    guard groups <= Self.mostGroups else { return nil }
     self.inBackground = inBackground
     let wallClock = Timestamp.now.instant.nanoseconds - BootClock.now.nanoseconds
     let logSize = (256 + groups * 4) << 10

@@ -21,7 +21,7 @@ struct OwnAddresses {
   ///
   /// - Returns: The addresses of which something else holds now than before.
   mutating func take(_ installed: [InstalledAddress], for node: [IPAddress]) -> [IPAddress] {
-    let former = faults
+    let (former, installed) = (faults, installed.filter { node.contains($0.address) })
     let sound = Set(installed.filter { !$0.flags.contains(.duplicateDetected) }.map(\.address))
     let known = Set(installed.map(\.address))
     faults = [:]

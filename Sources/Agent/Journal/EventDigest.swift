@@ -3,6 +3,7 @@
 
 import Control
 import Election
+import Vocabulary
 
 /// Events of one moment that say the same of their groups.
 struct EventDigest {
@@ -32,10 +33,16 @@ struct EventDigest {
   func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     var record = events[0].record(sequence: sequence, at: time)
     guard events.count > 1 else { return record }
+    let groups = events.compactMap(\.group).uniqued()
+    if case .addressRepaired(let group, _) = events[0] {
+      record.fields = ["addresses": "\(events.count)"]
+      record.message = "\(group): somebody removed \(events.count) addresses; they are put back"
+      if groups.count == 1 { return record }
+    }
     record.group = nil
-    record.groups = events.compactMap(\.group)
-    record.message = "\(events.count) groups: \(events[0].cause)"
-    record.fields["groups"] = "\(events.count)"
+    record.groups = groups
+    record.message = "\(groups.count) groups: \(events[0].cause)"
+    record.fields["groups"] = "\(groups.count)"
     // Each group has its own.
     record.fields["term"] = nil
     return record
@@ -48,6 +55,7 @@ extension Event {
     switch self {
     case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
     case .masterSeen(_, let node, _): "\(node) is master"
+    case .addressRepaired: "somebody removed addresses; they are put back"
     default: String(message.dropFirst((group ?? "").count + 2))
     }
   }

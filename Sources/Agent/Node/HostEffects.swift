@@ -62,7 +62,7 @@ final class HostEffects: EffectHandler {
       )
       // The first with a new end follows a heartbeat.
       defer { beatUntil = until }
-      return until == beatUntil ? nil : lease.look()
+      return until == beatUntil ? nil : lease.look(due: until)
     case .beginLease(let until): return lease.begin(until: until)
     case .renewLease(let until): return lease.renew(until: until)
     case .beginMandate(let until): return lease.beginMandate(until: until)

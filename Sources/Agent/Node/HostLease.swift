@@ -40,8 +40,6 @@ final class HostLease {
   private var spared: Set<VirtualAddress> = []
   /// What is open while the lease lives.
   private var held: Set<VirtualAddress> = []
-  /// What is to be opened with the next heartbeats, since it was too much for one change.
-  private var waiting: [VirtualAddress] = []
   /// When the lease ends, as it was last begun or renewed; nil before that.
   private var ends: Instant?
   /// When the mandate ends; nil while nothing has needed one.
@@ -52,8 +50,8 @@ final class HostLease {
   /// Puts the gate up, closed, if the configuration wants one and the kernel has it.
   ///
   /// - Parameters:
-  ///   - timePerAddress: How much of the lease must be left for each address that is opened at once. A slow host takes a tenth of the
-  ///     default, and may have to ask thrice.
+  ///   - timePerAddress: How much of the lease must be left for each address in a change of the gate. A slow host takes
+  ///     a fifth of the default.
   ///   - open: Opens the kernel's tables.
   init(
     _ settings: Settings,
@@ -82,7 +80,7 @@ final class HostLease {
 
   /// Begins a lease with nothing held; nil when that was done in time.
   func begin(until: Instant) -> LeaseLoss? {
-    (held, waiting, ends) = ([], [], nil)
+    (held, ends) = ([], nil)
     return attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.begin(for: time) }
   }
 
@@ -104,16 +102,17 @@ final class HostLease {
     attemptMandate(until: until) { (gate, time) throws(LeaseGateError) in try gate.renewMandate(for: time) }
   }
 
-  /// Opens the gate; nil when the lease was still alive. Of thousands of addresses as many are opened as the lease has time for, and
-  /// the others by `look`.
+  /// Opens the gate; nil when the lease was still alive.
   func open(_ addresses: [VirtualAddress], until: Instant) -> LeaseLoss? {
-    let count = gate == nil ? .max : max(Self.few, Int((until - BootClock.now) / timePerAddress))
-    let portion = Array(addresses.prefix(count))
-    waiting += addresses.dropFirst(portion.count)
-    let loss = attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.open(portion, for: time) }
-    if loss == nil { held.formUnion(portion) }
-    return loss
+    let guarded = guarded
+    let new = addresses.filter { guarded.contains($0) && held.insert($0).inserted }
+    return attemptOnce(until: until) { (gate, time) throws(LeaseGateError) in
+      try gate.open(new, for: time, most: portion(until: until))
+    }
   }
+
+  /// How many addresses a change of the gate has time for. The others are left to `look`.
+  private func portion(until end: Instant) -> Int { max(Self.few, Int((end - BootClock.now) / timePerAddress)) }
 
   /// So many addresses take the kernel no time to speak of.
   private static let few = 256
@@ -121,7 +120,6 @@ final class HostLease {
   /// Closes the gate.
   func close(_ addresses: [VirtualAddress]) {
     held.subtract(addresses)
-    if !waiting.isEmpty { waiting = Array(Set(waiting).subtracting(addresses)) }
     guard let gate else { return }
     do throws(LeaseGateError) {
       if held.isEmpty, addresses.count > Self.few { try gate.closeAll() } else { try gate.close(addresses) }
@@ -135,8 +133,8 @@ final class HostLease {
   /// Guards the addresses of a new configuration.
   ///
   /// - Parameter until: When the running lease ends; nil when nothing is held.
-  func reconfigure(_ settings: Settings, until: Instant?) -> LeaseLoss? {
-    configured = settings.guardedAddresses
+  func reconfigure(_ addresses: GuardedAddresses, until: Instant?) -> LeaseLoss? {
+    configured = addresses
     others = gate.map(OtherGates.init)
     return guardAnew(until: until)
   }
@@ -152,15 +150,23 @@ final class HostLease {
 
   private func guardAnew(until: Instant?) -> LeaseLoss? {
     let guarded = guarded
+    held = until == nil ? [] : held.filter(guarded.contains)
+    let most = until.map(portion) ?? .max
+    // Whatever keeps it from that is met again when the sets are made anew.
+    let isAmended = (try? gate?.amend(guarded, most: most, isHeld: held.contains)) == true
     if let until {
-      (held, waiting) = (held.union(waiting).intersection(guarded.all), [])
-      return attempt(until: until) { [held] (gate, time) throws(LeaseGateError) in
-        try gate.update(guarded, holding: Array(held), for: time)
+      guard !isAmended else { return nil }
+      return attemptOnce(until: until) { [held] (gate, time) throws(LeaseGateError) in
+        try gate.update(guarded, holding: Array(held), for: time, most: most)
       }
     }
-    (held, waiting) = ([], [])
     do throws(LeaseGateError) {
-      try gate?.install(guarded)
+      if isAmended {
+        try gate?.end()
+        try gate?.closeAll()
+      } else {
+        try gate?.install(guarded)
+      }
       return nil
     } catch {
       return .refused("\(error)")
@@ -178,10 +184,21 @@ final class HostLease {
 
   // MARK: What others do to the gate
 
-  /// Brings the gate to what it should be: opens more of what waits, or puts back what somebody else has changed. To be called with
-  /// each heartbeat: it costs next to nothing while nobody changes any rules.
-  func look() -> LeaseLoss? {
-    if !waiting.isEmpty, let ends { return open(exchange(&waiting, with: []), until: ends) }
+  /// Brings the gate to what it should be: goes on with what was too much for one change, or puts back what somebody else has
+  /// changed. To be called with each heartbeat: it costs next to nothing while nobody changes any rules.
+  ///
+  /// - Parameter due: By when the next heartbeat must have been sent.
+  func look(due: Instant) -> LeaseLoss? {
+    if let gate, gate.isBehind {
+      do throws(LeaseGateError) {
+        try gate.catchUp(most: portion(until: due), isHeld: held.contains)
+        return nil
+      } catch .notInstalled {
+        // It is put back below.
+      } catch {
+        guard held.isEmpty else { return .refused("\(error)") }
+      }
+    }
     guard let gate, !gate.isUndisturbed() else { return nil }
     let begun = BootClock.now
     guard begun >= nextComparison,
@@ -191,14 +208,16 @@ final class HostLease {
     nextComparison = BootClock.now + (BootClock.now - begun) * 50
     others?.removeStale(around: guarded.all, journal)
     guard !isIntact else { return nil }
-    guard let ends, BootClock.now < ends else { return putBackClosed(gate) }
+    guard let ends, BootClock.now < ends else { return putBackClosed(gate, due: due) }
     journal.note(.gateRestored)
-    return attempt(until: ends) { [self] (gate, time) throws(LeaseGateError) in try restore(gate, for: time) }
+    return attemptOnce(until: ends) { [self] (gate, time) throws(LeaseGateError) in
+      try restore(gate, for: time, due: due)
+    }
   }
 
-  private func putBackClosed(_ gate: LeaseGate) -> LeaseLoss? {
+  private func putBackClosed(_ gate: LeaseGate, due: Instant) -> LeaseLoss? {
     do throws(LeaseGateError) {
-      try gate.install(guarded)
+      try gate.install(guarded, most: portion(until: due))
       journal.note(.gateRestored)
     } catch {
       journal.warn("\(error)")
@@ -207,9 +226,9 @@ final class HostLease {
   }
 
   /// Puts the gate up again as it stood.
-  private func restore(_ gate: LeaseGate, for time: Duration) throws(LeaseGateError) {
+  private func restore(_ gate: LeaseGate, for time: Duration, due: Instant) throws(LeaseGateError) {
     let mandate = mandateEnds.map { Self.time($0 - BootClock.now) }
-    try gate.restore(guarded, holding: Array(held), for: time, mandate: mandate)
+    try gate.restore(guarded, holding: Array(held), for: time, mandate: mandate, most: portion(until: due))
   }
 
   /// Whether a change failed only because somebody else had removed or replaced the gate. The lease must have been alive, and
@@ -237,8 +256,19 @@ final class HostLease {
   ) -> LeaseLoss? {
     let loss = move(\.ends, to: until, operation)
     // Nothing of it may be put back.
-    if loss != nil { (held, waiting) = ([], []) }
+    if loss != nil { held = [] }
     return loss
+  }
+
+  /// The same for a change that takes its time. Where the kernel has to be asked again, a renewal will do.
+  private func attemptOnce(until: Instant, _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void)
+    -> LeaseLoss?
+  {
+    var isDone = false
+    return attempt(until: until) { (gate, time) throws(LeaseGateError) in
+      if isDone { try gate.renew(for: time) } else { try operation(gate, time) }
+      isDone = true
+    }
   }
 
   /// The same for the mandate. Should the lease be over as well, its own renewal says so.
@@ -302,7 +332,7 @@ final class HostLease {
       } catch {
         guard isUndone(error, gate, former) else { throw error }
         // It stands again as it was before what is wanted of it.
-        try restore(gate, for: ends.map { Self.time($0 - BootClock.now) } ?? time)
+        try restore(gate, for: ends.map { Self.time($0 - BootClock.now) } ?? time, due: former ?? BootClock.now + time)
         journal.note(.gateRestored)
       }
     }

@@ -2,6 +2,7 @@
 // address, or pull a cable.
 
 import Election
+import Glibc
 import LinuxNetwork
 import NIOCore
 import System
@@ -64,6 +65,7 @@ final class HostNetwork {
   ) {
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
     let begun = BootClock.now
+    if !isToBePresent { view.expectRemoval(of: addresses) }
     kernel.change(addresses, present: isToBePresent, for: driver.addressLifetime.valid) { [answers] failure in
       let answer = Answer(
         group: request.group,
@@ -80,6 +82,7 @@ final class HostNetwork {
   private func handOver(_ answers: [Answer], to driver: NodeDriver) {
     for answer in answers {
       if answer.isToBePresent { additions.note(answer.took) } else { removals.note(answer.took) }
+      if !answer.isToBePresent { view.endRemoval(of: answer.addresses) }
       if answer.failure == nil {
         view.change(answer.addresses, present: answer.isToBePresent)
       } else {
@@ -173,6 +176,12 @@ final class HostNetwork {
           network.take(links: links, addresses: addresses, for: driver)
           network.endReading(for: driver)
         }
+      } catch  where error.code == EAGAIN {
+        // Somebody is changing many addresses just now. They are read when he is done.
+        bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
+          bound.value.network.reading = .outdated
+          bound.value.network.endReading(for: bound.value.driver)
+        }
       } catch {
         journal.warn("\(error); what changed meanwhile may have gone unnoticed")
         bound.execute { $0.network.endReading(for: $0.driver) }
@@ -201,8 +210,11 @@ final class HostNetwork {
     for address in own.take(addresses, for: driver.settings.node.boundAddresses) {
       journal.note(.ownAddress(address, own.faults[address]))
     }
-    let lost = driver.held.filter { !present.contains($0.address) }
-    driver.handle(lost.map { .addressLost(group: $0.group, $0.address) })
+    let losses = driver.held.compactMap { group, addresses -> Input? in
+      let lost = addresses.filter { !view.present.contains($0) }
+      return lost.isEmpty ? nil : .addressesLost(group: group, lost)
+    }
+    if !losses.isEmpty { driver.handleTogether(losses) }
   }
 
   /// Where the node's own addresses are.
@@ -242,7 +254,7 @@ final class HostNetwork {
     guard new != bars else { return }
     bars = new
     let own = Set(new.filter { $0.value == .ownAddress }.keys)
-    if let loss = lease.spare(own, until: driver.status.leaseEnds) { driver.handle(.leaseLost(loss)) }
+    if let loss = lease.spare(own, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     driver.handle(.barred(new))
   }
 }

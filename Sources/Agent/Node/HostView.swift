@@ -9,6 +9,8 @@ import Vocabulary
 struct HostView: Sendable {
   /// The configured addresses that Baton has put here.
   private(set) var present: Set<VirtualAddress> = []
+  /// Those that Baton has asked the kernel to remove, until that has answered.
+  private var leaving: Set<VirtualAddress> = []
   /// The configured addresses that the host has by itself, and where.
   private var own: [VirtualAddress: Set<Place>] = [:]
   /// The interfaces by index.
@@ -36,7 +38,7 @@ struct HostView: Sendable {
   /// Takes the kernel's tables.
   mutating func take(links: [Link], addresses: [InstalledAddress]) {
     self.links = Dictionary(links)
-    (present, own) = ([], [:])
+    (present, own) = (Set(minimumCapacity: min(addresses.count, configured.count)), [:])
     for address in addresses { add(address) }
   }
 
@@ -55,14 +57,18 @@ struct HostView: Sendable {
     }
   }
 
-  /// Takes an address that is not on the host any more; whether Baton had put it there.
+  /// Takes an address that is not on the host any more; whether Baton had put it there, and has not asked for that.
   mutating func remove(_ installed: InstalledAddress) -> Bool {
     guard let address = configured(installed) else { return false }
-    if installed.isOurs { return present.remove(address) != nil }
+    if installed.isOurs { return present.remove(address) != nil && !leaving.contains(address) }
     own[address]?.remove(Place(installed))
     if own[address]?.isEmpty == true { own[address] = nil }
     return false
   }
+
+  /// Notes that Baton has asked for addresses to be removed, and that the kernel has answered.
+  mutating func expectRemoval(of addresses: [VirtualAddress]) { leaving.formUnion(addresses) }
+  mutating func endRemoval(of addresses: [VirtualAddress]) { leaving.subtract(addresses) }
 
   /// Notes what Baton has just put there or taken away; the kernel's reports trail behind.
   mutating func change(_ addresses: [VirtualAddress], present isPresent: Bool) {

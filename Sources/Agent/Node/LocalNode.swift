@@ -22,8 +22,8 @@ final class LocalNode: DrivenNode {
   ///   - memory: Memory that outlives the agent; nil when there is none.
   init(_ node: Node, host: HostEffects, isRealtime: Bool, memory: Int32?, on eventLoop: any EventLoop) {
     driver = NodeDriver(node, on: eventLoop, host: host)
-    driver.recorder = memory.flatMap {
-      FlightRecorder(descriptor: $0, groups: node.settings.groups.count, on: eventLoop)
+    if let memory, FlightRecorder.bears(node.settings) {
+      driver.recorder = FlightRecorder(descriptor: memory, groups: node.settings.groups.count, on: eventLoop)
     }
     self.host = host
     self.isRealtime = isRealtime
@@ -66,12 +66,13 @@ final class LocalNode: DrivenNode {
   }
 
   /// Applies a new configuration that was found to be good, and the keys that belong to it.
-  func reconfigure(_ settings: Settings, keys: KeyRing) {
-    var settings = settings
+  fileprivate func reconfigure(_ new: PreparedSettings, keys: KeyRing) {
+    var settings = new.settings
     settings.isGated = host.lease.state.isOn
-    if let loss = host.lease.reconfigure(settings, until: driver.status.leaseEnds) { driver.handle(.leaseLost(loss)) }
+    if let loss = host.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     host.reconfigure(settings, keys)
-    driver.handle(.reconfigure(settings))
+    if !FlightRecorder.bears(settings) { driver.recorder = nil }
+    driver.handle(.reconfigure(settings, fingerprint: new.fingerprint))
     host.routers.closeRemoved(settings)
     host.network.reconfigure(for: driver)
   }
@@ -105,6 +106,33 @@ final class LocalNode: DrivenNode {
 
 // MARK: From other threads
 
+/// Settings with what follows from them, worked out where no heartbeat waits for that.
+private struct PreparedSettings: Sendable {
+  let settings: Settings
+  let fingerprint: UInt64
+  let guarded: GuardedAddresses
+
+  init(_ settings: Settings) {
+    (self.settings, fingerprint, guarded) = (settings, settings.fingerprint, settings.guardedAddresses)
+  }
+}
+
+extension NIOLoopBound<LocalNode> {
+  /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
+  /// one: they come right after a heartbeat.
+  func reconfigure(_ settings: Settings, keys: KeyRing) {
+    let (new, count) = (PreparedSettings(settings), settings.addressCount)
+    let applied = eventLoop.flatSubmit {
+      let former = value.driver.settings
+      let isTight = max(count, former.addressCount) > 256 && former.interval < .seconds(1)
+      let delay = isTight ? value.driver.timeToHeartbeat + .milliseconds(1) : .zero
+      return eventLoop.scheduleTask(in: TimeAmount(delay)) { value.reconfigure(new, keys: keys) }.futureResult
+    }
+    // A loop that refuses is ending.
+    try? applied.wait()
+  }
+}
+
 /// A node that can be asked from any thread. Answers come on some thread.
 protocol NodeAccess: Sendable {
   /// How things stand.
@@ -134,10 +162,9 @@ struct HeardNode {
 extension DrivenNode {
   /// The other nodes that were ever heard, by their names.
   var heardNodes: [String: HeardNode] {
-    let status = driver.status
-    let known = status.sessions.compactMap { session in
+    let known = driver.sessions.compactMap { session in
       session.report.map { report in
-        (status.settings.nodes[session.node].name, HeardNode(fingerprint: report.fingerprint, isAlive: session.isAlive))
+        (driver.settings.nodes[session.node].name, HeardNode(fingerprint: report.fingerprint, isAlive: session.isAlive))
       }
     }
     return Dictionary(known, uniquingKeysWith: { first, _ in first })

@@ -65,12 +65,13 @@ final class NodeDriver: HeartbeatReceiver {
   /// How long the kernel keeps an address that nobody refreshes.
   var addressLifetime: AddressLifetime { node.addressLifetime }
   /// The addresses that are here, as far as the node knows.
-  var held: [(group: WireID, address: VirtualAddress)] {
-    node.groups.indices.flatMap { index in
-      let group = node.groups[index]
-      return group.isHolding ? group.servable.map { (group.id, $0) } : []
-    }
-  }
+  var held: [(group: WireID, addresses: [VirtualAddress])] { node.held }
+  /// When the lease ends; nil when nothing is held.
+  var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
+  /// The sessions with the other nodes.
+  var sessions: [PeerSession] { node.sessions }
+  /// How long it is until the next heartbeat.
+  var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   /// Whether the addresses of a group are here.
   func holds(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }

@@ -43,7 +43,7 @@ struct Assignment {
   init(_ file: Settings, former: Settings, isHeld: (Int) -> Bool, peers: [(node: Int, PeerAssignment)]) {
     (self.file, self.former) = (file, former)
     rank = file.node.addresses.first ?? IPAddress(v4: 0)
-    let names = file.names(of: former.groups)
+    let names = file.names(of: former.groups, origins: file.origins(in: former.groups))
     known = Set(names + file.groups.map { WireID(name: $0.name) })
     for (index, group) in former.groups.enumerated() {
       if isHeld(index) { held.insert(names[index]) }
@@ -151,11 +151,11 @@ extension Settings {
   }
 
   /// By which names former groups go on: one that is gone by that of the first new group that continues it.
-  func names(of former: [GroupSettings]) -> [WireID] {
+  func names(of former: [GroupSettings], origins: [Int?]) -> [WireID] {
     var ids = former.map { WireID(name: $0.name) }
     let present = Set(groups.map(\.name))
     var renamed: Set<Int> = []
-    for (group, origin) in zip(groups, origins(in: former)) {
+    for (group, origin) in zip(groups, origins) {
       guard let origin, !present.contains(former[origin].name), renamed.insert(origin).inserted else { continue }
       ids[origin] = WireID(name: group.name)
     }

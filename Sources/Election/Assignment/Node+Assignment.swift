@@ -54,7 +54,7 @@ package struct Agreement: Hashable, Codable, Sendable {
   /// Whether a peer says that it has a group no more, whose addresses it has under another name.
   private func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
     guard record.priority == 0, record.addresses.isEmpty, let report = reports[record.id] else { return false }
-    return peers[peer]?.entries.values.contains { $0.addresses == report.addresses } ?? false
+    return peers[peer]?.groups(with: report.addresses) ?? 0 > 0
   }
 
   /// How long changes are collected.
@@ -120,18 +120,16 @@ extension Node {
     isNews: Bool,
     at now: Instant
   ) -> Bool {
+    guard var peer = agreement.peers.removeValue(forKey: session.id) else { return false }
+    defer { agreement.peers[session.id] = peer }
     // Each regular heartbeat mentions all groups.
-    let oldest = now - Agreement.memory(session.timing)
+    var isAny = peer.forget(olderThan: now - Agreement.memory(session.timing))
     let served = heartbeat.groups.filter { $0.priority > 0 }
-    // A new name is news. Without any, the addresses of thousands of groups need not be looked up for each datagram.
-    let names = !isNews ? [:] : Dictionary(served.map { ($0.addresses, $0.id) }, uniquingKeysWith: min)
+    // A new name is news.
+    if isNews, peer.forget(renamedTo: served, at: now) { isAny = true }
     // Who has the same file and names no addresses has just the groups of that file.
     let isSettled = heartbeat.fingerprint == directory.fingerprint && served.contains(where: \.addresses.isEmpty)
-    let known = directory.groups
-    return agreement.peers[session.id]?.forget { id, entry in
-      let isRenamed = entry.reportedAt < now && names[entry.addresses] ?? id != id
-      return entry.reportedAt < oldest || isRenamed || isSettled && known[id] == nil
-    } ?? false
+    return isSettled && peer.forget(allBut: directory.groups) || isAny
   }
 
   /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have their

@@ -16,6 +16,10 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   }
 
   private(set) var entries: [WireID: Entry] = [:]
+  /// How many groups have these addresses, and a time that no report is older than. So a datagram about a few groups need not
+  /// look at thousands.
+  private var uses: [AddressSpans: Int] = [:]
+  private var oldestReport: Instant?
 
   /// The most groups that are remembered: more than any configuration has.
   private static let most = 8192
@@ -24,16 +28,26 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   init(_ file: Settings, isMaster: (WireID) -> Bool, at now: Instant) {
     for group in file.groups {
       let id = WireID(name: group.name)
-      entries[id] = Entry(
-        addresses: AddressSpans(of: group.virtualAddresses.map(\.address)),
-        leaving: AddressSpans(),
-        isMaster: isMaster(id),
-        reportedAt: now
-      )
+      let addresses = AddressSpans(of: group.virtualAddresses.map(\.address))
+      set(id, to: Entry(addresses: addresses, leaving: AddressSpans(), isMaster: isMaster(id), reportedAt: now))
     }
   }
 
   init() {}
+
+  /// How many groups have just these addresses.
+  func groups(with addresses: AddressSpans) -> Int { uses[addresses] ?? 0 }
+
+  /// Puts an entry in the place of a former one, which is returned.
+  @discardableResult
+  private mutating func set(_ id: WireID, to entry: Entry?) -> Entry? {
+    let former = exchange(&entries[id], with: entry)
+    oldestReport = oldestReport ?? entry?.reportedAt
+    guard former?.addresses != entry?.addresses else { return former }
+    if let former { uses[former.addresses] = uses[former.addresses].flatMap { $0 > 1 ? $0 - 1 : nil } }
+    if let entry { uses[entry.addresses, default: 0] += 1 }
+    return former
+  }
 
   /// Takes a report on a group; whether it says anything new of addresses.
   ///
@@ -44,7 +58,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     guard !record.addresses.isEmpty, record.priority > 0 else {
       // A node that has not heard of the difference yet says nothing of addresses either.
       let isOver = isSame || record.priority == 0
-      return isOver && entries.removeValue(forKey: record.id) != nil
+      return isOver && set(record.id, to: nil) != nil
     }
     let entry = Entry(
       addresses: record.addresses,
@@ -53,21 +67,35 @@ struct PeerAssignment: Hashable, Codable, Sendable {
       isMaster: record.state == .master || record.handover == .release,
       reportedAt: now
     )
-    guard var former = entries[record.id] else {
-      guard entries.count < Self.most else { return false }
-      entries[record.id] = entry
-      return true
-    }
-    entries[record.id] = entry
+    guard entries.count < Self.most || entries[record.id] != nil else { return false }
+    guard var former = set(record.id, to: entry) else { return true }
     former.reportedAt = now
     return former != entry
   }
 
-  /// Forgets groups that the node has no more. Whether there were any.
-  mutating func forget(where isGone: (WireID, Entry) -> Bool) -> Bool {
-    guard entries.contains(where: isGone) else { return false }
-    entries = entries.filter { !isGone($0, $1) }
-    return true
+  /// Forgets the groups that have not been reported since then. Whether there were any.
+  mutating func forget(olderThan time: Instant) -> Bool {
+    guard let oldestReport, oldestReport < time else { return false }
+    defer { self.oldestReport = entries.values.lazy.map { $0.reportedAt }.min() }
+    return forget(entries.compactMap { $0.value.reportedAt < time ? $0.key : nil })
+  }
+
+  /// Forgets the groups whose addresses were just reported under other names. Whether there were any.
+  mutating func forget(renamedTo records: [GroupRecord], at now: Instant) -> Bool {
+    let shared = records.filter { groups(with: $0.addresses) > (entries[$0.id]?.addresses == $0.addresses ? 1 : 0) }
+    guard !shared.isEmpty else { return false }
+    let names = Dictionary(shared.map { ($0.addresses, $0.id) }, uniquingKeysWith: min)
+    return forget(
+      entries.compactMap { id, entry in entry.reportedAt < now && names[entry.addresses] ?? id != id ? id : nil }
+    )
+  }
+
+  /// Forgets all groups but these. Whether there were others.
+  mutating func forget(allBut known: [WireID: Int]) -> Bool { forget(entries.keys.filter { known[$0] == nil }) }
+
+  private mutating func forget(_ groups: [WireID]) -> Bool {
+    for id in groups { set(id, to: nil) }
+    return !groups.isEmpty
   }
 }
 

@@ -84,19 +84,25 @@ extension Group {
 
   // MARK: Repairing
 
-  /// An address vanished without our doing: it is put back, and the neighbours are told.
-  mutating func repair(_ address: VirtualAddress, _ context: Context, _ outbox: inout Outbox) {
-    guard case .holding(var holding) = phase, settings.virtualAddresses.contains(address),
-      coverage.gaps[address] == nil, !holding.repairs.missing.contains(address)
-    else { return }
-    outbox.journal(.addressRepaired(group: settings.name, address))
-    let pause = holding.repairs.pause(after: address, at: context.now)
-    if pause > .zero {
-      holding.repairs.missing.insert(address)
-      holding.repairs.retryAt = min(holding.repairs.retryAt ?? context.now + pause, context.now + pause)
+  /// Addresses vanished without our doing: they are put back, and the neighbours are told.
+  mutating func repair(_ addresses: [VirtualAddress], _ context: Context, _ outbox: inout Outbox) {
+    guard case .holding(var holding) = phase else { return }
+    var wanted = Set(servable).subtracting(holding.repairs.missing)
+    let lost = addresses.filter { wanted.remove($0) != nil }
+    guard !lost.isEmpty else { return }
+    var due: [VirtualAddress] = []
+    for address in lost {
+      outbox.journal(.addressRepaired(group: settings.name, address))
+      let pause = holding.repairs.pause(after: address, at: context.now)
+      if pause > .zero {
+        holding.repairs.missing.insert(address)
+        holding.repairs.retryAt = min(holding.repairs.retryAt ?? context.now + pause, context.now + pause)
+      } else {
+        due.append(address)
+      }
     }
     enter(.holding(holding))
-    if pause == .zero { add([address], &outbox) }
+    if !due.isEmpty { add(due, &outbox) }
     evaluate(context, &outbox)
   }
 

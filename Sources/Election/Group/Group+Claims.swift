@@ -102,7 +102,7 @@ extension Group {
 
   /// The hosts that have answered of late.
   func claims(at now: Instant) -> [AddressClaim] {
-    guard case .holding(let holding) = phase else { return [] }
+    guard case .holding(let holding) = phase, !holding.claims.isEmpty else { return [] }
     return holding.claims.filter { now - $0.value < claimLifetime }.keys.sorted {
       ("\($0.address)", $0.owner) < ("\($1.address)", $1.owner)
     }

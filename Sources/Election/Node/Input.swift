@@ -31,8 +31,8 @@ package enum Input: Hashable, Codable, Sendable {
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
   /// A lease could not be begun, renewed or used. Comes before any other input.
   case leaseLost(LeaseLoss)
-  /// An address that this node holds has disappeared without its doing.
-  case addressLost(group: WireID, VirtualAddress)
+  /// Addresses that this node holds have disappeared without its doing.
+  case addressesLost(group: WireID, [VirtualAddress])
   /// Another host, which is none of the cluster's, says that it has an address of this group.
   case addressClaimed(group: WireID, AddressClaim)
   /// What the neighbours know of this group's addresses is outdated, such as a MAC address.
@@ -43,8 +43,14 @@ package enum Input: Hashable, Codable, Sendable {
   case handover(request: UInt64, group: WireID, to: String?)
   /// The operator turns maintenance on, up to some time or without end, or off.
   case maintenance(on: Bool, until: Instant?)
-  /// The configuration changed; cluster, nodes' names and this node are the same as before.
-  case reconfigure(Settings)
+  /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that
+  /// of thousands of groups takes longer than a lease can wait.
+  case reconfigure(Settings, fingerprint: UInt64)
   /// The agent is asked to stop: hand everything over, then say so.
   case leave
+
+  /// The same for a caller that has the time.
+  package static func reconfigure(_ settings: Settings) -> Input {
+    .reconfigure(settings, fingerprint: settings.fingerprint)
+  }
 }

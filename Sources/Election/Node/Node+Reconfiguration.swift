@@ -4,12 +4,12 @@ import Vocabulary
 
 extension Node {
   /// Applies new settings.
-  mutating func reconfigure(_ new: Settings, _ turn: inout Turn) {
+  mutating func reconfigure(_ new: Settings, under fingerprint: UInt64, _ turn: inout Turn) {
     let old = settings
     if !agreement.peers.isEmpty || !new.hasSameGroups(as: file) { assumeAssignments(at: turn.now) }
     file = new
     let result = assignment(at: turn.now)
-    adopt(result.groups, under: new.fingerprint)
+    adopt(result.groups, under: fingerprint)
     reviewVoters()
     // Sessions and records go by a node's position, which may have changed.
     let formerPositions = new.nodes.map { node in old.nodes.firstIndex { $0.name == node.name } }
@@ -38,9 +38,10 @@ extension Node {
   mutating func reconfigureGroups(_ formerPositions: [Int?], _ turn: inout Turn) {
     let context = context(at: turn.now)
     let former = groups
-    let origins = settings.origins(in: former.map(\.settings))
+    let formerSettings = former.map { $0.settings }
+    let origins = settings.origins(in: formerSettings)
     let staying = staying(origins)
-    let continued = settings.names(of: former.map(\.settings))
+    let continued = settings.names(of: formerSettings, origins: origins)
     groups = zip(settings.groups, origins).map { new, origin in
       let names = settings.peers(in: new)
       if let origin {
@@ -58,10 +59,10 @@ extension Node {
       group.start(context, &turn.outbox)
       return group
     }
+    // One that has another name now goes on.
     let present = Set(origins)
-    for (position, gone) in former.enumerated() where index(of: gone.id) == nil {
-      // One that has another name now goes on.
-      if !present.contains(position) { remove(gone, staying, context, &turn.outbox) }
+    for position in former.indices where !present.contains(position) && index(of: former[position].id) == nil {
+      remove(former[position], staying, context, &turn.outbox)
     }
     removed.forget { [present = directory.groups] in present[$0] != nil }
     census = Census(groups, on: settings.here)
@@ -176,7 +177,8 @@ extension Group {
     _ staying: Set<VirtualAddress>,
     _ outbox: inout Outbox
   ) {
-    let gone = old.virtualAddresses.filter { !settings.virtualAddresses.contains($0) && !staying.contains($0) }
+    let (wanted, former) = (Set(settings.virtualAddresses), Set(old.virtualAddresses))
+    let gone = old.virtualAddresses.filter { !wanted.contains($0) && !staying.contains($0) }
     if !gone.isEmpty {
       let operation = nextOperation()
       outbox.effects.append(.closeGate(gone))
@@ -187,11 +189,10 @@ extension Group {
     switch phase {
     case .acquiring: enter(.acquiring(operation: acquire(&outbox)))
     case .holding(let holding):
-      let wanted = settings.virtualAddresses
       updateHolding { $0.repairs.missing.formIntersection(wanted) }
       // An answer that was on its way to the old name is asked for again.
       let missing = old.name == settings.name ? [] : holding.repairs.missing
-      let added = servable.filter { !old.virtualAddresses.contains($0) || missing.contains($0) }
+      let added = servable.filter { !former.contains($0) || missing.contains($0) }
       if !added.isEmpty { add(added, &outbox) }
     case .releasing(_, let next, _): release(next: next, &outbox)
     case nil: break

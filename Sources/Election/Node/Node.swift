@@ -101,6 +101,14 @@ package struct Node: Hashable, Codable, Sendable {
   /// The position of a group; nil when it is not configured (any more).
   package func index(of id: WireID) -> Int? { directory.groups[id] }
 
+  /// When the next heartbeat is due; nil before the start.
+  package var nextHeartbeat: Instant? { schedule.next }
+
+  /// The addresses of each group that are here, as far as the node knows.
+  package var held: [(group: WireID, addresses: [VirtualAddress])] {
+    groups.compactMap { $0.isHolding ? ($0.id, $0.servable) : nil }
+  }
+
   /// Whether this node and another, by its position, hear each other.
   package func isTwoWay(with node: Int) -> Bool { sessions.contains { $0.node == node && $0.isTwoWay } }
 
@@ -188,13 +196,13 @@ package struct Node: Hashable, Codable, Sendable {
     case .hookFinished(let id, let operation, let refusal):
       update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, $1, &$2) }
     case .leaseLost(let loss): leaseLost(loss, &turn)
-    case .addressLost(let id, let address): update(id, &turn) { $0.repair(address, $1, &$2) }
+    case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, $1, &$2) }
     case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, $1, &$2) }
     case .neighboursOutdated(let id): update(id, &turn) { group, context, _ in group.announceAnew(context) }
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
-    case .reconfigure(let settings): reconfigure(settings, &turn)
+    case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .leave: leave(&turn)
     }
   }

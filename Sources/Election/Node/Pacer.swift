@@ -11,7 +11,7 @@ struct Pacer: Hashable, Codable, Sendable {
 
     /// The time that it is given: the more questions and answers it takes, the more.
     fileprivate func price(_ safety: Safety) -> Duration {
-      .microseconds(safety == .quorum ? 1000 : self == .handover ? 500 : 200)
+      .microseconds(safety == .quorum || self == .handover ? 1000 : 200)
     }
   }
 

@@ -206,7 +206,7 @@ package struct Settings: Hashable, Codable, Sendable {
   /// How many votes are a majority.
   package var majority: Int { (nodes.count + arbiterVotes) / 2 + 1 }
   /// How many virtual addresses all groups have.
-  var addressCount: Int { groups.reduce(0) { $0 + $1.virtualAddresses.count } }
+  package var addressCount: Int { groups.reduce(0) { $0 + $1.virtualAddresses.count } }
   /// How long the kernel keeps an address that nobody refreshes.
   package var addressLifetime: AddressLifetime {
     AddressLifetime(interval: interval, isGated: isGated, addresses: addressCount)
