@@ -1,8 +1,9 @@
-// What many groups and many addresses take: until all are up, while nothing happens, for a handover of all, and after the
-// master's host has lost power.
+// What many groups and many addresses take: until all are up, while nothing happens, for a handover of all, through a
+// reload and a flush of the firewall, and after the master's host has lost power.
 
 import Control
 import Election
+import Glibc
 import Vocabulary
 
 /// Measures how a pair of hosts bears many groups.
@@ -20,6 +21,8 @@ package struct ScaleMeasurement: Sendable {
     var handover: Duration?
     /// What the master may take of a core while nothing happens, in percent.
     var processor: Double?
+    /// Whether a reload may cost the lease, as `baton check` says.
+    var mayLoseReload: Bool { groups > 2_000 }
 
     fileprivate var total: Int { groups * addresses }
     fileprivate var title: String {
@@ -60,8 +63,15 @@ package struct ScaleMeasurement: Sendable {
       narrate("scale: \(load.title), \(duration.readable) of rest")
       let lab = try Lab(workspace: workspace, size: hasWitness ? 3 : 2)
       defer { lab.tearDown() }
+      var plan = ClusterPlan(interval: interval)
+      (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
+      plan.hasWitness = hasWitness
+      let began = MonotonicClock.now
+      var agents: [ChildProcess] = []
+      defer { for agent in agents { agent.end() } }
+      for host in lab.hosts { agents.append(try agent.start(on: host, in: lab, plan: plan)) }
       do throws(DrillError) {
-        findings += try measure(load, in: lab)
+        findings += try measure(load, Pair(lab: lab, plan: plan, agents: agents, began: began))
       } catch {
         narrate("\(error)")
         let headline = String("\(error)".prefix { $0 != "\n" })
@@ -71,29 +81,37 @@ package struct ScaleMeasurement: Sendable {
     return findings
   }
 
-  private func measure(_ load: Load, in lab: Lab) throws(DrillError) -> [Finding] {
-    let (alpha, beta) = (lab.hosts[0], lab.hosts[1])
-    var plan = ClusterPlan(interval: interval)
-    (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
-    plan.hasWitness = hasWitness
-    let began = MonotonicClock.now
-    var agents: [ChildProcess] = []
-    defer { for agent in agents { agent.end() } }
-    for host in lab.hosts { agents.append(try agent.start(on: host, in: lab, plan: plan)) }
-    let start = try time(since: began, until: alpha, has: load)
+  /// Agents that have just been started.
+  private struct Pair {
+    let lab: Lab
+    let plan: ClusterPlan
+    let agents: [ChildProcess]
+    let began: Instant
+  }
+
+  private func measure(_ load: Load, _ pair: Pair) throws(DrillError) -> [Finding] {
+    let (alpha, beta) = (pair.lab.hosts[0], pair.lab.hosts[1])
+    let start = try time(since: pair.began, until: alpha, has: load, pair)
     // Announcements go on for some seconds.
     MonotonicClock.sleep(for: .seconds(6))
-    let lostLeases = { lab.hosts.reduce(0) { $0 + self.lostLeases(on: $1) } }
-    let before = lostLeases()
-    let idle = rest(agents[0])
-    let lost = lostLeases() - before
-    let handover = try handOver(from: alpha, to: beta, load)
+    var idle = 0.0
+    let lost = try leasesLost(in: pair) { idle = rest(pair.agents[0]) }
+    let asked = MonotonicClock.now
+    // It answers when no group is on its way any more.
+    _ = try? agent.client(of: alpha).maintenance(on: true)
+    let handover = try time(since: asked, until: beta, has: load, pair)
     _ = try? agent.client(of: alpha).maintenance(on: false)
-    _ = try time(since: MonotonicClock.now, until: alpha, has: load)
-    MonotonicClock.sleep(for: .seconds(2))
+    try settle(load, pair)
+    let flushed = try leasesLost(in: pair) { () throws(DrillError) in
+      for host in pair.lab.hosts { try Tool.run(["ip", "netns", "exec", host.namespace, "nft", "flush", "ruleset"]) }
+      try settle(load, pair)
+    }
+    var grown = load
+    if load.groups > 1 { grown.groups += 1 } else { grown.addresses += 1 }
+    let reloaded = try leasesLost(in: pair) { () throws(DrillError) in try reload(to: grown, pair) }
     let off = MonotonicClock.now
-    try lab.inject(.powerOff(alpha))
-    let over = try time(since: off, until: beta, has: load)
+    try pair.lab.inject(.powerOff(alpha))
+    let over = try time(since: off, until: beta, has: grown, pair)
     return [
       finding("start", load, start, budget: load.start),
       Finding(
@@ -104,8 +122,21 @@ package struct ScaleMeasurement: Sendable {
         figures: ["processorPercent": idle, "lostLeases": Double(lost)]
       ),
       finding("handover", load, handover, budget: load.handover),
+      finding("nft flush ruleset", load, lost: flushed, mayLose: false),
+      finding("reload", load, lost: reloaded, mayLose: load.mayLoseReload),
       finding("power-off", load, over, budget: load.powerOff.map { $0 + interval * 2 }),
+      finding("the kernel alone", load, try timeOfKernel(for: load, in: pair.lab), budget: nil),
     ]
+  }
+
+  private func finding(_ what: String, _ load: Load, lost: Int, mayLose: Bool) -> Finding {
+    Finding(
+      subject: "\(load.title): \(what)",
+      measured: "\(lost) leases lost",
+      budget: mayLose ? "" : "none lost",
+      passed: mayLose ? nil : lost == 0,
+      figures: ["lostLeases": Double(lost)]
+    )
   }
 
   private func finding(_ what: String, _ load: Load, _ span: Duration, budget: Duration?) -> Finding {
@@ -127,22 +158,57 @@ package struct ScaleMeasurement: Sendable {
     return Double(time() &- before) / Double((MonotonicClock.now - began).nanoseconds) * 100
   }
 
-  /// Has a host give everything away, as before an upgrade.
-  private func handOver(from alpha: Host, to beta: Host, _ load: Load) throws(DrillError) -> Duration {
-    let began = MonotonicClock.now
-    let client = agent.client(of: alpha)
-    // It answers when no group is on its way any more.
-    _ = try? client.maintenance(on: true)
-    return try time(since: began, until: beta, has: load)
+  /// Gives one host after the other a file with one more address.
+  private func reload(to load: Load, _ pair: Pair) throws(DrillError) {
+    var plan = pair.plan
+    (plan.groups, plan.addresses) = (load.groups, load.addresses)
+    for (host, process) in zip(pair.lab.hosts, pair.agents) {
+      try agent.configure(host, in: pair.lab, plan: plan)
+      kill(process.pid, SIGHUP)
+      let isRead = MonotonicClock.wait(atMost: .seconds(60), every: .milliseconds(100)) {
+        log(of: host).contains { $0.contains("a new configuration is in force") }
+      }
+      guard isRead else { throw DrillError("reload", host.name, "the new configuration did not come into force") }
+    }
+    try settle(load, pair)
   }
 
-  private func time(since began: Instant, until host: Host, has load: Load) throws(DrillError) -> Duration {
-    let isThere = MonotonicClock.wait(atMost: .seconds(60)) { addresses(on: host) >= load.total }
+  /// How long `ip` takes to add as many addresses, with nothing else to do: no agent can be faster.
+  private func timeOfKernel(for load: Load, in lab: Lab) throws(DrillError) -> Duration {
+    let path = lab.directory + "/addresses"
+    let lines = (0..<load.total).map { "address add \(IPAddress(v4: 0xc612_0000 + UInt32($0)))/32 dev idle0\n" }
+    try Files.write("link add idle0 up type bridge\n" + lines.joined(), to: path)
+    let began = MonotonicClock.now
+    try Tool.run(["ip", "-n", lab.networkSwitch.namespace, "-batch", path])
+    return MonotonicClock.now - began
+  }
+
+  // MARK: Looking
+
+  /// Waits until the better host has all addresses, and a moment more.
+  private func settle(_ load: Load, _ pair: Pair) throws(DrillError) {
+    MonotonicClock.sleep(for: .seconds(1))
+    _ = try time(since: MonotonicClock.now, until: pair.lab.hosts[0], has: load, pair)
+    MonotonicClock.sleep(for: .seconds(2))
+  }
+
+  private func time(since began: Instant, until host: Host, has load: Load, _ pair: Pair) throws(DrillError) -> Duration
+  {
+    let isThere = MonotonicClock.wait(atMost: .seconds(60)) {
+      // To list thousands again and again would take a core from the agents, and the lock of the addresses.
+      routes(of: pair.agents[host.number]) >= load.total && addresses(on: host) >= load.total
+    }
     guard isThere else {
-      let tail = Files.tail(of: agent.logPath(on: host), lines: 10).joined(separator: "\n")
+      let tail = log(of: host).suffix(10).joined(separator: "\n")
       throw DrillError("wait for", "\(load.total) addresses on \(host.name)", "\(addresses(on: host)) came\n\(tail)")
     }
     return MonotonicClock.now - began
+  }
+
+  /// How many IPv4 routes the host of a process has: one for each address, and a few more.
+  private func routes(of process: ChildProcess) -> Int {
+    let lines = (Files.text(of: "/proc/\(process.pid)/net/fib_triestat") ?? "").split(separator: "\n")
+    return lines.filter { $0.contains("Leaves:") }.compactMap { Int($0.filter(\.isNumber)) }.max() ?? .max
   }
 
   /// How many virtual addresses the host's kernel has.
@@ -151,9 +217,20 @@ package struct ScaleMeasurement: Sendable {
     return max((listing ?? "").utf8.count { $0 == UInt8(ascii: "\n") } - 1, 0)
   }
 
-  private func lostLeases(on host: Host) -> Int {
-    (Files.text(of: agent.logPath(on: host)) ?? "").split(separator: "\n").count {
-      $0.contains("kind=lease") || $0.contains("no majority")
+  /// How often a host loses its lease while something is done.
+  private func leasesLost(in pair: Pair, _ deed: () throws(DrillError) -> Void) throws(DrillError) -> Int {
+    let count = {
+      pair.lab.hosts.map { self.log(of: $0) }.joined().count { line in
+        line.contains("kind=lease") && line.contains("cause=") || line.contains("no majority")
+          || line.contains("master -> ") && line.contains(" late")
+      }
     }
+    let before = count()
+    try deed()
+    return count() - before
+  }
+
+  private func log(of host: Host) -> [Substring] {
+    (Files.text(of: agent.logPath(on: host)) ?? "").split(separator: "\n")
   }
 }
