@@ -311,9 +311,13 @@ struct CommandTests {
       return count
     }
     _ = await run("true")
-    let before = descriptors()
-    for _ in 0..<50 { _ = await run("exit 1") }
-    // Other tests run beside this one.
-    #expect(descriptors() < before + 40)
+    // Other tests run beside this one, and may open many at a time. A leak shows in every round.
+    var growth = Int.max
+    for _ in 0..<3 where growth >= 40 {
+      let before = descriptors()
+      for _ in 0..<50 { _ = await run("exit 1") }
+      growth = descriptors() - before
+    }
+    #expect(growth < 40)
   }
 }
