@@ -97,7 +97,7 @@ extension Node {
     return sessions.filter { $0.bootID != nil }.flatMap { session in
       session.paths.indices.filter { spoken.contains(Route(peer: session.node, path: UInt8($0))) }.map { path in
         var heartbeat = blankHeartbeat
-        session.stampObituary(&heartbeat, path: path, at: turn.now)
+        session.stampObituary(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
         return .obituary(heartbeat, to: session.node)
       }
     }

@@ -134,7 +134,8 @@ extension Node {
     if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
     if census.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
-    sessions[index].stamp(&heartbeat, path: path, at: turn.now)
+    if !records.isEmpty { schedule.report(at: turn.now) }
+    sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 

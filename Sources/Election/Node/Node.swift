@@ -293,7 +293,10 @@ package struct Node: Hashable, Codable, Sendable {
         groups[index].waitForTurn(context)
       }
       recount(index, &turn)
-      if turn.outbox.isDirty { turn.changed.append(index) }
+      if turn.outbox.isDirty {
+        turn.changed.append(index)
+        schedule.isOutdated = true
+      }
       turn.outbox.isDirty = false
     }
   }
