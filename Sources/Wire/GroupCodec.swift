@@ -63,8 +63,15 @@ extension ByteWriter {
   private mutating func write(_ addresses: AddressSpans) {
     for span in addresses.spans {
       write(span.lowerBound.family.rawValue)
-      write(contentsOf: span.lowerBound.bytes)
-      write(contentsOf: span.upperBound.bytes)
+      write(span.lowerBound)
+      write(span.upperBound)
+    }
+  }
+
+  private mutating func write(_ address: IPAddress) {
+    switch address.family {
+    case .v4: write(UInt32(truncatingIfNeeded: address.number))
+    case .v6: write(address.number)
     }
   }
 

@@ -1,5 +1,6 @@
 // In which group each address is while configurations disagree. What nodes make of it together is a matter for the simulation.
 
+import Simulation
 import Testing
 import Vocabulary
 
@@ -52,6 +53,55 @@ extension Assignment.Result {
 struct AssignmentTests {
   private static let old = file([("one", [10]), ("two", [20, 21])])
   private static let new = file([("one", [10, 21]), ("two", [20])])
+
+  @Test("to leave out the groups that are the same everywhere changes nothing")
+  func undisputed() {
+    var dice = Dice(seed: 16)
+    let start = Instant(nanoseconds: 0)
+    var disputes = 0
+    for _ in 0..<500 {
+      let (new, former) = (Self.edited(&dice), Self.edited(&dice))
+      let held = former.groups.map { _ in dice.chance(0.5) }
+      var peer = PeerAssignment(Self.edited(&dice), isMaster: { _ in dice.chance(0.5) }, at: start)
+      if dice.chance(0.3) {
+        // It still answers for an address of another group, or is about to give one away.
+        var record = GroupRecord(
+          id: WireID(name: "g0"),
+          state: .master,
+          term: 1,
+          priority: 1,
+          effectivePriority: 1,
+          isEligible: true
+        )
+        record.addresses = AddressSpans(of: [10, 11, UInt32(dice.number(12...21))].map(address))
+        record.leaving = dice.chance(0.5) ? AddressSpans() : AddressSpans(of: [address(11)])
+        _ = peer.take(record, isSame: false, at: start)
+      }
+      let whole = Assignment(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]).resolve()
+      #expect(Assignment.resolveDisputed(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]) == whole)
+      if whole.groups != new.groups { disputes += 1 }
+    }
+    #expect((100...400).contains(disputes))
+  }
+
+  /// Six groups of two addresses, after an edit or two.
+  private static func edited(_ dice: inout Dice) -> Settings {
+    var groups = (0..<UInt32(6)).map { ("g\($0)", [10 + $0 * 2, 11 + $0 * 2]) }
+    for edit in 0..<dice.number(0...2) {
+      let (one, other) = (dice.number(0...groups.count - 1), dice.number(0...groups.count - 1))
+      switch dice.number(0...4) {
+      case 0: groups[one].0 += "x"
+      case 1: groups.remove(at: one)
+      case 2: groups.swapAt(one, other)
+      case 3: groups.insert(("new\(edit)", [30 + UInt32(edit)]), at: one)
+      default:
+        let moved = groups[one].1.removeLast()
+        groups[other].1.append(moved)
+        groups.removeAll { $0.1.isEmpty }
+      }
+    }
+    return file(groups)
+  }
 
   @Test("an address that the other node answers for stays in the group in which it does")
   func heldElsewhere() {

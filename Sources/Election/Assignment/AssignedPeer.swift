@@ -40,7 +40,7 @@ struct AssignedPeer {
     }
     let missing = file.groups.filter { assignment.entries[WireID(name: $0.name)] == nil }
     let owners = Dictionary(
-      missing.map { (AddressSpans(of: $0.virtualAddresses.map(\.address)), WireID(name: $0.name)) },
+      missing.map { (AddressSpans(of: $0.virtualAddresses), WireID(name: $0.name)) },
       uniquingKeysWith: { first, _ in first }
     )
     names = unknown.compactMapValues { owners[$0.addresses] }

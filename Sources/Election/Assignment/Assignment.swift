@@ -46,8 +46,9 @@ struct Assignment {
     let names = file.names(of: former.groups, origins: file.origins(in: former.groups))
     known = Set(names + file.groups.map { WireID(name: $0.name) })
     for (index, group) in former.groups.enumerated() {
-      if isHeld(index) { held.insert(names[index]) }
-      for address in group.virtualAddresses { places[address.address] = (names[index], isHeld(index)) }
+      let isHeld = isHeld(index)
+      if isHeld { held.insert(names[index]) }
+      for address in group.virtualAddresses { places[address.address] = (names[index], isHeld) }
     }
     let known = known
     self.peers = peers.map { AssignedPeer($0.node, file, $0.1, known: known) }.sorted { $0.rank > $1.rank }
@@ -135,16 +136,20 @@ struct Assignment {
 extension Settings {
   /// For each group, the former one that it continues: that of the same name, or else the one that had most of its addresses.
   func origins(in former: [GroupSettings]) -> [Int?] {
-    let names = Dictionary(former.enumerated().map { ($1.name, $0) }, uniquingKeysWith: { first, _ in first })
+    let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)
+    let same = groups.map { names[$0.name] }
+    guard same.contains(nil) else { return same }
+    // Only the addresses of groups with new names are looked for.
+    let wanted = Set(groups.indices.flatMap { same[$0] == nil ? groups[$0].virtualAddresses : [] }.map(\.address))
     var owners: [IPAddress: Int] = [:]
-    if groups.contains(where: { names[$0.name] == nil }) {
-      for (index, group) in former.enumerated() {
-        for address in group.virtualAddresses { owners[address.address] = index }
+    for index in former.indices {
+      for address in former[index].virtualAddresses where wanted.contains(address.address) {
+        owners[address.address] = index
       }
     }
-    return groups.map { group in
-      if let same = names[group.name] { return same }
-      let all = group.virtualAddresses.compactMap { owners[$0.address] }
+    return groups.indices.map { index in
+      if let same = same[index] { return same }
+      let all = groups[index].virtualAddresses.compactMap { owners[$0.address] }
       let shares = Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
       return all.max { shares[$0, default: 0] < shares[$1, default: 0] }
     }
@@ -153,11 +158,12 @@ extension Settings {
   /// By which names former groups go on: one that is gone by that of the first new group that continues it.
   func names(of former: [GroupSettings], origins: [Int?]) -> [WireID] {
     var ids = former.map { WireID(name: $0.name) }
-    let present = Set(groups.map(\.name))
-    var renamed: Set<Int> = []
-    for (group, origin) in zip(groups, origins) {
-      guard let origin, !present.contains(former[origin].name), renamed.insert(origin).inserted else { continue }
-      ids[origin] = WireID(name: group.name)
+    var isNamed = [Bool](repeating: false, count: former.count)
+    for case (let index, let origin?) in origins.enumerated() where groups[index].name == former[origin].name {
+      isNamed[origin] = true
+    }
+    for case (let index, let origin?) in origins.enumerated() where !isNamed[origin] {
+      (ids[origin], isNamed[origin]) = (WireID(name: groups[index].name), true)
     }
     return ids
   }

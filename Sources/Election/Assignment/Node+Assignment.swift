@@ -28,7 +28,7 @@ package struct Agreement: Hashable, Codable, Sendable {
   mutating func tell(_ new: [WireID: Report]) -> Bool {
     guard new != reports else { return false }
     reports = new
-    owners = Dictionary(new.map { ($0.value.addresses, $0.key) }, uniquingKeysWith: min)
+    owners = Dictionary(zip(new.values.map(\.addresses), new.keys), uniquingKeysWith: min)
     isDeferred = new.contains { !$0.value.leaving.isEmpty }
     return true
   }
@@ -73,13 +73,11 @@ extension Node {
     let (context, node) = (context(at: now), sessions[session].node)
     var records: [GroupRecord] = []
     records.reserveCapacity(indices.count)
-    // As if it were changed, so that it is asked where it is: an array hands out a copy, which costs more than the question.
-    let ask = { (group: inout Group) in group.record(context, to: node) }
-    for index in indices { records.append(ask(&groups[index])) }
+    for index in indices { records.append(groups.ask(index) { $0.record(context, to: node) }) }
     guard !agreement.reports.isEmpty else { return records }
     let differs = sessions[session].report.map { $0.fingerprint != directory.fingerprint } ?? false
     for (place, index) in indices.enumerated() where records[place].priority > 0 || records[place].votes {
-      let departing = groups[index].departing.values.joined()
+      let departing = groups[index].departing.isEmpty ? [] : Array(groups[index].departing.values.joined())
       guard let report = agreement.reports[records[place].id], differs || agreement.isDeferred || !departing.isEmpty
       else { continue }
       records[place].addresses =
@@ -124,9 +122,9 @@ extension Node {
     defer { agreement.peers[session.id] = peer }
     // Each regular heartbeat mentions all groups.
     var isAny = peer.forget(olderThan: now - Agreement.memory(session.timing))
-    let served = heartbeat.groups.filter { $0.priority > 0 }
+    let served = heartbeat.groups.lazy.filter { $0.priority > 0 }
     // A new name is news.
-    if isNews, peer.forget(renamedTo: served, at: now) { isAny = true }
+    if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
     // Who has the same file and names no addresses has just the groups of that file.
     let isSettled = heartbeat.fingerprint == directory.fingerprint && served.contains(where: \.addresses.isEmpty)
     return isSettled && peer.forget(allBut: directory.groups) || isAny
@@ -162,8 +160,9 @@ extension Node {
     agreement.reviewAt = nil
     let result = assignment(at: turn.now)
     if result.groups != settings.groups {
+      let former = settings.groups
       adopt(result.groups, under: directory.fingerprint)
-      reconfigureGroups(Array(settings.nodes.indices), &turn)
+      reconfigureGroups(from: former, Array(settings.nodes.indices), &turn)
       turn.changed.removeAll()
       updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
     }
@@ -181,15 +180,15 @@ extension Node {
       guard session.report?.fingerprint == directory.fingerprint else { return nil }
       return (node, assumedAssignment(of: session, at: now))
     }
-    return Assignment(file, former: settings, isHeld: { groups[$0].isMaster }, peers: peers).resolve()
+    return Assignment.resolveDisputed(file, former: settings, isHeld: { groups[$0].isMaster }, peers: peers)
   }
 
   /// What is to be told of each group.
   private func reports(leaving: [AddressSpans]) -> [WireID: Agreement.Report] {
-    var reports: [WireID: Agreement.Report] = [:]
-    for (index, group) in groups.enumerated() {
-      reports[group.id] = Agreement.Report(
-        addresses: AddressSpans(of: group.addresses),
+    var reports = [WireID: Agreement.Report](minimumCapacity: groups.count)
+    for index in groups.indices {
+      reports[groups[index].id] = Agreement.Report(
+        addresses: AddressSpans(of: groups[index].settings.virtualAddresses),
         leaving: leaving.indices.contains(index) ? leaving[index] : AddressSpans()
       )
     }
@@ -204,7 +203,8 @@ extension Node {
     if agreement.tell(isNeeded ? reports(leaving: result.leaving) : [:]), wasDeferred || agreement.isDeferred {
       repeatSoon(at: turn.now)
     }
-    for disagreement in result.disagreements where !agreement.disagreements.contains(disagreement) {
+    let said = Set(agreement.disagreements)
+    for disagreement in result.disagreements where !said.contains(disagreement) {
       turn.outbox.journal(.configurationsDisagree(disagreement, node: directory.members.names[disagreement.node]))
     }
     agreement.disagreements = result.disagreements

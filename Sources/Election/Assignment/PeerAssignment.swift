@@ -26,14 +26,23 @@ struct PeerAssignment: Hashable, Codable, Sendable {
 
   /// What a node has that reads the same configuration.
   init(_ file: Settings, isMaster: (WireID) -> Bool, at now: Instant) {
-    for group in file.groups {
-      let id = WireID(name: group.name)
-      let addresses = AddressSpans(of: group.virtualAddresses.map(\.address))
+    entries.reserveCapacity(file.groups.count)
+    uses.reserveCapacity(file.groups.count)
+    for index in file.groups.indices {
+      let id = WireID(name: file.groups[index].name)
+      let addresses = AddressSpans(of: file.groups[index].virtualAddresses)
       set(id, to: Entry(addresses: addresses, leaving: AddressSpans(), isMaster: isMaster(id), reportedAt: now))
     }
   }
 
   init() {}
+
+  /// The same with some of the groups.
+  func only(_ isKept: (WireID) -> Bool) -> PeerAssignment {
+    var part = PeerAssignment()
+    for (id, entry) in entries where isKept(id) { part.set(id, to: entry) }
+    return part
+  }
 
   /// How many groups have just these addresses.
   func groups(with addresses: AddressSpans) -> Int { uses[addresses] ?? 0 }
@@ -119,16 +128,30 @@ struct AddressIndex {
   }
 
   /// The group that has an address; of several whose spans have it, the one whose span begins last.
-  func group(of address: IPAddress) -> WireID? {
+  func group(of address: IPAddress) -> WireID? { group(ofAny: address...address) }
+
+  /// The same for any address of a span.
+  func group(ofAny span: ClosedRange<IPAddress>) -> WireID? {
     var (low, high) = (0, places.count)
     while low < high {
       let middle = (low + high) / 2
-      if places[middle].span.lowerBound <= address { low = middle + 1 } else { high = middle }
+      if places[middle].span.lowerBound <= span.upperBound { low = middle + 1 } else { high = middle }
     }
-    while low > 0, places[low - 1].reach >= address {
-      if places[low - 1].span.upperBound >= address { return places[low - 1].group }
+    while low > 0, places[low - 1].reach >= span.lowerBound {
+      if places[low - 1].span.upperBound >= span.lowerBound { return places[low - 1].group }
       low -= 1
     }
     return nil
+  }
+}
+
+extension AddressSpans {
+  /// The spans of a group's addresses.
+  init(of addresses: [VirtualAddress]) {
+    if addresses.count == 1 {
+      self.init(spans: [addresses[0].address...addresses[0].address])
+    } else {
+      self.init(of: addresses.map(\.address))
+    }
   }
 }

@@ -26,7 +26,7 @@ package struct Group: Hashable, Codable, Sendable {
   /// The group's identity on the wire.
   package internal(set) var id: WireID
   /// What the configuration says.
-  package internal(set) var settings: GroupSettings
+  @Shared package internal(set) var settings: GroupSettings
   /// Where the group stands.
   package internal(set) var state: State
   /// Why, and since when.
@@ -84,7 +84,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {
     id = WireID(name: settings.name)
-    self.settings = settings
+    _settings = Shared(wrappedValue: settings)
     terms = Terms(kept: term)
     health = GroupHealth(settings.probes, rule: settings.rule, peers: peers)
     probeList = settings.asksPeers ? settings.probeList : nil

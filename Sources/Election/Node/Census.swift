@@ -31,19 +31,19 @@ struct Census: Hashable, Codable, Sendable {
   /// This node's position.
   private let here: Int
 
-  init(_ groups: [Group], on here: Int) {
+  init(_ groups: inout [Group], on here: Int) {
     self.here = here
     traits = Array(repeating: [], count: groups.count)
     deadlines = Deadlines(count: groups.count)
     tally = Tally(count: groups.count)
-    for index in groups.indices { update(index, groups[index]) }
+    for index in groups.indices { update(index, &groups[index]) }
   }
 
   /// Whether any group has a trait.
   func contains(_ trait: Traits) -> Bool { counts[trait.rawValue.trailingZeroBitCount] > 0 }
 
-  /// Takes in how a group stands now.
-  mutating func update(_ index: Int, _ group: borrowing Group) {
+  /// Takes in how a group stands now. It is not changed, and is `inout` so as not to be copied.
+  mutating func update(_ index: Int, _ group: inout Group) {
     deadlines.set(index, to: group.alarms.next?.at)
     tally[index] = group.entry(on: here)
     let new = group.traits
@@ -57,7 +57,7 @@ struct Census: Hashable, Codable, Sendable {
 extension Node {
   /// Counts a group anew; whoever has changed one must.
   mutating func recount(_ index: Int, _ turn: inout Turn) {
-    census.update(index, groups[index])
+    census.update(index, &groups[index])
     turn.hasRecounted = true
   }
 

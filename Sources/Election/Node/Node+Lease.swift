@@ -35,7 +35,7 @@ extension Node {
     guard lease.isRunning else { return }
     turn.outbox.effects.append(.renewLease(until: lease.ends ?? turn.now))
     guard lease.isRefreshDue(at: turn.now, every: addressLifetime.refresh) else { return }
-    let held = held.flatMap { $0.addresses }
+    let held = groups.indices.flatMap { groups.ask($0) { $0.isHolding ? $0.servable : [] } }
     let next = lease.takeRefresh(of: held.count, atOnce: addressLifetime.atOnce, at: turn.now)
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }

@@ -24,7 +24,7 @@ extension Node {
       intervals.change = IntervalChange(from: intervals.change, old.interval, to: new.interval, at: turn.now)
       schedule.next = turn.now
     }
-    reconfigureGroups(formerPositions, &turn)
+    reconfigureGroups(from: old.groups, formerPositions, &turn)
     // Groups have other positions now, and all of them are reported anyway.
     turn.changed.removeAll()
     turn.outbox.journal(.reconfigured)
@@ -34,44 +34,59 @@ extension Node {
 
   /// Has the groups follow the settings in force.
   ///
-  /// - Parameter formerPositions: Where each node stood before.
-  mutating func reconfigureGroups(_ formerPositions: [Int?], _ turn: inout Turn) {
+  /// - Parameters:
+  ///   - former: What has been in force until now.
+  ///   - formerPositions: Where each node stood before; nil for a new one.
+  mutating func reconfigureGroups(from former: [GroupSettings], _ formerPositions: [Int?], _ turn: inout Turn) {
     let context = context(at: turn.now)
-    let former = groups
-    let formerSettings = former.map { $0.settings }
-    let origins = settings.origins(in: formerSettings)
-    let staying = staying(origins)
-    let continued = settings.names(of: formerSettings, origins: origins)
-    groups = zip(settings.groups, origins).map { new, origin in
-      let names = settings.peers(in: new)
-      if let origin {
-        var group = former[origin]
-        if group.settings.name != new.name {
-          let id = WireID(name: new.name)
-          removed.keepTerm(of: group)
-          group.rename(to: new, isCopy: continued[origin] != id, term: removed.term(of: id), &turn.outbox)
-        }
-        group.reconfigure(new, formerPositions, names, staying, context, &turn.outbox)
-        return group
-      }
-      let term = removed.term(of: WireID(name: new.name))
-      var group = Group(settings: new, nodes: settings.nodes.count, peers: names, term: term, at: turn.now)
-      group.start(context, &turn.outbox)
-      return group
-    }
+    let origins = settings.origins(in: former)
+    let staying = staying(origins, from: former)
+    let continued = settings.names(of: former, origins: origins)
+    let hasSameNodes = formerPositions.elementsEqual(groups.first?.peers.indices ?? 0..<0) { $0 == $1 }
     // One that has another name now goes on.
     let present = Set(origins)
-    for position in former.indices where !present.contains(position) && index(of: former[position].id) == nil {
-      remove(former[position], staying, context, &turn.outbox)
+    let gone = former.indices.filter { !present.contains($0) && index(of: groups[$0].id) == nil }.map { groups[$0] }
+    arrangeGroups(by: origins, at: turn.now)
+    for (index, origin) in origins.enumerated() {
+      let new = settings.groups[index]
+      guard let origin else {
+        groups[index].start(context, &turn.outbox)
+        continue
+      }
+      if hasSameNodes, former[origin] == new { continue }
+      if former[origin].name != new.name {
+        let id = WireID(name: new.name)
+        removed.keepTerm(of: groups[index])
+        groups[index].rename(to: new, isCopy: continued[origin] != id, term: removed.term(of: id), &turn.outbox)
+      }
+      groups[index].reconfigure(new, formerPositions, settings.peers(in: new), staying, context, &turn.outbox)
     }
+    for group in gone { remove(group, staying, context, &turn.outbox) }
     removed.forget { [present = directory.groups] in present[$0] != nil }
-    census = Census(groups, on: settings.here)
+    census = Census(&groups, on: settings.here)
   }
 
-  /// The addresses of groups that are held here, by the new configuration: one that comes from another group stays where it is.
-  private func staying(_ origins: [Int?]) -> Set<VirtualAddress> {
-    let held = zip(settings.groups, origins).filter { $1.map { groups[$0].needsLease } ?? false }
-    return Set(held.flatMap(\.0.virtualAddresses))
+  /// Puts in each place the group that goes on there, or a new one. Those at the front that keep their places are not copied.
+  private mutating func arrangeGroups(by origins: [Int?], at now: Instant) {
+    let kept = origins.indices.first { origins[$0] != $0 } ?? origins.count
+    let others = origins.indices[kept...].map { index in
+      if let origin = origins[index] { return groups[origin] }
+      let new = settings.groups[index]
+      let term = removed.term(of: WireID(name: new.name))
+      return Group(settings: new, nodes: settings.nodes.count, peers: settings.peers(in: new), term: term, at: now)
+    }
+    groups.replaceSubrange(kept..., with: others)
+  }
+
+  /// The addresses of changed groups that are held here, by the new configuration: one that comes from another group stays where it is.
+  private func staying(_ origins: [Int?], from former: [GroupSettings]) -> Set<VirtualAddress> {
+    var staying: Set<VirtualAddress> = []
+    for case (let index, let origin?) in origins.enumerated() {
+      let (name, addresses) = (settings.groups[index].name, settings.groups[index].virtualAddresses)
+      guard name != former[origin].name || addresses != former[origin].virtualAddresses else { continue }
+      if groups[origin].needsLease { staying.formUnion(addresses) }
+    }
+    return staying
   }
 
   private mutating func remove(

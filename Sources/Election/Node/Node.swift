@@ -64,7 +64,7 @@ package struct Node: Hashable, Codable, Sendable {
     self.bootID = bootID
     directory = Directory(settings, fingerprint: settings.fingerprint)
     sessions = settings.peers.map { PeerSession(with: $0, settings) }
-    groups = settings.groups.map { group in
+    var groups = settings.groups.map { group in
       Group(
         settings: group,
         nodes: settings.nodes.count,
@@ -73,7 +73,8 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
-    census = Census(groups, on: settings.here)
+    census = Census(&groups, on: settings.here)
+    self.groups = groups
     removed = RemovedGroups(terms: memory.terms)
     maintenance = memory.maintenance
     polling.voters = memory.voters
@@ -287,7 +288,7 @@ package struct Node: Hashable, Codable, Sendable {
     let context = context(at: turn.now)
     for (count, index) in indices.enumerated() {
       change(&groups[index], context, &turn.outbox)
-      if count < Pacer.mostAtOnce {
+      if count < Self.mostAtOnce {
         groups[index].evaluate(context, &turn.outbox)
       } else {
         groups[index].waitForTurn(context)

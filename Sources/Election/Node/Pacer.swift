@@ -22,13 +22,11 @@ struct Pacer: Hashable, Codable, Sendable {
   private static let burst: Duration = .milliseconds(100)
   /// Those that wait go together, in one round of datagrams and one request to the kernel.
   private static let batch: Duration = .milliseconds(25)
-  /// So many groups conclude in one turn. If there are no more, they move at once, too, unless they need votes.
-  static let mostAtOnce = 1000
 
   /// How long the last of such groups waits.
   static func delay(of move: Move, _ groups: [Safety]) -> Duration {
     let voted = move.price(.quorum) * groups.count { $0 == .quorum }
-    return groups.count > mostAtOnce || voted > burst ? groups.map(move.price).reduce(batch - burst, +) : .zero
+    return groups.count > Node.mostAtOnce || voted > burst ? groups.map(move.price).reduce(batch - burst, +) : .zero
   }
 
   /// When one more group may move.
@@ -38,6 +36,11 @@ struct Pacer: Hashable, Codable, Sendable {
     let batch = Self.batch.nanoseconds
     return Instant(nanoseconds: (paidAt.nanoseconds / batch + 1) * batch)
   }
+}
+
+extension Node {
+  /// So many groups conclude in one turn. If there are no more, they move at once, too, unless they need votes.
+  package static let mostAtOnce = 1000
 }
 
 extension Settings {

@@ -38,7 +38,7 @@ struct RemovedGroups: Hashable, Codable, Sendable {
   mutating func add(_ group: Group, removal: UInt64, _ context: Context) {
     keepTerm(of: group)
     groups.append(Removal(operation: removal, record: group.lastRecord(context)))
-    groups = groups.suffix(Self.most)
+    if groups.count > Self.most { groups.removeFirst() }
   }
 
   /// The kernel has answered; whether that is news. Should it have refused, the gate is closed nevertheless, and nobody

@@ -179,8 +179,10 @@ package struct Settings: Hashable, Codable, Sendable {
 
   /// Whether other settings have the same addresses in the same groups.
   func hasSameGroups(as other: Settings) -> Bool {
-    groups.map(\.name) == other.groups.map(\.name)
-      && groups.map(\.virtualAddresses) == other.groups.map(\.virtualAddresses)
+    groups.count == other.groups.count
+      && groups.indices.allSatisfy {
+        groups[$0].name == other.groups[$0].name && groups[$0].virtualAddresses == other.groups[$0].virtualAddresses
+      }
   }
 
   /// The groups that this node may hold.
