@@ -70,13 +70,9 @@ package final class Announcer: Sendable {
 
   /// Asks whether another host has one of the addresses. The answers come to whoever listens, see `ClaimListener`.
   ///
-  /// - Parameter chosen: The interfaces to ask on; where there are none, that of each address.
-  package func ask(about addresses: [VirtualAddress], on chosen: [String] = []) {
-    var targets = AnnouncementTargets(announcer: self)
-    ask(about: addresses, on: chosen, &targets)
-  }
-
-  /// The same as one of many calls in a row.
+  /// - Parameters:
+  ///   - chosen: The interfaces to ask on; where there are none, that of each address.
+  ///   - targets: What is known of the interfaces from the calls before.
   package func ask(about addresses: [VirtualAddress], on chosen: [String], _ targets: inout AnnouncementTargets) {
     for address in addresses {
       for target in (try? targets.all(for: address, on: chosen).places) ?? [] {

@@ -7,7 +7,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   /// All that this host may ever answer for.
   package let all: [VirtualAddress]
   /// Those of them that also take packets for a real server, see `LeaseGateTable`.
-  package let direct: [VirtualAddress]
+  package private(set) var direct: [VirtualAddress]
   /// Those of them that need a mandate.
   package let elected: Set<VirtualAddress>
   /// Those of them that have a virtual MAC address; nil when none has.
@@ -62,21 +62,29 @@ package struct GuardedAddresses: Hashable, Sendable {
 
   /// The same with these alone.
   func only(_ some: [VirtualAddress]) -> GuardedAddresses {
-    let isKept = Set(some).contains
-    var part = GuardedAddresses(some, direct: direct.filter(isKept), elected: Set(some.filter(elected.contains)))
+    var part = GuardedAddresses(some, elected: Set(some.filter(elected.contains)))
+    let isKept = part.known.contains
+    part.direct = direct.filter(isKept)
     part.virtual = virtual.map { Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup) }
     return part
   }
 
-  /// What has to be taken out of the sets of a former gate, and what has to be put in then.
-  func difference(from former: GuardedAddresses) -> (gone: [VirtualAddress], new: [VirtualAddress]) {
+  /// The same with the first so many alone.
+  func first(_ count: Int) -> GuardedAddresses { count < all.count ? only(Array(all.prefix(count))) : self }
+
+  /// What has to be taken out of the sets of a former gate, and what has to be put in then: what has been guarded and stays so,
+  /// and what is new.
+  func difference(from former: GuardedAddresses) -> (
+    gone: [VirtualAddress], back: [VirtualAddress], new: [VirtualAddress]
+  ) {
     let moved = elected.symmetricDifference(former.elected)
       .union(Set(direct).symmetricDifference(former.direct))
       .union(Set(virtual?.addresses ?? []).symmetricDifference(former.virtual?.addresses ?? []))
     let gone = former.all.filter { !contains($0) || moved.contains($0) }
     // A link-local address shares an element with the same one on other interfaces.
     let takenOut = Set(gone.map(\.address))
-    return (gone, all.filter { !former.contains($0) || takenOut.contains($0.address) })
+    let entered = all.filter { !former.contains($0) || takenOut.contains($0.address) }
+    return (gone, entered.filter { takenOut.contains($0.address) }, entered.filter { !takenOut.contains($0.address) })
   }
 
   /// What belongs into a set while some of them are held.

@@ -45,7 +45,7 @@ package final class LeaseGate: Sendable {
     var room = GuardedAddresses.Counts()
     /// The addresses that are not yet in the sets as they should be, since they were too many for one transaction.
     var backlog: [VirtualAddress] = []
-    /// The generation of nf_tables in which the gate was found to be in order, its own renewals, openings and closings
+    /// The generation of nf_tables in which the gate was found to be in order, its own transactions since then
     /// included; nil when there is none.
     var generation: UInt32?
     /// Whether the last renewal has shown that this was still the generation.
@@ -93,7 +93,7 @@ extension LeaseGate {
   /// - Throws: `notInstalled`, `refused`.
   package func begin(for time: Duration) throws(LeaseGateError) {
     var batch = changes.begin(milliseconds: try Self.milliseconds(time, .begin))
-    try commit(&batch, .begin)
+    try commit(&batch, .begin, isCounted: true)
   }
 
   /// Lets the lease live for this time from now, longer or shorter than it would have.
@@ -108,7 +108,7 @@ extension LeaseGate {
   package func beginMandate(holding: [VirtualAddress], for time: Duration) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .begin)
     var batch = changes.beginMandate(addresses, holding: holding, milliseconds: milliseconds)
-    try commit(&batch, .begin)
+    try commit(&batch, .begin, isCounted: true)
   }
 
   /// Lets the mandate live for this time from now, longer or shorter than it would have.
@@ -149,7 +149,7 @@ extension LeaseGate {
   package func open(_ addresses: [VirtualAddress], for time: Duration, most: Int = .max) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .open)
     var batch = changes.open(self.addresses, holding: Array(addresses.prefix(most)), milliseconds: milliseconds)
-    try commit(&batch, .open)
+    try commit(&batch, .open, isCounted: true)
     if addresses.count > most { state.withLock { $0.backlog += addresses[most...] } }
   }
 
@@ -161,7 +161,7 @@ extension LeaseGate {
     // What is not guarded yet cannot be closed.
     if isBehind { try enter(addresses) { _ in false } }
     var batch = changes.close(self.addresses, holding: addresses)
-    try commit(&batch, .close)
+    try commit(&batch, .close, isCounted: true)
   }
 
   /// The same for all addresses, without the time that it takes to name thousands.
@@ -169,9 +169,8 @@ extension LeaseGate {
   /// - Throws: `notInstalled`, `refused`.
   package func closeAll() throws(LeaseGateError) {
     var batch = changes.closeAll()
+    // Where nothing was open, the kernel makes no generation.
     try commit(&batch, .close)
-    // Where nothing was open, the kernel has made no generation.
-    state.withLock { $0.generation = nil }
     try catchUp(most: .max) { _ in false }
   }
 
@@ -235,15 +234,16 @@ extension LeaseGate {
 // MARK: - Transactions
 
 extension LeaseGate {
+  /// - Parameter isCounted: Whether it always makes a generation, and leaves in order what was. That saves a comparison, which costs
+  ///   as much as all addresses.
   func commit(
     _ batch: inout NetfilterBatch,
-    _ operation: LeaseGateError.Operation
+    _ operation: LeaseGateError.Operation,
+    isCounted: Bool = false
   ) throws(LeaseGateError) {
     do throws(NetfilterRefusal) {
       try state.withLock { state throws(NetfilterRefusal) in
         try state.socket.commit(&batch)
-        // These two always make a generation, and leave in order what was. A comparison would cost as much as all addresses.
-        let isCounted = operation == .open || operation == .close
         (state.generation, state.isConfirmed) = (isCounted ? state.generation.map { $0 &+ 1 } : nil, false)
       }
     } catch {

@@ -13,7 +13,7 @@ extension LeaseGate {
   /// - Parameter most: How many are guarded at once.
   /// - Throws: `refused`.
   package func install(_ addresses: GuardedAddresses, most: Int = .max) throws(LeaseGateError) {
-    let first = addresses.only(Array(addresses.all.prefix(most)))
+    let first = addresses.first(most)
     var batch = changes.install(addresses, first: first, holding: [], milliseconds: nil, mandate: nil)
     try commit(&batch, .install)
     note(addresses, backlog: addresses.all.dropFirst(most))
@@ -37,7 +37,7 @@ extension LeaseGate {
     let milliseconds = try Self.milliseconds(time, .restore)
     // One that is as good as over stays over.
     let rest = mandate.flatMap { try? Self.milliseconds($0, .restore) }
-    let first = addresses.only(Array(addresses.all.prefix(most)))
+    let first = addresses.first(most)
     let held = holding.filter(first.contains)
     var batch = changes.install(addresses, first: first, holding: held, milliseconds: milliseconds, mandate: rest)
     try commit(&batch, .restore)
@@ -80,14 +80,12 @@ extension LeaseGate {
   ) throws(LeaseGateError) -> Bool {
     let (former, room, backlog) = state.withLock { ($0.addresses, $0.room, $0.backlog) }
     guard addresses.counts.fits(into: room), try hasItsMarks() else { return false }
-    let (gone, new) = addresses.difference(from: former)
+    let (gone, back, new) = addresses.difference(from: former)
     guard gone.count * 2 <= addresses.all.count else { return false }
-    let takenOut = Set(gone.map(\.address))
-    let later = new.filter { !takenOut.contains($0.address) }.dropFirst(most)
-    let first = addresses.only(Array(Set(new).subtracting(later)))
+    let first = addresses.only(back + new.prefix(most))
     var batch = changes.amend(addresses, gone: former.only(gone), first: first, holding: first.all.filter(isHeld))
-    try commit(&batch, .update)
-    note(addresses, room: room, backlog: backlog + later)
+    try commit(&batch, .update, isCounted: true)
+    note(addresses, room: room, backlog: backlog + new.dropFirst(most))
     return true
   }
 

@@ -28,7 +28,10 @@ extension KernelTests {
       var heard: Set<ClaimListener.Claim> = []
       // A question may get lost: on a busy machine the interfaces are not ready yet.
       for _ in 0..<100 where heard.count < 2 {
-        try pair.host.run { announcer.ask(about: [v4, v6]) }
+        try pair.host.run {
+          var targets = AnnouncementTargets(announcer: announcer)
+          announcer.ask(about: [v4, v6], on: [], &targets)
+        }
         heard.formUnion(ears.listener.wait(atMost: 200))
       }
       #expect(Set(heard.map(\.address)) == [v4.address, v6.address])

@@ -33,13 +33,19 @@ extension KernelTests {
       #expect(stage.gate.isUndisturbed())
     }
 
-    @Test func itsOwnOpeningsAndClosingsDisturbNobodyAndHideNoOtherChange() throws {
+    @Test func itsOwnChangesDisturbNobodyAndHideNoOtherChange() throws {
       try stage.gate.install(both)
       try stage.gate.begin(for: GateStage.long)
       let stranger = VirtualAddress(address: IPAddress(v4: 1), prefixLength: 32, interface: "eth0")
-      let changes = [
+      let changes: [() throws -> Void] = [
         { try stage.gate.open([GateStage.v4], for: GateStage.long) }, { try stage.gate.close([GateStage.v6]) },
         { try stage.gate.close([stranger]) },
+        { try #require(try stage.gate.amend(GuardedAddresses(both)) { $0 == GateStage.v4 }) },
+        { try stage.gate.beginMandate(holding: [], for: GateStage.long) },
+        {
+          try stage.gate.begin(for: GateStage.long)
+          try stage.gate.open([GateStage.v4], for: GateStage.long)
+        },
       ]
       try changes[0]()
       for (number, change) in changes.enumerated() {
