@@ -44,6 +44,20 @@ struct NodeDriverTests {
     for case .send(let heartbeat, _) in stage.host.effects { #expect(heartbeat.flags.contains(.maintenance)) }
   }
 
+  @Test(arguments: [(1_000, false), (1_001, true)])
+  func `the peers hear of a thousand things that happened together before more are looked at`(count: Int, isHeard: Bool)
+    throws
+  {
+    try #require(stage.becomeMaster())
+    _ = stage.host.take()
+    let nothing = [Input](repeating: .neighboursOutdated(group: WireID(name: "unknown")), count: count - 2)
+    stage.driver.handleTogether([.maintenance(on: true, until: nil)] + nothing + [.maintenance(on: false, until: nil)])
+    let said = stage.host.effects.contains { effect in
+      if case .send(let heartbeat, _) = effect { heartbeat.flags.contains(.maintenance) } else { false }
+    }
+    #expect(said == isHeard)
+  }
+
   @Test func `how late the timer fires is measured`() throws {
     try #require(stage.becomeMaster())
     let before = stage.driver.lateness

@@ -115,7 +115,7 @@ final class HostLease {
   private func portion(until end: Instant) -> Int { max(Self.few, Int((end - BootClock.now) / timePerAddress)) }
 
   /// So many addresses take the kernel no time to speak of.
-  private static let few = 256
+  static let few = 256
 
   /// Closes the gate.
   func close(_ addresses: [VirtualAddress]) {

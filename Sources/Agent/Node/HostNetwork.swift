@@ -164,7 +164,7 @@ final class HostNetwork {
   }
 
   /// Reads the kernel's tables anew; on the kernel's thread, after all that was asked of it before.
-  func readTables(for driver: NodeDriver) {
+  func readTables(for driver: NodeDriver, attempt: Int = 1) {
     guard reading == .none else { return reading = .outdated }
     reading = .underWay
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
@@ -178,9 +178,12 @@ final class HostNetwork {
         }
       } catch  where error.code == EAGAIN {
         // Somebody is changing many addresses just now. They are read when he is done.
+        if attempt == Self.quietAttempts {
+          journal.warn("\(error); addresses keep changing, and what else changes goes unnoticed until they rest")
+        }
         bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
-          bound.value.network.reading = .outdated
-          bound.value.network.endReading(for: bound.value.driver)
+          bound.value.network.reading = .none
+          bound.value.network.readTables(for: bound.value.driver, attempt: attempt + 1)
         }
       } catch {
         journal.warn("\(error); what changed meanwhile may have gone unnoticed")
@@ -188,6 +191,9 @@ final class HostNetwork {
       }
     }
   }
+
+  /// So often a reading may be interrupted before that is said: for five seconds or more.
+  private static let quietAttempts = 50
 
   private func endReading(for driver: NodeDriver) {
     let isOutdated = reading == .outdated

@@ -124,7 +124,7 @@ extension NIOLoopBound<LocalNode> {
     let (new, count) = (PreparedSettings(settings), settings.addressCount)
     let applied = eventLoop.flatSubmit {
       let former = value.driver.settings
-      let isTight = max(count, former.addressCount) > 256 && former.interval < .seconds(1)
+      let isTight = max(count, former.addressCount) > HostLease.few && former.interval < .seconds(1)
       let delay = isTight ? value.driver.timeToHeartbeat + .milliseconds(1) : .zero
       return eventLoop.scheduleTask(in: TimeAmount(delay)) { value.reconfigure(new, keys: keys) }.futureResult
     }

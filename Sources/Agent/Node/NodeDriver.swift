@@ -63,7 +63,7 @@ final class NodeDriver: HeartbeatReceiver {
   /// The configuration in force.
   var settings: Settings { node.settings }
   /// How long the kernel keeps an address that nobody refreshes.
-  var addressLifetime: AddressLifetime { node.addressLifetime }
+  var addressLifetime: AddressLifetime { ask { $0.addressLifetime } }
   /// The addresses that are here, as far as the node knows.
   var held: [(group: WireID, addresses: [VirtualAddress])] { node.held }
   /// When the lease ends; nil when nothing is held.
@@ -77,7 +77,9 @@ final class NodeDriver: HeartbeatReceiver {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
   }
   /// What the configuration says of a group; nil when it is not configured (any more).
-  func settings(of group: WireID) -> GroupSettings? { node.index(of: group).map { node.settings.groups[$0] } }
+  func settings(of group: WireID) -> GroupSettings? {
+    ask { node in node.index(of: group).map { node.settings.groups[$0] } }
+  }
   /// When a peer's agent last spoke; nil for never.
   func lastHeard(_ peer: String) -> Instant? {
     node.sessions.first { node.settings.nodes[$0.node].name == peer }?.lastHeard
@@ -105,9 +107,12 @@ final class NodeDriver: HeartbeatReceiver {
     settle()
   }
 
-  /// The same for several that happened together: what comes of them is one change.
+  /// The same for several that happened together: what comes of them is one change, or one for each thousand, so that a heartbeat
+  /// can be sent in between.
   func handleTogether(_ inputs: [Input]) {
-    turn(inputs)
+    for start in stride(from: 0, to: inputs.count, by: Node.mostAtOnce) {
+      turn(Array(inputs[start...].prefix(Node.mostAtOnce)))
+    }
     settle()
   }
 
