@@ -118,10 +118,7 @@ struct LoadedConfiguration: Sendable {
       return "all endpoints are new, and may be those of another etcd"
     }
     // It knows a group by its name.
-    let owners = Dictionary(
-      old.groups.flatMap { group in group.virtualAddresses.map { ($0.identity, group) } },
-      uniquingKeysWith: { first, _ in first }
-    )
+    let owners = old.owners
     for group in new.groups {
       for address in group.virtualAddresses {
         guard let owner = owners[address.identity], owner.name != group.name,
@@ -131,6 +128,19 @@ struct LoadedConfiguration: Sendable {
       }
     }
     return nil
+  }
+
+  /// How many groups get addresses from others, or other names, if the agents would take longer over that than a lease has to spare;
+  /// else nil. Both hosts follow each such address in one step, while their files differ.
+  func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
+    let owners = running.settings.owners
+    let count = configuration.settings.groups.count { group in
+      group.virtualAddresses.contains { owners[$0.identity].map { $0.name != group.name } ?? false }
+    }
+    // A slow host takes half of that.
+    let needed = Duration.microseconds(100) * count
+    let interval = min(running.settings.interval, configuration.settings.interval)
+    return count > Node.mostAtOnce && needed > interval ? (count, needed) : nil
   }
 
   /// Why it cannot take the place of a running configuration; nil when it can.
@@ -153,6 +163,11 @@ struct LoadedConfiguration: Sendable {
         "\(change), and until all hosts have read this, two of them could each be given the same address; write `safety: available` in place "
         + "of `arbiter` and reload every host, then make the change and reload every host, and then write `arbiter` again"
     }
+    if let (count, interval) = tooManyRegrouped(from: running) {
+      return
+        "\(count) groups get another name or another group's addresses at once, which may cost the master its lease; change "
+        + "\(Node.mostAtOnce) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
+    }
     let heard = heard()
     let alive = aliveAndLeftOut(heard)
     if !alive.isEmpty {
@@ -173,6 +188,14 @@ struct LoadedConfiguration: Sendable {
     }
     do throws(HostClaimError) { try HostClaim.checkAddresses(of: configuration.settings) } catch { return "\(error)" }
     return nil
+  }
+}
+
+extension Settings {
+  /// The group of each address.
+  fileprivate var owners: [VirtualAddress.Identity: GroupSettings] {
+    let pairs = groups.flatMap { group in group.virtualAddresses.map { ($0.identity, group) } }
+    return Dictionary(pairs, uniquingKeysWith: { first, _ in first })
   }
 }
 

@@ -67,11 +67,7 @@ extension ConfigurationReport {
   private var pacingLines: [String] {
     let settings = configuration.settings
     guard settings.pacing > .zero else { return [] }
-    // A reload is one step, for which a slow host takes up to 50 µs a group.
-    let safe = Duration.microseconds(50) * settings.groups.count
     return ["            so many groups move in turns, the last one up to \(settings.pacing.readable) after the first"]
-      + (settings.interval < safe
-        ? ["            a reload may cost a slow host its lease, unless the interval is \(safe.readable) or more"] : [])
   }
 
   /// Who decides, and what may fail.

@@ -21,8 +21,6 @@ package struct ScaleMeasurement: Sendable {
     var handover: Duration?
     /// What the master may take of a core while nothing happens, in percent.
     var processor: Double?
-    /// Whether a reload may cost the lease, as `baton check` says.
-    var mayLoseReload: Bool { groups > 2_000 }
 
     fileprivate var total: Int { groups * addresses }
     fileprivate var title: String {
@@ -94,6 +92,7 @@ package struct ScaleMeasurement: Sendable {
     let start = try time(since: pair.began, until: alpha, has: load, pair)
     // Announcements go on for some seconds.
     MonotonicClock.sleep(for: .seconds(6))
+    let started = leasesLost(in: pair)
     var idle = 0.0
     let lost = try leasesLost(in: pair) { idle = rest(pair.agents[0]) }
     let asked = MonotonicClock.now
@@ -102,6 +101,7 @@ package struct ScaleMeasurement: Sendable {
     let handover = try time(since: asked, until: beta, has: load, pair)
     _ = try? agent.client(of: alpha).maintenance(on: false)
     try settle(load, pair)
+    let moved = leasesLost(in: pair) - lost - started
     let flushed = try leasesLost(in: pair) { () throws(DrillError) in
       for host in pair.lab.hosts { try Tool.run(["ip", "netns", "exec", host.namespace, "nft", "flush", "ruleset"]) }
       try settle(load, pair)
@@ -122,19 +122,20 @@ package struct ScaleMeasurement: Sendable {
         figures: ["processorPercent": idle, "lostLeases": Double(lost)]
       ),
       finding("handover", load, handover, budget: load.handover),
-      finding("nft flush ruleset", load, lost: flushed, mayLose: false),
-      finding("reload", load, lost: reloaded, mayLose: load.mayLoseReload),
+      finding("start, there and back", load, lost: started + moved),
+      finding("nft flush ruleset", load, lost: flushed),
+      finding("reload", load, lost: reloaded),
       finding("power-off", load, over, budget: load.powerOff.map { $0 + interval * 2 }),
       finding("the kernel alone", load, try timeOfKernel(for: load, in: pair.lab), budget: nil),
     ]
   }
 
-  private func finding(_ what: String, _ load: Load, lost: Int, mayLose: Bool) -> Finding {
+  private func finding(_ what: String, _ load: Load, lost: Int) -> Finding {
     Finding(
       subject: "\(load.title): \(what)",
       measured: "\(lost) leases lost",
-      budget: mayLose ? "" : "none lost",
-      passed: mayLose ? nil : lost == 0,
+      budget: "none lost",
+      passed: lost == 0,
       figures: ["lostLeases": Double(lost)]
     )
   }
@@ -219,15 +220,17 @@ package struct ScaleMeasurement: Sendable {
 
   /// How often a host loses its lease while something is done.
   private func leasesLost(in pair: Pair, _ deed: () throws(DrillError) -> Void) throws(DrillError) -> Int {
-    let count = {
-      pair.lab.hosts.map { self.log(of: $0) }.joined().count { line in
-        line.contains("kind=lease") && line.contains("cause=") || line.contains("no majority")
-          || line.contains("master -> ") && line.contains(" late")
-      }
-    }
-    let before = count()
+    let before = leasesLost(in: pair)
     try deed()
-    return count() - before
+    return leasesLost(in: pair) - before
+  }
+
+  /// The same since the start.
+  private func leasesLost(in pair: Pair) -> Int {
+    pair.lab.hosts.map { log(of: $0) }.joined().count { line in
+      line.contains("kind=lease") && line.contains("cause=") || line.contains("no majority")
+        || line.contains("master -> ") && line.contains(" late")
+    }
   }
 
   private func log(of host: Host) -> [Substring] {

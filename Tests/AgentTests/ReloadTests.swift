@@ -113,6 +113,31 @@ struct ReloadTests {
     #expect(try !new.losesMajority(of: clusterOf(["a", "b", "lost"], .available).configuration, heard("b")))
   }
 
+  @Test func `thousands of new names at once are refused, with the ways out`() throws {
+    /// 1,500 groups, of which the first ones have other names.
+    func many(renamed: Int, interval: Duration = .milliseconds(100)) throws -> LoadedConfiguration {
+      try loaded { configuration in
+        var group = configuration.settings.groups[0]
+        configuration.settings.interval = interval
+        configuration.settings.groups = (0..<1_500).map { number in
+          group.name = number < renamed ? "new\(number)" : "old\(number)"
+          group.virtualAddresses = [
+            VirtualAddress(address: IPAddress(v4: 0xc612_0000 + UInt32(number)), prefixLength: 32, interface: "eth0")
+          ]
+          return group
+        }
+      }
+    }
+    let running = try many(renamed: 0).configuration
+    let refusal = try #require(try many(renamed: 1_500).obstacle(inPlaceOf: running) { [:] })
+    #expect(refusal.hasPrefix("1500 groups get another name") && refusal.contains("interval to 150 ms"))
+    #expect(try many(renamed: 1_000).tooManyRegrouped(from: running) == nil)
+    let slower = try many(renamed: 1_500, interval: .milliseconds(150))
+    #expect(slower.tooManyRegrouped(from: running) != nil, "the running lease is the short one")
+    #expect(try slower.tooManyRegrouped(from: many(renamed: 0, interval: .milliseconds(150)).configuration) == nil)
+    #expect(try many(renamed: 0).tooManyRegrouped(from: loaded().configuration) == nil, "new addresses cost little")
+  }
+
   @Test func `what an arbiter cannot follow host by host is refused, with the way out`() throws {
     func decided(_ change: (inout NodeConfiguration) -> Void = { _ in }) throws -> LoadedConfiguration {
       try loaded {
