@@ -18,6 +18,12 @@ package struct FlightLog: Sendable {
 
   package init() {}
 
+  /// Writes that a service is gone, for nobody. The first time Swift's runtime searches for milliseconds, which clients would wait.
+  package static func warmUp() {
+    let result = ProbeResult(outcome: .gone(saidGoodbye: false))
+    _ = try? StateCoding.encode(Input.probe(group: .none, name: "", of: nil, result: result))
+  }
+
   /// The bytes for what the node is about to take.
   package mutating func bytes(for inputs: [Input], at now: Instant) -> [UInt8] {
     var writer = TreeWriter()

@@ -27,6 +27,14 @@ import Vocabulary
     }
   }
 
+  @Test func `that a service is gone is said without JSON`() throws {
+    let message = ProberMessage.result(7, ProbeResult(outcome: .gone(saidGoodbye: false), isDecisive: true))
+    var bytes = ByteBuffer()
+    try message.write(into: &bytes)
+    #expect(bytes.readableBytes == 6)
+    #expect(try ProberMessage(&bytes) == message)
+  }
+
   @Test func `questions come through as they are`() throws {
     let endpoint = Endpoint(address: try #require(IPAddress("2001:db8::1")), port: 443)
     var http = HTTPProbe(endpoint: endpoint, method: "GET", path: "/", host: "a", expectedStatus: [200...299])
@@ -42,7 +50,9 @@ import Vocabulary
   }
 
   @Test func `what is cut or mad is refused`() {
-    for bytes: [UInt8] in [[], [0], [1], [1, 0, 0], [3, 0, 0, 0, 1, 9], [9, 0, 0, 0, 0], [0, 0x7b]] {
+    for bytes: [UInt8] in [
+      [], [0], [1], [1, 0, 0], [3, 0, 0, 0, 1, 9], [4, 0, 0, 0, 1], [4, 0, 0, 0, 1, 99], [9, 0, 0, 0, 0], [0, 0x7b],
+    ] {
       #expect(throws: (any Error).self) {
         var buffer = ByteBuffer(bytes: bytes)
         _ = try ProberMessage(&buffer)

@@ -24,6 +24,7 @@ final class LocalNode: DrivenNode {
     driver = NodeDriver(node, on: eventLoop, host: host)
     if let memory, FlightRecorder.bears(node.settings) {
       driver.recorder = FlightRecorder(descriptor: memory, groups: node.settings.groups.count, on: eventLoop)
+      FlightLog.warmUp()
     }
     self.host = host
     self.isRealtime = isRealtime

@@ -1,5 +1,5 @@
 // What agent and prober say to each other: which services to ask, when, and what came of it. Both are of one release, so nothing
-// here needs a version. What is said at every attempt is a few bytes; the rest is JSON.
+// here needs a version. What is said at every attempt is a few bytes, and so is that a service is gone; the rest is JSON.
 
 import Arbitration
 import FoundationEssentials
@@ -28,8 +28,15 @@ enum ProberMessage: Codable, Hashable {
   case arbiterState(ArbiterState)
 
   private enum Kind: UInt8 {
-    case json, ask, watchedAsk, passed
+    case json, ask, watchedAsk, passed, gone
   }
+
+  /// What is found of a service that has crashed, while clients wait. Swift's runtime would search for milliseconds when one of them is
+  /// first written as JSON, and again when it is read.
+  private static let gone = [
+    ProbeOutcome.refused, .gone(saidGoodbye: false), .gone(saidGoodbye: true), .reset, .closed,
+  ]
+  .flatMap { [ProbeResult(outcome: $0), ProbeResult(outcome: $0, isDecisive: true)] }
 
   /// Reads one message; throws when it is none.
   init(_ bytes: inout ByteBuffer) throws {
@@ -41,6 +48,11 @@ enum ProberMessage: Codable, Hashable {
     guard let kind, let number = bytes.readInteger(as: UInt32.self) else { throw ProberFault.malformed }
     switch kind {
     case .ask, .watchedAsk: self = .ask(number, isWatched: kind == .watchedAsk)
+    case .gone:
+      guard let index = bytes.readInteger(as: UInt8.self).map(Int.init), index < Self.gone.count else {
+        throw ProberFault.malformed
+      }
+      self = .result(number, Self.gone[index])
     case .passed, .json:
       guard let span = bytes.readInteger(as: Int64.self) else { throw ProberFault.malformed }
       self = .result(number, ProbeResult(outcome: .passed(.nanoseconds(span))))
@@ -53,8 +65,13 @@ enum ProberMessage: Codable, Hashable {
     case .ask(let number, let isWatched):
       bytes.writeMultipleIntegers((isWatched ? Kind.watchedAsk : .ask).rawValue, number)
     case .result(let number, let result):
-      guard case .passed(let span) = result.outcome, result == ProbeResult(outcome: .passed(span)) else { fallthrough }
-      bytes.writeMultipleIntegers(Kind.passed.rawValue, number, span.nanoseconds)
+      if case .passed(let span) = result.outcome, result == ProbeResult(outcome: .passed(span)) {
+        bytes.writeMultipleIntegers(Kind.passed.rawValue, number, span.nanoseconds)
+      } else if let index = Self.gone.firstIndex(of: result) {
+        bytes.writeMultipleIntegers(Kind.gone.rawValue, number, UInt8(index))
+      } else {
+        fallthrough
+      }
     case .open, .yield, .close, .step, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState:
       bytes.writeInteger(Kind.json.rawValue)
       bytes.writeBytes(try JSONEncoder().encode(self))
