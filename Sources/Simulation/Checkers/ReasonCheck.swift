@@ -51,7 +51,10 @@ final class ReasonCheck {
     }
     let ear = WireLog.Ear(host: host, group: group, other: other)
     let back = WireLog.Ear(host: other, group: group, other: host)
-    let saidMaster = words.saidMaster[WireLog.Place(host: other, group: group)]
+    // A group that the other one does not have has come of one of those that it has.
+    let known = world.hosts[other].plan.groupNames.map { Plan.id(of: WireID(name: $0)) }
+    let saidMaster = ([group] + (known.contains(group) ? [] : known)).lazy
+      .compactMap { words.saidMaster[WireLog.Place(host: other, group: $0)] }.first
     let startedAt = world.hosts[host].startedAt
     switch reason {
     case .masterDead(_, let silence, let challenges):
