@@ -130,18 +130,23 @@ struct LoadedConfiguration: Sendable {
     return nil
   }
 
-  /// How many groups get addresses from others, or other names, if the agents would take longer over that than a lease has to spare;
+  /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease has to spare;
   /// else nil. Both hosts follow each such address in one step, while their files differ.
   func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
     let owners = running.settings.owners
     let count = configuration.settings.groups.count { group in
       group.virtualAddresses.contains { owners[$0.identity].map { $0.name != group.name } ?? false }
     }
-    // A slow host takes half of that.
-    let needed = Duration.microseconds(100) * count
+    let groups = configuration.settings.groups.count
+    guard groups > Node.mostAtOnce, count > Self.mostRegrouped else { return nil }
+    // What a slow host takes, with the heartbeats before and after.
+    let needed = Duration.microseconds(100) * count + .microseconds(20) * groups
     let interval = min(running.settings.interval, configuration.settings.interval)
-    return count > Node.mostAtOnce && needed > interval ? (count, needed) : nil
+    return needed > interval ? (count, needed) : nil
   }
+
+  /// So many add little to a reload.
+  private static let mostRegrouped = 100
 
   /// Why it cannot take the place of a running configuration; nil when it can.
   func obstacle(
@@ -166,7 +171,7 @@ struct LoadedConfiguration: Sendable {
     if let (count, interval) = tooManyRegrouped(from: running) {
       return
         "\(count) groups get another name or another group's addresses at once, which may cost the master its lease; change "
-        + "\(Node.mostAtOnce) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
+        + "\(Self.mostRegrouped) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
     }
     let heard = heard()
     let alive = aliveAndLeftOut(heard)

@@ -130,11 +130,14 @@ struct ReloadTests {
     }
     let running = try many(renamed: 0).configuration
     let refusal = try #require(try many(renamed: 1_500).obstacle(inPlaceOf: running) { [:] })
-    #expect(refusal.hasPrefix("1500 groups get another name") && refusal.contains("interval to 150 ms"))
-    #expect(try many(renamed: 1_000).tooManyRegrouped(from: running) == nil)
-    let slower = try many(renamed: 1_500, interval: .milliseconds(150))
+    #expect(refusal.hasPrefix("1500 groups get another name") && refusal.contains("interval to 180 ms"))
+    #expect(try many(renamed: 700).tooManyRegrouped(from: running) == nil)
+    let quick = try many(renamed: 0, interval: .milliseconds(10)).configuration
+    #expect(try many(renamed: 100).tooManyRegrouped(from: quick) == nil, "small steps are never refused")
+    #expect(try many(renamed: 101).tooManyRegrouped(from: quick) != nil)
+    let slower = try many(renamed: 1_500, interval: .milliseconds(180))
     #expect(slower.tooManyRegrouped(from: running) != nil, "the running lease is the short one")
-    #expect(try slower.tooManyRegrouped(from: many(renamed: 0, interval: .milliseconds(150)).configuration) == nil)
+    #expect(try slower.tooManyRegrouped(from: many(renamed: 0, interval: .milliseconds(180)).configuration) == nil)
     #expect(try many(renamed: 0).tooManyRegrouped(from: loaded().configuration) == nil, "new addresses cost little")
   }
 

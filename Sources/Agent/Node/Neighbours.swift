@@ -102,10 +102,13 @@ final class Neighbours {
 
   /// Learns a new configuration.
   func configure(_ settings: Settings) {
-    do throws(SystemError) {
-      try claims?.configure(settings)
-    } catch {
-      journal.warn("\(error)")
+    // It takes long for thousands, and is done before the next question is sent.
+    kernel.perform { [claims, journal] in
+      do throws(SystemError) {
+        try claims?.configure(settings)
+      } catch {
+        journal.warn("\(error)")
+      }
     }
   }
 
