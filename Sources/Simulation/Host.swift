@@ -50,8 +50,10 @@ final class Agent {
   var hasLeft = false
   /// What it was told of whether anything can reach it.
   var isReachable = true
-  /// Where it has been told that its own addresses are; nil before it was told.
-  var ownInterfaces: Set<String>?
+  /// Where it has been told that its own addresses are.
+  var ownInterfaces: Set<String> = []
+  /// The interfaces of the configuration's virtual addresses: the node hears of no other carrier.
+  var interfaces: Set<String> = []
 
   /// The newest obituary for each route, for the guardian to send should this agent die.
   var obituaries: [Guardian.Obituary] = []

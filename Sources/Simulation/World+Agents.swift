@@ -41,7 +41,7 @@ extension World {
     note("the agent starts", of: host)
     look()
     reportReach(of: host)
-    for interface in hosts[host].linksDown { give(.input(.link(interface: interface, isUp: false)), to: host) }
+    watchLinks(of: settings, on: host)
     give(.input(.start), to: host)
     pursueClaims(host)
     if plan.hasProbes { schedule(.probes(host: host, incarnation: incarnation), in: .milliseconds(5)) }

@@ -172,9 +172,8 @@ extension World {
     // Peers and paths may have changed.
     hosts[host].agent?.obituaries = []
     hosts[host].agent?.owesDuties = true
+    watchLinks(of: settings, on: host)
     give(.input(.reconfigure(settings)), to: host)
-    // The agent reads the kernel's tables again, for what it watches now.
-    for interface in hosts[host].linksDown { give(.input(.link(interface: interface, isUp: false)), to: host) }
   }
 
   // MARK: Calm

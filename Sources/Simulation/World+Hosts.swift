@@ -85,8 +85,20 @@ extension World {
     if isUp { hosts[host].linksDown.removeAll { $0 == interface } } else { hosts[host].linksDown.append(interface) }
     look()
     if !isUp { reportReach(of: host) }
-    give(.input(.link(interface: interface, isUp: isUp)), to: host)
+    if hosts[host].agent?.interfaces.contains(interface) == true {
+      give(.input(.link(interface: interface, isUp: isUp)), to: host)
+    }
     reportReach(of: host)
+  }
+
+  /// An agent tells its node of the interfaces that a configuration brings, before that comes into force.
+  func watchLinks(of settings: Settings, on host: Int) {
+    guard let agent = hosts[host].agent else { return }
+    let former = agent.interfaces
+    agent.interfaces = Set(settings.groups.flatMap(\.virtualAddresses).map(\.interface))
+    for interface in agent.interfaces.subtracting(former).sorted() {
+      give(.input(.link(interface: interface, isUp: !hosts[host].linksDown.contains(interface))), to: host)
+    }
   }
 
   func setOwnAddresses(_ areThere: Bool, _ host: Int) {
@@ -99,7 +111,7 @@ extension World {
     let isReachable = hosts[host].isReachable
     let interfaces = hosts[host].hasAddresses ? Set((0..<plan.paths).map { "eth\($0)" }) : []
     guard let agent = hosts[host].agent,
-      agent.isReachable != isReachable || (agent.ownInterfaces ?? interfaces) != interfaces
+      agent.isReachable != isReachable || agent.ownInterfaces != interfaces
     else {
       return
     }

@@ -81,6 +81,16 @@ struct HostViewTests {
     #expect(view.bars == [:])
   }
 
+  @Test func `an own address bars one that a reload brings, before the tables are read again`() {
+    var view = HostView()
+    view.take(links: [Self.link(2, "eth0")], addresses: [Self.installed(24, on: 2)])
+    var without = view
+    _ = without.remove(Self.installed(24, on: 2))
+    view.configure(DriverStage.settings())
+    without.configure(DriverStage.settings())
+    #expect(view.bars == [Self.address: .ownAddress] && without.bars == [:])
+  }
+
   @Test func `on the loopback interface it is a server's business`() {
     var view = view
     view.add(Self.installed(32, on: 1))

@@ -164,6 +164,7 @@ struct NodeTests {
   @Test("It listens for as long as the longest lease that it knew of may run, and forgets that afterwards")
   func longerIntervalElsewhere() throws {
     var node = try LoneNode(settings(), memory: Node.Memory(interval: .seconds(2)))
+    #expect(node.handle(.reach(true, through: ["eth0"])) == [], "an agent says so before the start")
     #expect(!kinds(node.handle(.start)).contains("keepInterval"), "it is kept already")
     #expect(node.node.context(at: node.now).listeningTime == Timing(interval: .seconds(2)).detectionTime())
     #expect(node.run(for: .seconds(10)).contains(.keepInterval(.milliseconds(100))))

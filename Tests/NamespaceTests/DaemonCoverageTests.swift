@@ -79,6 +79,36 @@ extension BatonTests {
       }
     }
 
+    /// An address on the interface `v9`, and the command after which a host cannot serve it.
+    static let hindrances = [
+      ("10.9.0.10/24", "ip link set w9 down"),
+      ("fd00:9::10/64", "ip link set v9 mtu 1200"),
+      ("10.9.0.10/24", "ip address add 10.9.0.10/24 dev v9"),
+      ("fd00:9::10/64", "ip address add fd00:9::10/64 dev v9 nodad"),
+    ]
+
+    @Test("An address that a reload brings is not tried where it cannot be served", arguments: hindrances)
+    func reload(address: String, hindrance: String) throws {
+      try DaemonPair.settled { pair in
+        var plan = DaemonPlan()
+        plan.virtualAddresses += ["\(address) on v9"]
+        for host in pair.lab.hosts {
+          let commands = "ip link add v9 up type veth peer name w9 && ip link set w9 up && \(hindrance)"
+          try Tool.run(["ip", "netns", "exec", host.namespace, "sh", "-c", commands])
+          try pair.write(plan, on: host)
+        }
+        try pair.exchange(3)
+        let addresses = { try pair.ip(pair.alpha.namespace, "-brief", "address", "show", "v9", "scope", "global") }
+        let (mark, before) = (try pair.mark(), try addresses())
+        // The backup first: a master that lacks more than it does would hand over.
+        for host in pair.lab.hosts.reversed() { try pair.reload(host) }
+        try pair.wait(for: "both to lack one") { lacking(pair) == [1, 1] }
+        try pair.exchange(3)
+        pair.expectSameMaster(since: mark)
+        #expect(try addresses() == before)
+      }
+    }
+
     @Test("One file serves hosts that call an interface by different names")
     func names() throws {
       try DaemonPair.inLab { pair in

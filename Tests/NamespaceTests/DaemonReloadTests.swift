@@ -3,6 +3,7 @@
 import Drill
 import Glibc
 import Testing
+import Vocabulary
 
 extension BatonTests {
   @Suite("Reloading")
@@ -47,6 +48,21 @@ extension BatonTests {
         try pair.exchange(5)
         pair.expectSameMaster(since: mark)
         #expect(pair.events(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "nothing was lost on the way")
+      }
+    }
+
+    @Test("An agent that starts again waits for the lease of a master with a longer interval than its own")
+    func longerInterval() throws {
+      var slow = DaemonPlan()
+      slow.interval = "2s"
+      try DaemonPair.settled(slow) { pair in
+        try pair.write(DaemonPlan(), on: pair.beta)
+        try pair.end(pair.beta, by: SIGTERM)
+        try pair.ip(pair.alpha.namespace, "link", "set", "eth0", "down")
+        let began = MonotonicClock.now
+        try pair.start(on: pair.beta)
+        try pair.wait(for: "beta to take over") { pair.has(Self.first, pair.beta) }
+        #expect(MonotonicClock.now - began > .seconds(3.5))
       }
     }
 

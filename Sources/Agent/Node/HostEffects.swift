@@ -137,7 +137,6 @@ final class HostEffects: EffectHandler {
   func reconfigure(_ settings: Settings, _ keys: KeyRing) {
     transport.reconfigure(settings, keys)
     neighbours.configure(settings)
-    network.configure(settings)
     routers.configure(settings)
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()

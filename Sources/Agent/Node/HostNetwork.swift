@@ -22,8 +22,8 @@ final class HostNetwork {
   private let kernel: Kernel
   private let lease: HostLease
   private let journal: JournalService
-  /// What the node was told last of what bars this host; nil when it has to be told anyway.
-  private var bars: [VirtualAddress: Bar]?
+  /// What the node was told last of what bars this host.
+  private var bars: [VirtualAddress: Bar] = [:]
   /// How long the kernel took to add and to remove the addresses of a group, and how often it refused.
   private(set) var additions = Histogram()
   private(set) var removals = Histogram()
@@ -92,7 +92,7 @@ final class HostNetwork {
     if answers.contains(where: { !$0.isToBePresent }) {
       driver.eventLoop.scheduleTask(in: .seconds(1)) { [kernel] in kernel.clearUp() }
     }
-    reportBars(to: driver)
+    report(view.bars, to: driver)
     driver.handleTogether(
       answers.map { .addressesChanged(group: $0.group, operation: $0.operation, failure: $0.failure) }
     )
@@ -140,7 +140,7 @@ final class HostNetwork {
       }
     }
     if mayNeedRoutes { kernel.reviewRoutes() }
-    reportBars(to: driver)
+    report(view.bars, to: driver)
   }
 
   /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of an
@@ -201,10 +201,14 @@ final class HostNetwork {
     if isOutdated { readTables(for: driver) }
   }
 
-  /// Learns a new configuration of the node.
-  func reconfigure(for driver: NodeDriver) {
-    bars = nil
-    readTables(for: driver)
+  /// Tells the node how this host stands to the interfaces and addresses of a configuration, before that comes into force: nothing
+  /// new is taken for servable that is not. The tables are to be read once it is.
+  func prepare(for settings: Settings, _ driver: NodeDriver) {
+    let former = view.interfaces
+    configure(settings)
+    driver.handle(view.interfaces.subtracting(former).map { .link(interface: $0, isUp: view.isUp($0)) })
+    // The groups still have their former addresses.
+    report(view.bars.merging(bars) { new, _ in new }, to: driver)
   }
 
   /// Takes what the tables say.
@@ -212,7 +216,7 @@ final class HostNetwork {
     view.take(links: links, addresses: addresses)
     takeReach(addresses, for: driver)
     for interface in view.interfaces { driver.handle(.link(interface: interface, isUp: view.isUp(interface))) }
-    reportBars(to: driver)
+    report(view.bars, to: driver)
     for address in own.take(addresses, for: driver.settings.node.boundAddresses) {
       journal.note(.ownAddress(address, own.faults[address]))
     }
@@ -255,8 +259,7 @@ final class HostNetwork {
   }
 
   /// Reports what bars this host from addresses, if that has changed. What the host has by itself is not guarded either.
-  private func reportBars(to driver: NodeDriver) {
-    let new = view.bars
+  private func report(_ new: [VirtualAddress: Bar], to driver: NodeDriver) {
     guard new != bars else { return }
     bars = new
     let own = Set(new.filter { $0.value == .ownAddress }.keys)

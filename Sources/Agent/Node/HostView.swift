@@ -11,7 +11,9 @@ struct HostView: Sendable {
   private(set) var present: Set<VirtualAddress> = []
   /// Those that Baton has asked the kernel to remove, until that has answered.
   private var leaving: Set<VirtualAddress> = []
-  /// The configured addresses that the host has by itself, and where.
+  /// All addresses that the host has by itself: a reload may name one.
+  private var foreign: [Place: InstalledAddress] = [:]
+  /// Those of them that are configured.
   private var own: [VirtualAddress: Set<Place>] = [:]
   /// The interfaces by index.
   private var links: [Int32: Link] = [:]
@@ -20,11 +22,12 @@ struct HostView: Sendable {
   private(set) var interfaces: Set<String> = []
 
   private struct Place: Hashable {
+    let address: IPAddress
     let interface: Int32
     let prefixLength: Int
 
     init(_ installed: InstalledAddress) {
-      (interface, prefixLength) = (installed.interfaceIndex, installed.prefixLength)
+      (address, interface, prefixLength) = (installed.address, installed.interfaceIndex, installed.prefixLength)
     }
   }
 
@@ -33,12 +36,14 @@ struct HostView: Sendable {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
     interfaces = Set(all.map(\.interface))
+    own = [:]
+    for address in foreign.values { add(address) }
   }
 
   /// Takes the kernel's tables.
   mutating func take(links: [Link], addresses: [InstalledAddress]) {
     self.links = Dictionary(links)
-    (present, own) = (Set(minimumCapacity: min(addresses.count, configured.count)), [:])
+    (present, foreign, own) = (Set(minimumCapacity: min(addresses.count, configured.count)), [:], [:])
     for address in addresses { add(address) }
   }
 
@@ -49,6 +54,7 @@ struct HostView: Sendable {
 
   /// Takes an address that is on the host.
   mutating func add(_ installed: InstalledAddress) {
+    if !installed.isOurs { foreign[Place(installed)] = installed }
     guard let address = configured(installed) else { return }
     if installed.isOurs {
       present.insert(address)
@@ -59,6 +65,7 @@ struct HostView: Sendable {
 
   /// Takes an address that is not on the host any more; whether Baton had put it there, and has not asked for that.
   mutating func remove(_ installed: InstalledAddress) -> Bool {
+    foreign[Place(installed)] = nil
     guard let address = configured(installed) else { return false }
     if installed.isOurs { return present.remove(address) != nil && !leaving.contains(address) }
     own[address]?.remove(Place(installed))

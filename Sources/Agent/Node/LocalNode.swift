@@ -70,12 +70,13 @@ final class LocalNode: DrivenNode {
   fileprivate func reconfigure(_ new: PreparedSettings, keys: KeyRing) {
     var settings = new.settings
     settings.isGated = host.lease.state.isOn
+    host.network.prepare(for: settings, driver)
     if let loss = host.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     host.reconfigure(settings, keys)
     if !FlightRecorder.bears(settings) { driver.recorder = nil }
     driver.handle(.reconfigure(settings, fingerprint: new.fingerprint))
     host.routers.closeRemoved(settings)
-    host.network.reconfigure(for: driver)
+    host.network.readTables(for: driver)
   }
 
   /// Hands everything over, and then ends the agent.

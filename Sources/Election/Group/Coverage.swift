@@ -3,6 +3,14 @@
 
 import Vocabulary
 
+/// What keeps this host from serving addresses, whichever group has them.
+struct Hindrances: Hashable, Codable, Sendable {
+  /// The interfaces without a carrier.
+  var downLinks: Set<String> = []
+  /// What bars this host from addresses.
+  var bars: [VirtualAddress: Bar] = [:]
+}
+
 /// What keeps this host from serving addresses of a group.
 struct Coverage: Hashable, Codable, Sendable {
   /// The addresses that cannot be served here, and why. Asked for far more often than it changes.
@@ -20,6 +28,8 @@ struct Coverage: Hashable, Codable, Sendable {
     if isUp { down.remove(interface) } else { down.insert(interface) }
     linkReturnedAt = isUp ? now : nil
   }
+
+  mutating func setLinks(down: Set<String>) { self.down = down }
 
   mutating func setBars(_ new: [VirtualAddress: Bar]) { bars = new }
 
@@ -62,6 +72,12 @@ extension Group {
     case .holding: add(regained, &outbox)
     case .releasing, nil: break
     }
+  }
+
+  /// Finds what this host can serve of a group that is new, or may have other addresses.
+  mutating func survey(_ hindrances: Hindrances, _ outbox: inout Outbox) {
+    cover(&outbox) { $0.setLinks(down: hindrances.downLinks) }
+    _ = setBars(hindrances.bars, &outbox)
   }
 
   /// Why this host can serve nothing of the group; nil when it can serve some of it.

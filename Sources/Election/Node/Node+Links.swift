@@ -7,12 +7,11 @@ extension Node {
   /// Takes a change of a carrier.
   mutating func setLink(_ interface: String, isUp: Bool, _ turn: inout Turn) {
     let isFading = fadingLinks[interface] != nil
-    if isFading, !isUp { return }
-    let concerned = groups(on: interface) { isFading || $0.coverage.isDown(interface) == isUp }
-    guard isFading || !concerned.isEmpty else { return }
+    guard isUp == (isFading || hindrances.downLinks.contains(interface)) else { return }
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
+    let concerned = groups(on: interface)
     let end = grace(of: interface, until: turn.now + settings.carrierDelay, at: turn.now)
-    fadingLinks[interface] = isUp || end <= turn.now ? nil : end
+    fadingLinks[interface] = isUp || concerned.isEmpty || end <= turn.now ? nil : end
     if fadingLinks[interface] == nil {
       change(interface, of: concerned, isUp: isUp, &turn)
     } else {
@@ -38,7 +37,7 @@ extension Node {
     let lost = fadingLinks.filter { $0.value <= turn.now }.keys.sorted()
     for interface in lost {
       fadingLinks[interface] = nil
-      change(interface, of: groups(on: interface) { !$0.coverage.isDown(interface) }, isUp: false, &turn)
+      change(interface, of: groups(on: interface), isUp: false, &turn)
     }
   }
 
@@ -49,14 +48,13 @@ extension Node {
     return min(end, lease.isRunning ? lease.ends ?? now : now)
   }
 
-  private func groups(on interface: String, where isConcerned: (Group) -> Bool) -> [Int] {
-    groups.indices.filter { index in
-      groups[index].settings.virtualAddresses.contains { $0.interface == interface } && isConcerned(groups[index])
-    }
+  private func groups(on interface: String) -> [Int] {
+    groups.indices.filter { settings.groups[$0].virtualAddresses.contains { $0.interface == interface } }
   }
 
   private mutating func change(_ interface: String, of concerned: [Int], isUp: Bool, _ turn: inout Turn) {
     let now = turn.now
+    if isUp { hindrances.downLinks.remove(interface) } else { hindrances.downLinks.insert(interface) }
     update(concerned, &turn) { group, _, outbox in group.setLink(interface, isUp: isUp, at: now, &outbox) }
   }
 }

@@ -50,6 +50,7 @@ extension Node {
     for (index, origin) in origins.enumerated() {
       let new = settings.groups[index]
       guard let origin else {
+        groups[index].survey(hindrances, &turn.outbox)
         groups[index].start(context, &turn.outbox)
         continue
       }
@@ -59,7 +60,15 @@ extension Node {
         removed.keepTerm(of: groups[index])
         groups[index].rename(to: new, isCopy: continued[origin] != id, term: removed.term(of: id), &turn.outbox)
       }
-      groups[index].reconfigure(new, formerPositions, settings.peers(in: new), staying, context, &turn.outbox)
+      groups[index].reconfigure(
+        new,
+        formerPositions,
+        settings.peers(in: new),
+        staying,
+        hindrances,
+        context,
+        &turn.outbox
+      )
     }
     for group in gone { remove(group, staying, context, &turn.outbox) }
     removed.forget { [present = directory.groups] in present[$0] != nil }
@@ -113,6 +122,7 @@ extension Group {
     _ formerPositions: [Int?],
     _ names: [String],
     _ staying: Set<VirtualAddress>,
+    _ hindrances: Hindrances,
     _ context: Context,
     _ outbox: inout Outbox
   ) {
@@ -121,7 +131,7 @@ extension Group {
     peers = formerPositions.map { $0.map { peers[$0] } ?? PeerRecord(joinedAt: context.now) }
     health.reconfigure(new.probes, rule: new.rule, peers: names)
     probeList = new.asksPeers ? new.probeList : nil
-    cover(&outbox) { _ in }
+    survey(hindrances, &outbox)
     movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
       changeAddresses(from: old, staying, &outbox)

@@ -45,6 +45,8 @@ package struct Node: Hashable, Codable, Sendable {
   var reach: Reach
   /// Interfaces that have just lost their carrier, and until when that is taken for a moment's.
   var fadingLinks: [String: Instant] = [:]
+  /// What keeps this host from serving addresses, also ones that no group has yet.
+  var hindrances = Hindrances()
   /// When the next heartbeats are due.
   var schedule = HeartbeatSchedule()
   /// Its dealings with the voters, and with an arbiter outside of the cluster.
@@ -157,6 +159,8 @@ package struct Node: Hashable, Codable, Sendable {
     noticeLateness(&turn)
     noticeLossOfMandate(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
+    // What the host is like is told before the start. Until then nothing is done, and the last incarnation's memory stays as it is.
+    guard schedule.next != nil else { return turn.outbox.effects }
     health.lastTurn = now
     speakOnceClean(at: now)
     speakWhileReading(&turn, using: &generator)
@@ -187,6 +191,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
     case .barred(let bars):
+      hindrances.bars = bars
       let changed = groups.indices.filter { groups[$0].setBars(bars, &turn.outbox) }
       update(changed, &turn)
     case .addressesChanged(let id, let operation, let failure):
