@@ -133,12 +133,13 @@ struct LoadedConfiguration: Sendable {
   /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease has to spare;
   /// else nil. Both hosts follow each such address in one step, while their files differ.
   func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
+    let groups = configuration.settings.groups.count
+    guard groups > Node.mostAtOnce else { return nil }
     let owners = running.settings.owners
     let count = configuration.settings.groups.count { group in
       group.virtualAddresses.contains { owners[$0.identity].map { $0.name != group.name } ?? false }
     }
-    let groups = configuration.settings.groups.count
-    guard groups > Node.mostAtOnce, count > Self.mostRegrouped else { return nil }
+    guard count > Self.mostRegrouped else { return nil }
     // What a slow host takes, with the heartbeats before and after.
     let needed = Duration.microseconds(100) * count + .microseconds(20) * groups
     let interval = min(running.settings.interval, configuration.settings.interval)

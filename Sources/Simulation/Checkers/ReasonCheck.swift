@@ -51,9 +51,7 @@ final class ReasonCheck {
     }
     let ear = WireLog.Ear(host: host, group: group, other: other)
     let back = WireLog.Ear(host: other, group: group, other: host)
-    // A group that the other one does not have has come of one of those that it has.
-    let known = world.hosts[other].plan.groupNames.map { Plan.id(of: WireID(name: $0)) }
-    let saidMaster = ([group] + (known.contains(group) ? [] : known)).lazy
+    let saidMaster = ([group] + origin(of: group, on: host, with: other, world)).lazy
       .compactMap { words.saidMaster[WireLog.Place(host: other, group: $0)] }.first
     let startedAt = world.hosts[host].startedAt
     switch reason {
@@ -89,6 +87,15 @@ final class ReasonCheck {
       return "it has heard that it is master"
     default: return "that is no reason to take a group"
     }
+  }
+
+  /// The groups in which another host has the addresses of one that it does not know.
+  private func origin(of group: WireID, on host: Int, with other: Int, _ world: World) -> [WireID] {
+    let own = world.hosts[host].agent?.node.settings.groups.first { Plan.id(of: WireID(name: $0.name)) == group }
+    guard let own, let theirs = try? world.settings(of: other, world.hosts[other].plan).groups else { return [] }
+    let ids = theirs.map { Plan.id(of: WireID(name: $0.name)) }
+    guard !ids.contains(group) else { return [] }
+    return zip(ids, theirs).filter { $1.virtualAddresses.contains(where: own.virtualAddresses.contains) }.map(\.0)
   }
 
   /// Whoever takes a group that nobody has handed over has heard a heartbeat of it from all that it hears and knows to know it, or has
