@@ -1,28 +1,103 @@
-// Reading past NIO, which reads no socket for as long as some timer is due.
+// Reading past NIO, which reads no socket for as long as some timer is due, and makes a buffer for each datagram.
 
+import CLinux
 import Glibc
+import NIOCore
+import System
+import Vocabulary
 
 /// So many datagrams are read before timers get their turn.
 private let datagramsAtOnce = 256
 
 /// Hands on the datagrams that have arrived, each cut to a size in bytes, with its sender. A socket that is flooded does not keep the
-/// timers waiting, though, and lets the processor go for a moment: a real-time thread that never sleeps is ended (`Realtime.longestRun`).
+/// timers waiting, though.
+///
+/// - Returns: How many there were.
 func readDatagrams(
   from socket: Int32,
   upTo size: Int,
   _ receive: (UnsafeRawBufferPointer, _ sender: UnsafePointer<sockaddr>) -> Void
-) {
-  var name = sockaddr_in6()
-  withUnsafeMutablePointer(to: &name) { name in
-    let sender = UnsafeMutableRawPointer(name).assumingMemoryBound(to: sockaddr.self)
-    withUnsafeTemporaryAllocation(byteCount: size, alignment: 8) { buffer in
-      for _ in 0..<datagramsAtOnce {
-        var length = socklen_t(MemoryLayout<sockaddr_in6>.size)
-        let count = recvfrom(socket, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT), sender, &length)
-        guard count >= 0 else { return }
-        receive(UnsafeRawBufferPointer(rebasing: buffer[..<count]), sender)
+) -> Int {
+  withUnsafeTemporaryAllocation(of: arrival.self, capacity: MOST_DATAGRAMS) { arrivals in
+    withUnsafeTemporaryAllocation(byteCount: size * MOST_DATAGRAMS, alignment: 8) { bytes in
+      for before in stride(from: 0, to: datagramsAtOnce, by: MOST_DATAGRAMS) {
+        let count = max(Int(receive_datagrams(socket, bytes.baseAddress, size, arrivals.baseAddress)), 0)
+        for number in 0..<count {
+          let datagram = UnsafeRawBufferPointer(rebasing: bytes[(number * size)...].prefix(arrivals[number].size))
+          withUnsafePointer(to: arrivals[number].sender) {
+            receive(datagram, UnsafeRawPointer($0).assumingMemoryBound(to: sockaddr.self))
+          }
+        }
+        if count < MOST_DATAGRAMS { return before + count }
       }
-      usleep(50)
+      return datagramsAtOnce
     }
+  }
+}
+
+/// How much comes in on a socket: a bucket that leaks 8,000 datagrams a second. Pure.
+struct Influx {
+  private var level = 0
+  private var since = Instant(nanoseconds: 0)
+
+  /// The time in which one datagram leaks.
+  private static let spacing = Duration.microseconds(125)
+  /// More than the heartbeat of a thousand groups has.
+  private static let burst = 64
+
+  /// Whether more comes in than peers send.
+  var isFlood: Bool { level > Self.burst }
+
+  /// Takes how many datagrams were read.
+  mutating func note(_ count: Int, at now: Instant) {
+    let leaked = Int((now - since).nanoseconds / Self.spacing.nanoseconds)
+    since = since + Self.spacing * leaked
+    // However long a flood was, it is forgotten within milliseconds.
+    level = min(max(level - leaked, 0) + count, 2 * Self.burst)
+  }
+}
+
+/// Reads the rest of what has come, once NIO has read the first datagram. A socket that is flooded is read by the clock instead, as the
+/// kernel does it with network cards (NAPI): to be woken for a datagram costs as much as to refuse it, or more.
+final class DatagramDrain: ChannelDuplexHandler {
+  typealias InboundIn = NIOAny
+  typealias OutboundIn = NIOAny
+
+  private let drain: () -> Int
+  private let clock: () -> Instant
+  private var influx = Influx()
+  /// How many readings in a row have left something behind.
+  private var arrears = 0
+
+  /// How long a datagram may wait in a flood: the shortest time between two challenges.
+  private static let pause = TimeAmount.milliseconds(1)
+
+  /// - Parameter drain: Hands on what has arrived, and says how many datagrams that was.
+  init(clock: @escaping () -> Instant = { BootClock.now }, drain: @escaping () -> Int) {
+    (self.clock, self.drain) = (clock, drain)
+  }
+
+  func channelReadComplete(context: ChannelHandlerContext) { take(drain(), besides: 1) }
+
+  /// NIO asks here whether it is to watch the socket again.
+  func read(context: ChannelHandlerContext) {
+    guard influx.isFlood, arrears == 0 else { return context.read() }
+    context.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
+      // The descriptor of a socket that was closed may be another's by now.
+      guard context.channel.isActive else { return }
+      take(drain())
+      read(context: context)
+    }
+  }
+
+  /// An ICMP answer for a host that is down is no reason to stop listening.
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {}
+
+  private func take(_ count: Int, besides first: Int = 0) {
+    arrears = count < datagramsAtOnce ? 0 : arrears + 1
+    // A real-time thread that never sleeps is ended (`Realtime.longestRun`). Not each time: who lets the processor go may have to wait
+    // for it, and after a short absence a heartbeat is due.
+    if arrears % 64 == 63 { usleep(50) }
+    influx.note(first + count, at: clock())
   }
 }

@@ -103,7 +103,10 @@ struct HeartbeatSocket {
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestDatagram))
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(DatagramReceiver(self, receive))
+          try channel.pipeline.syncOperations.addHandlers(
+            DatagramReceiver(receive),
+            DatagramDrain(drain: { drain(receive) })
+          )
         }
       }
       .withBoundSocket(fcntl(descriptor, F_DUPFD_CLOEXEC, 0))
@@ -111,8 +114,9 @@ struct HeartbeatSocket {
       .whenComplete { _ in loop.scheduleTask(in: .milliseconds(100)) { listen(on: loop, receive) } }
   }
 
-  /// Reads what has arrived: the node is to have it before its timer speaks.
-  func drain(_ receive: (UnsafeRawBufferPointer) -> Void) {
+  /// Reads what has arrived: the node is to have it before its timer speaks. How many datagrams that was.
+  @discardableResult
+  func drain(_ receive: (UnsafeRawBufferPointer) -> Void) -> Int {
     readDatagrams(from: descriptor, upTo: Self.largestDatagram) { datagram, _ in receive(datagram) }
   }
 }
@@ -121,19 +125,11 @@ struct HeartbeatSocket {
 private final class DatagramReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
-  private let socket: HeartbeatSocket
   private let receive: @Sendable (UnsafeRawBufferPointer) -> Void
 
-  init(_ socket: HeartbeatSocket, _ receive: @escaping @Sendable (UnsafeRawBufferPointer) -> Void) {
-    (self.socket, self.receive) = (socket, receive)
-  }
+  init(_ receive: @escaping @Sendable (UnsafeRawBufferPointer) -> Void) { self.receive = receive }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     Self.unwrapInboundIn(data).data.withUnsafeReadableBytes(receive)
   }
-
-  func channelReadComplete(context: ChannelHandlerContext) { socket.drain(receive) }
-
-  /// An ICMP answer for a host that is down is no reason to stop listening.
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 }

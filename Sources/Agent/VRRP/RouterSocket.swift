@@ -121,10 +121,12 @@ final class RouterSocket {
   func listen(on loop: any EventLoop, _ receive: @escaping @Sendable (Packet) -> Void) {
     let bound = NIOLoopBound(self, eventLoop: loop)
     DatagramBootstrap(group: loop)
+      .channelOption(.maxMessagesPerRead, value: 1)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestPacket))
       .channelInitializer { [place] channel in
         channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(PacketReceiver(place, receive))
+          let drain = DatagramDrain(drain: { bound.value.drain(receive) })
+          try channel.pipeline.syncOperations.addHandlers(PacketReceiver(place, receive), drain)
         }
       }
       .withBoundSocket(fcntl(descriptor, F_DUPFD_CLOEXEC, 0))
@@ -138,9 +140,11 @@ final class RouterSocket {
       }
   }
 
-  /// Reads now what has arrived.
-  func drain(_ receive: (Packet) -> Void) {
-    readDatagrams(from: descriptor, upTo: Self.largestPacket) { bytes, sender in
+  /// Reads now what has arrived. How many packets that was.
+  @discardableResult
+  func drain(_ receive: (Packet) -> Void) -> Int {
+    guard !isClosed else { return 0 }
+    return readDatagrams(from: descriptor, upTo: Self.largestPacket) { bytes, sender in
       if let packet = place.packet(in: Array(bytes), from: sender) { receive(packet) }
     }
   }
@@ -164,8 +168,6 @@ private final class PacketReceiver: ChannelInboundHandler {
       receive(packet)
     }
   }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 }
 
 extension RouterSocket.Place {

@@ -14,6 +14,7 @@
 #include <linux/sockios.h>
 #include <net/ethernet.h>
 #include <net/if_arp.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <spawn.h>
 #include <sys/eventfd.h>
@@ -137,6 +138,24 @@ ssize_t send_with_descriptors(int socket, const void *bytes, size_t size, const 
 /// Receives one message, waiting for it. `descriptors` has room for the most, and -1 where there is none. Returns what
 /// recvmsg(2) does; a message that did not fit is an error, EMSGSIZE.
 ssize_t receive_with_descriptors(int socket, void *bytes, size_t size, int *descriptors);
+
+// Many datagrams in one call. `struct mmsghdr` is for GNU sources only.
+
+/// The most datagrams of a call.
+enum { MOST_DATAGRAMS = 16 };
+
+/// A datagram that was received.
+struct arrival {
+  size_t size;
+  struct sockaddr_in6 sender;
+};
+
+/// Receives what has arrived, without waiting, recvmmsg(2). `bytes` has `room` for each of the most datagrams, and `arrivals` a
+/// place. Returns how many there were; -1 with errno set.
+int receive_datagrams(int socket, void *bytes, size_t room, struct arrival *arrivals);
+/// Sends up to the most datagrams of one size, which stand one after the other, over a connected socket, sendmmsg(2). Returns how
+/// many were sent; -1 with errno set.
+int send_datagrams(int socket, const void *bytes, size_t size, int count);
 
 // What a process may do, capabilities(7).
 
