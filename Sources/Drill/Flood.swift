@@ -1,6 +1,7 @@
 // A flood of datagrams, as somebody without the key can send it: from one thread on a host of its own, at low priority, so that
 // the agents are measured and not the sender.
 
+import CLinux
 import Election
 import Glibc
 import Synchronization
@@ -51,7 +52,7 @@ struct Flood {
 
   /// Sends to each host as much as is wanted, for a while.
   ///
-  /// - Parameter datagrams: What each host gets, by its address.
+  /// - Parameter datagrams: What each host gets, by its address: some of one size.
   static func send(
     _ datagrams: [String: [[UInt8]]],
     rate: Int,
@@ -63,9 +64,9 @@ struct Flood {
       // Of a thread, on Linux (setpriority(2)).
       setpriority(__priority_which_t(0), 0, 19)
       let targets = try datagrams.map { (address, datagrams) throws(DrillError) in
-        (try connect(to: address), datagrams)
+        (socket: try connect(to: address), bytes: Array(datagrams.joined()), count: datagrams.count)
       }
-      defer { for target in targets { close(target.0) } }
+      defer { for target in targets { close(target.socket) } }
       let began = MonotonicClock.now
       var rounds = 0
       while MonotonicClock.now < began + span {
@@ -73,11 +74,16 @@ struct Flood {
         // A sender that was held up does not make up for it at once: that would be another rate.
         rounds = max(rounds, due - rate / 100)
         while rounds < due {
-          for (socket, datagrams) in targets {
-            let datagram = datagrams[rounds % datagrams.count]
-            if Glibc.send(socket, datagram, datagram.count, 0) > 0 { counter.sent.add(1, ordering: .relaxed) }
+          var count = min(due - rounds, MOST_DATAGRAMS)
+          for target in targets { count = min(count, target.count - rounds % target.count) }
+          for target in targets {
+            let size = target.bytes.count / target.count
+            let sent = target.bytes.dropFirst(rounds % target.count * size).withUnsafeBytes {
+              send_datagrams(target.socket, $0.baseAddress, size, Int32(count))
+            }
+            counter.sent.add(max(Int(sent), 0), ordering: .relaxed)
           }
-          rounds += 1
+          rounds += count
         }
         MonotonicClock.sleep(for: .microseconds(200))
       }

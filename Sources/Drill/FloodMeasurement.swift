@@ -11,12 +11,15 @@ package struct FloodMeasurement: Sendable {
   package var rate = 50_000
   /// How long each flood lasts.
   package var duration: Duration = .seconds(10)
+  /// What the floods are made of.
+  package var kinds = FloodKind.allCases
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
 
   package init(agent: Baton) { self.agent = agent }
 
   private static let intervals: [Duration] = [.milliseconds(10), .milliseconds(100)]
+  private static let mostRuns = 4
 
   /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
@@ -25,19 +28,62 @@ package struct FloodMeasurement: Sendable {
       for realtime in [false, true] {
         var plan = ClusterPlan(interval: interval)
         (plan.realtime, plan.probes) = (realtime, false)
-        let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-        defer { bench.tearDown() }
-        try bench.settle()
-        for kind in FloodKind.allCases {
+        for kind in kinds {
           narrate("flood: \(kind.rawValue), heartbeats every \(interval.readable)\(realtime ? ", realtime" : "")")
-          findings.append(try flood(kind, bench))
+          findings.append(try judge(kind, plan, workspace, narrate))
         }
       }
     }
     return findings
   }
 
-  private func flood(_ kind: FloodKind, _ bench: Bench) throws(DrillError) -> Finding {
+  /// Floods, and does so again where the machine itself has stood still for longer than a lease has to spare.
+  private func judge(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace, _ narrate: (String) -> Void)
+    throws(DrillError) -> Finding
+  {
+    let margin = Timing(interval: plan.interval).gateMargin(tick: Timing.kernelTick)
+    var (result, runs) = (try flood(kind, plan, workspace), 1)
+    while kind != .nothing, !result.isHarmless, result.pause > margin, runs < Self.mostRuns {
+      narrate("not judged yet, because this machine was busy (\(result.text)); once more")
+      (result, runs) = (try flood(kind, plan, workspace), runs + 1)
+    }
+    return Finding(
+      subject: "\(kind.rawValue), \(plan.interval.readable)\(plan.realtime ? ", realtime" : "")",
+      measured: result.text + (runs > 1 ? "; run \(runs)" : ""),
+      budget: kind == .nothing ? "" : "0 takeovers, 0 leases lost",
+      passed: kind == .nothing ? nil : result.isHarmless,
+      figures: [
+        "takeovers": Double(result.takeovers), "leasesLost": Double(result.losses), "rate": result.rate,
+        "masterPercent": result.shares.first ?? 0, "backupPercent": result.shares.last ?? 0,
+        "pause": result.pause.milliseconds, "runs": Double(runs),
+      ]
+    )
+  }
+
+  /// What one flood did.
+  private struct Outcome {
+    let takeovers: Int
+    let losses: Int
+    /// The processor time of each agent, in percent of a core.
+    let shares: [Double]
+    /// How many datagrams each host got in a second.
+    let rate: Double
+    /// The longest time in which a processor ran nobody.
+    let pause: Duration
+
+    var isHarmless: Bool { takeovers == 0 && losses == 0 }
+
+    var text: String {
+      "\(takeovers) takeovers, \(losses) leases lost; \(shares.map(ResourceUse.hundredths).joined(separator: " and ")) % "
+        + "of a core at \(Int(rate)) a second; longest pause \(Int(pause.milliseconds)) ms"
+    }
+  }
+
+  private func flood(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError) -> Outcome {
+    // Agents that have lost a lease hold back for a while, so each flood has new ones.
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { bench.tearDown() }
+    try bench.settle()
     let hosts = bench.lab.hosts
     var datagrams: [String: [[UInt8]]] = [:]
     for host in hosts {
@@ -56,42 +102,30 @@ package struct FloodMeasurement: Sendable {
     let families = bench.agents.map(\.family)
     let used = families.map(ResourceUse.processorTime)
     let began = MonotonicClock.now
-    let flood = try Flood.send(datagrams, rate: kind == .nothing ? 0 : rate, for: duration, in: bench.lab)
+    let processors = try ProcessorWatch(before: Precedence.realtimeAgents)
+    let sent = Result { () throws(DrillError) in
+      try Flood.send(datagrams, rate: kind == .nothing ? 0 : rate, for: duration, in: bench.lab)
+    }
+    let (pause, flood) = (try processors.stop().longest, try sent.get())
     let span = (MonotonicClock.now - began).milliseconds * 1_000_000
     let shares = zip(families, used).map { Double(ResourceUse.processorTime(of: $0) &- $1) / span * 100 }
     // What was lost at the end shows a little later.
-    MonotonicClock.sleep(for: bench.plan.interval * 3)
+    MonotonicClock.sleep(for: plan.interval * 3)
     let takeovers = zip(hosts, before).map { agent.stateChanges(on: $0) - $1.changes }.max() ?? 0
     let losses = zip(hosts, before).reduce(0) { $0 + leasesLost(on: $1.0, since: $1.1.event) }
-    return finding(kind, bench.plan, flood, takeovers: takeovers, losses: losses, shares)
-  }
-
-  private func finding(
-    _ kind: FloodKind,
-    _ plan: ClusterPlan,
-    _ flood: Flood,
-    takeovers: Int,
-    losses: Int,
-    _ shares: [Double]
-  ) -> Finding {
-    Finding(
-      subject: "\(kind.rawValue), \(plan.interval.readable)\(plan.realtime ? ", realtime" : "")",
-      measured:
-        "\(takeovers) takeovers, \(losses) leases lost; \(shares.map(ResourceUse.hundredths).joined(separator: " and ")) % "
-        + "of a core at \(Int(flood.rate)) a second",
-      budget: kind == .nothing ? "" : "0 takeovers, 0 leases lost",
-      passed: kind == .nothing ? nil : takeovers == 0 && losses == 0,
-      figures: [
-        "takeovers": Double(takeovers), "leasesLost": Double(losses), "rate": flood.rate,
-        "masterPercent": shares.first ?? 0, "backupPercent": shares.last ?? 0,
-      ]
-    )
+    return Outcome(takeovers: takeovers, losses: losses, shares: shares, rate: flood.rate, pause: pause)
   }
 
   private func lastEvent(of host: Host) -> UInt64 { (try? agent.client(of: host).events())?.last?.sequence ?? 0 }
 
   private func leasesLost(on host: Host, since event: UInt64) -> Int {
     let events = (try? agent.client(of: host).events(since: event, limit: ControlProtocol.maximumEventLimit)) ?? []
-    return events.count { $0.kind == "lease" }
+    return events.count(where: \.isForcedStepDown)
   }
+}
+
+extension EventRecord {
+  /// Whether a master gives a group up against its will. Where nothing else fails it has lost its lease: the event `lease` tells that
+  /// only where its kernel was first to notice.
+  var isForcedStepDown: Bool { kind == "transition" && fields["from"] == "master" && fields["planned"] == "false" }
 }

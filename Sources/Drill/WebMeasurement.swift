@@ -117,7 +117,7 @@ package struct WebMeasurement: Sendable {
     return Observation(
       lateness: (bucket?.1.seconds ?? .infinity) * 1000,
       takeovers: agent.stateChanges(on: bench.alpha) - terms,
-      lostLeases: events.count { $0.kind == "lease" && $0.time > before.status.time }
+      lostLeases: events.count { $0.isForcedStepDown && $0.time > before.status.time }
     )
   }
 

@@ -6,6 +6,7 @@ import Election
 import Glibc
 
 extension ServiceMeasurement.Part: ExpressibleByArgument {}
+extension FloodKind: ExpressibleByArgument {}
 extension VRRPForm: ExpressibleByArgument {}
 
 extension QuorumMeasurement.Event: ExpressibleByArgument {
@@ -116,6 +117,9 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With flood: how many datagrams each host gets in a second.")
   var rate = 50_000
 
+  @Option(name: .customLong("kind"), help: "With flood: what is sent; may be repeated. All kinds unless given.")
+  var kinds: [FloodKind] = []
+
   @Option(help: "With flood: how long each kind lasts.")
   var flood = Span(duration: .seconds(10))
 
@@ -188,6 +192,7 @@ struct MeasureCommand: ParsableCommand {
   private func floods(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = FloodMeasurement(agent: try Baton(directory: site.programs))
     measurement.rate = rate
+    if !kinds.isEmpty { measurement.kinds = kinds }
     measurement.duration = flood.duration
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
