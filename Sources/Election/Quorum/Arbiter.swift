@@ -105,7 +105,8 @@ extension Node {
   mutating func arbiterAnswered(_ news: ArbiterNews, _ turn: inout Turn) {
     switch news {
     case .lease(let id, let since, let span):
-      let wasAway = arbiterLease.map { $0.ends <= turn.now } ?? true
+      // A group that found too little of it left waits for this, and for nothing else.
+      let wasAway = arbiterLease.map { $0.ends <= turn.now + Group.arbiterMargin } ?? true
       arbiterLease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
       update(groups.indices.filter { wasAway || groups[$0].arbiterVote != nil }, &turn)
     case .granted(let name, _, _, _), .withheld(let name, _, _):
