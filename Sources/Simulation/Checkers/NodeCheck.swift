@@ -83,6 +83,17 @@ final class NodeCheck {
     var (twin, dice) = (node, world.hosts[host].nodeDice)
     let more = twin.handle(.timer, at: time, using: &dice)
     if !more.isEmpty { world.violate("Timer", "\(Plan.names[host]): a timer that fired twice did something: \(more)") }
+    // Nor may a group find something to do when it looks without a cause: nothing had woken it for that. All look when the node is
+    // told its reach once more.
+    guard agent.inbox.isEmpty else { return }
+    _ = twin.handle(.reach(agent.isReachable, through: agent.ownInterfaces), at: time, using: &dice)
+    for (group, woken) in zip(node.groups, twin.groups)
+    where group.publicState != woken.publicState || group.handover?.phase != woken.handover?.phase {
+      world.violate(
+        "Oversight",
+        "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it"
+      )
+    }
   }
 
   /// A host has begun to answer for a group: soon it must have said so to the neighbours, and again some seconds later.
