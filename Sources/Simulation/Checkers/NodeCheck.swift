@@ -89,6 +89,8 @@ final class NodeCheck {
     _ = twin.handle(.reach(agent.isReachable, through: agent.ownInterfaces), at: time, using: &dice)
     for (group, woken) in zip(node.groups, twin.groups)
     where group.publicState != woken.publicState || group.handover?.phase != woken.handover?.phase {
+      // It may still wait for two round trips that have since become shorter.
+      if let alarm = group.alarms.next, alarm.at - time <= .seconds(1) { continue }
       world.violate(
         "Oversight",
         "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it"
