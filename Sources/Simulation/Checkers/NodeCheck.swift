@@ -74,7 +74,12 @@ final class NodeCheck {
     if let ends = agent.leaseEnds, time >= ends, !node.hasLeft, node.groups.contains(where: \.isHolding) {
       world.violate("Lease", "\(Plan.names[host]) finds its lease over and goes on holding a group")
     }
-    guard case .timer = input else { return }
+    if case .timer = input { look(afterTimerOf: agent, at: time, host, world) }
+  }
+
+  /// A timer leaves nothing undone.
+  private func look(afterTimerOf agent: Agent, at time: Instant, _ host: Int, _ world: World) {
+    let node = agent.node
     if let deadline = node.nextDeadline, deadline <= time {
       world.violate("Timer", "\(Plan.names[host]): a timer fired, and its next deadline has passed already")
     }
