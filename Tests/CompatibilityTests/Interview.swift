@@ -1,0 +1,1 @@
+../DocumentTests/Interview.swift

@@ -1,0 +1,82 @@
+// The names that scripts, hooks, dashboards and load balancers of earlier releases depend on.
+
+import Control
+import Foundation
+import Testing
+
+@testable import StatusServer
+
+@Suite("Compatibility: names")
+struct KeptNameTests {
+  private static let reports: [String: any (Decodable & Sendable).Type] = [
+    "status": StatusReport.self, "handover": HandoverReport.self, "maintenance": MaintenanceOutcome.self,
+    "events": EventRecord.self, "record": RecordingReport.self, "report": AvailabilityReport.self,
+    "why": WhyReport.self, "stats": StatsReport.self, "spans": SpansReport.self, "probes": ProbesReport.self,
+    "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": DrainReport.self,
+    "failure": Failure.self, "hook": HookMessage.self,
+  ]
+
+  @Test(arguments: Release.all) func `keys of JSON, with their types`(release: Release) throws {
+    var coded: [String] = []
+    for (name, report) in Self.reports {
+      for row in try Interview.keys(of: report) {
+        let (key, type) = ("\(name) \(row[0])", row[1])
+        // What could be null need not be any more. An object is there if one of its keys is.
+        coded += [key, "\(key) \(type)", "\(key) \(type)?"]
+        coded += key.indices.filter { key[$0] == "." }.map { "\(key[..<$0]) object" }
+      }
+    }
+    try release.expect("json-keys", among: coded)
+  }
+
+  @Test(arguments: Release.all) func `requests of the control socket, with their keys`(release: Release) throws {
+    let filter = EventFilter(group: "web", kind: "peer", node: "beta", from: .now, until: .now)
+    let commands: [Command] = [
+      .status(group: "web", watch: true), .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
+      .events(since: 1, limit: 1, follow: true, matching: filter), .why(group: "web"), .stats, .probes(group: "web"),
+      .probe(name: "http", group: "web"), .record, .services(group: "web"),
+      .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+    ]
+    let coded: [String] = try commands.flatMap { command in
+      let keys = try JSONDecoder().decode([String: JSON].self, from: Data(try Request(command).encoded())).keys
+      return [command.name] + keys.map { "\(command.name) \($0)" }
+    }
+    try release.expect("requests", among: coded)
+  }
+
+  @Test(arguments: Release.all) func `kinds of events, with their fields`(release: Release) throws {
+    let coded: [String] = sampleRecords.flatMap { record in
+      [record.kind] + record.fields.keys.map { "\(record.kind) \($0)" }
+    }
+    try release.expect("events", among: coded)
+  }
+
+  @Test(arguments: Release.all) func `metrics, with their types and labels`(release: Release) throws {
+    let coded: [String] = Metrics.all.flatMap { metric in
+      let name = "\(metric.name) \(metric.kind.rawValue)"
+      return [name] + metric.labels.map { "\(name) \($0)" }
+    }
+    try release.expect("metrics", among: coded + ["\(Metrics.up.name) \(Metrics.up.kind.rawValue)"])
+  }
+
+  @Test(arguments: Release.all) func `variables of hooks`(release: Release) throws {
+    var message = HookMessage(
+      hook: "server-up",
+      time: .now,
+      cluster: "shop",
+      node: "alpha",
+      group: "web",
+      from: "failing",
+      to: "passing",
+      term: 0,
+      reason: "passed",
+      addresses: []
+    )
+    (message.service, message.server) = ("http", "10.0.0.11:80")
+    try release.expect("hook-variables", among: Array(message.environment.keys))
+  }
+
+  @Test(arguments: Release.all) func `routes of baton-web`(release: Release) throws {
+    try release.expect("http-routes") { Route(path: $0.replacing("{name}", with: "web")) != nil }
+  }
+}

@@ -1,0 +1,80 @@
+// Events of every kind and with every field that a release has listed, as the journal would have them.
+
+import Balancing
+import Control
+import Guardian
+import Probes
+import System
+import Vocabulary
+
+@testable import Agent
+@testable import Election
+
+let sampleRecords: [EventRecord] =
+  events.map { $0.record(sequence: 1, at: time) } + hostEvents.map { $0.record(sequence: 1, at: time) }
+
+private let time = Timestamp(milliseconds: 0)
+private let address = IPAddress(v4: 0xc000_020a)
+private let virtual = VirtualAddress(address: address, prefixLength: 24, interface: "eth0")
+private let server = RealServer(address, port: 80, forwarding: .nat, weight: 1)
+
+private let events: [Event] = [
+  .transition(group: "web", from: .backup, to: .master, term: 1, reason: .listened),
+  .handoverBegan(group: "web", to: "beta", cause: .shutdown),
+  .kept(group: "web", though: .maintenance),
+  .masterSeen(group: "web", node: "beta", term: 1),
+  .vacant(group: "web", for: .seconds(1)),
+  .termRefused(group: "web", node: "beta", term: .max),
+  .addressClaimed(group: "web", AddressClaim(address: address, owner: "02:00:00:00:00:01"), yields: true),
+  .addressBarred(group: "web", virtual, .ownAddress),
+  .promotionRefused(group: "web", cause: "status 1"),
+  .peerDead(node: "beta", silence: .seconds(1), challenges: 5),
+  .nearMiss(node: "beta", CloseCall(silence: .milliseconds(175), detectionTime: .milliseconds(181))),
+  .probeWeighs(group: "web", probe: "load", weight: -10),
+  .probeSeen(group: "web", probe: "http", by: "beta", verdict: .passed),
+  .linkChanged(interface: "eth0", isUp: true),
+  .maintenance(on: true),
+  .stoodStill(.seconds(1), seenBy: "beta"),
+  .leaseLost(.expired),
+  .damped(losses: 2, for: .seconds(1)),
+  .configurationsDisagree(Disagreement(group: "web", node: 1, address: address), node: "beta"),
+  .defect("web does not settle"),
+]
+
+private let crash = CrashReport(
+  pid: 1,
+  end: .signal(9),
+  noticed: .init(nanoseconds: 0),
+  time: time,
+  held: true,
+  took: .milliseconds(1),
+  obituaries: 2,
+  failures: [],
+  restarts: 1
+)
+
+private let hostEvents: [HostEvent] =
+  [
+    .agentDied(crash),
+    .guardian(.replaced(old: 1, end: .signal(9), new: 2, took: .milliseconds(1))),
+    .guardian(.missing(old: 1, end: .signal(9), cause: "EAGAIN")),
+    .hookRan(group: "web", hook: "master", .init(time: time, succeeded: true, result: "ended", tookMilliseconds: 1)),
+    .hookSkipped(group: "web", hook: "master", term: 1, cause: "too many wait"),
+    .heartbeats(from: address, to: address, .began(Errno(code: 1))),
+    .heartbeats(from: address, to: address, .ended(count: 1)),
+    service(.serverDown(server, .refused)),
+    service(.quorumRegained(weight: 1, of: 1)),
+    service(.drainBegan(server, for: nil)),
+    .shortage("EMFILE"),
+    .started(version: "0.1.0", after: FormerRun(aliveUntil: time, end: .inOrder)),
+    .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
+    .clockSet(by: .seconds(1)),
+    .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
+  ] + routingEvents
+
+private let routingEvents: [HostEvent] =
+  RoutingEntry("rule from 192.0.2.10 table 100").map { [.routing(.refused($0, Errno(code: 101)))] } ?? []
+
+private func service(_ change: BalanceEvent) -> HostEvent {
+  .service(ServiceEvent(name: ServiceName(group: "web", service: "http"), change: change))
+}
