@@ -1,7 +1,8 @@
 # What is done to the service on alpha. A function is a case; it fails with the first command that fails.
+# Unless a case has another limit, clients may notice no more of it than of a handover.
 
 try_all() {
-  local deaths next
+  local deaths next most
   try "start" starts
   try "boot" boots
   try "boot with a late address" boots_with_late_address
@@ -16,20 +17,25 @@ try_all() {
   try "journal has levels and fields" logs
   try "hook, check, real-time and group baton" runs_programs
   try "status over HTTP" serves_http
-  try "virtual MAC address" moves_mac_address
-  try "VRRP" speaks_vrrp
+  limit=$by_silence try "virtual MAC address" moves_mac_address
+  # A backup waits for 0.6 s when the master says that it stops, and for 2.6 s at least when it falls silent.
+  limit=1500 try "VRRP" speaks_vrrp
   try "witness" votes
-  try "etcd in place of a witness" asks_etcd
-  try "networkd sets the interface up anew" survives_networkd
-  try "agent hangs" survives_hanging agent
+  # Both agents are stopped, and the address is away until one has started again.
+  limit=$((by_silence + 1000)) try "etcd in place of a witness" asks_etcd
+  # The host has no address at all until networkd has started.
+  limit=$by_silence try "networkd sets the interface up anew" survives_networkd
+  limit=$by_silence try "agent hangs" survives_hanging agent
   try "guardian hangs" survives_hanging guardian
-  try "both hang: watchdog" is_watched
-  try "agent dies while it replaces the guardian" survives_death_between
+  limit=$by_silence try "both hang: watchdog" is_watched
+  limit=$by_silence try "agent dies while it replaces the guardian" survives_death_between
   # "+" is both at once.
   for deaths in guardian agent guardian+agent "guardian guardian" "agent agent" "guardian agent" \
     "agent guardian" "guardian+agent guardian" "guardian guardian+agent"; do
+    # One of the two that lives tells beta.
+    if [[ $deaths == *+* ]]; then most=$by_silence; else most=$by_handover; fi
     for next in reloads restarts stops boots; do
-      try "kill -9 $deaths, then ${next%s}" after_deaths "$next" "$deaths"
+      limit=$most try "kill -9 $deaths, then ${next%s}" after_deaths "$next" "$deaths"
     done
   done
 }
@@ -312,11 +318,11 @@ is_watched() {
 was_restarted() { [ "$(property NRestarts)" = 1 ]; }
 
 reloads() {
-  local agent
+  local agent since=$EPOCHREALTIME
   agent=$(process agent)
   configure alpha "    preempt-delay: 1s"
   lab_on alpha systemctl reload batond
-  within 5 lab_on alpha sh -c "journalctl --unit batond --since -5s | grep kind=configuration"
+  within 5 lab_on alpha sh -c "journalctl --unit batond --since @$since | grep kind=configuration"
   # systemd needs a moment to do harm.
   sleep 0.5
   is_whole
@@ -353,10 +359,13 @@ stops() {
 
 # Neither process, address nor gate is left.
 is_gone() {
+  local addresses tables
   fails process agent
   fails process guardian
-  [[ $(lab_on alpha ip address) != *192.0.2.10* ]]
-  [[ $(lab_on alpha nft list tables) != *baton* ]]
+  # Not within the comparison, where a command that fails would pass for one that finds nothing.
+  addresses=$(lab_on alpha ip address)
+  tables=$(lab_on alpha nft list tables)
+  [[ $addresses != *192.0.2.10* && $tables != *baton* ]]
   is_master beta
 }
 

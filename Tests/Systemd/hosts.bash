@@ -1,5 +1,12 @@
 # The pair of hosts that Tests/Systemd/run tries the service on.
 
+# The time between two heartbeats, in ms. It is longer than the default, to leave a busy machine room between the next two limits.
+interval=300
+# How long clients may go without an answer, in ms. A handover takes a few. A takeover by silence waits for the end of a lease, 1.75
+# intervals after the last heartbeat, so it takes 0.75 intervals at least and cannot keep the first limit.
+by_handover=$((interval * 2 / 3))
+by_silence=$((interval * 7 / 4 + by_handover))
+
 # make_hosts PROGRAMS: both run the service from a folder of programs or a package, as an operator would set them up.
 make_hosts() {
   local host
@@ -38,6 +45,7 @@ configure() {
   cat >"$file" <<YAML
 cluster: lab
 key-file: /etc/baton/key
+heartbeat: { interval: ${interval}ms }
 nodes: { alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 } }
 groups:
   web:
@@ -87,8 +95,6 @@ settle() {
   done
   # A case that has failed may have left beta with another configuration. alpha starts anew anyway.
   [ "$former" = "$(cat "$LAB/beta/root/etc/baton/baton.yaml")" ] || lab_on beta systemctl reload batond
-  lab_on alpha rm -rf /etc/systemd/system/batond.service.d
-  lab_on alpha systemctl daemon-reload
   lab_on alpha systemctl stop batond
   lab_on alpha systemctl reset-failed batond || true
   for host in beta alpha; do lab_on "$host" systemctl start batond; done
