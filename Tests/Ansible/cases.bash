@@ -5,24 +5,24 @@ try_all() {
   local package=$1 next
   next=$(make_next "$package")
   configure "$package"
-  try "check mode, nothing installed" checks_only
+  try_aside "check mode, nothing installed" checks_only
   try "first run" installs
-  try "second run" changes_nothing
+  try_aside "second run" changes_nothing
   try "configuration: a reload" reloads
   try "configuration: a restart is needed" restarts
-  try "wrong configuration, in check mode" refuses_configuration --check
-  try "wrong configuration" refuses_configuration
-  try "upgrade in check mode" checks_upgrade
+  try_aside "wrong configuration, in check mode" refuses_configuration --check
+  try_aside "wrong configuration" refuses_configuration
+  try_aside "upgrade in check mode" checks_upgrade
   try "upgrade" installs_version "$next"
   try "rollback" installs_version "$package"
   try "upgrade without a standby" refuses_restart
   try "the next run does what was left" restarts_later
   try "a lost host gets configuration and key again" restores_host
-  try "a foreign key" refuses_key
+  try_aside "a foreign key" refuses_key
   try "another port while both run" refuses_to_part "$next"
   try "another port after both were stopped" changes_port
   try "removal" removes
-  try "removal again" changes_nothing
+  try_aside "removal again" changes_nothing
   try "package from a repository" installs_from_repository "$package" "$next"
   try "upgrade from a repository" installs_version "$next" "baton=$(dpkg-deb --field "$next" Version)"
 }
@@ -38,6 +38,7 @@ checks_only() {
 installs() {
   play
   within 5 is_settled
+  within 5 ip netns exec "$LAB_ID-client" ping -c 1 -W 1 192.0.2.10
   [ "$(on_both md5sum /etc/baton/key | uniq | wc -l)" = 1 ]
   [ "$(on_both md5sum /etc/baton/baton.yaml | uniq | wc -l)" = 1 ]
   [ "$(stat -c '%a %u' "$LAB/beta/root/etc/baton/key")" = "600 0" ]
