@@ -11,6 +11,7 @@
 // - After a request of which nobody knows what became of it, all is read again.
 // - Each agent is registered as that of its node, and nobody claims in the name of another one that lives.
 
+import Health
 import Vocabulary
 
 /// One node's dealings with the store.
@@ -267,12 +268,12 @@ package struct Claimant: Hashable, Sendable {
         return tell(.granted(group: claim.group, claim: claim.number, lease: lease, term: holder.term), of: claim)
       }
       guard isFree(holder, for: claim) else {
-        return tell(.withheld(group: claim.group, claim: claim.number, by: holder.node), of: claim)
+        return tell(.withheld(group: claim.group, claim: claim.number, by: Self.shown(holder.node)), of: claim)
       }
     }
     // Who is master already has the majority that the others count.
     if !claim.isMaster, let dissenter {
-      let holder = "\(dissenter), whose file has other nodes"
+      let holder = "\(Self.shown(dissenter)), whose file has other nodes"
       return tell(.withheld(group: claim.group, claim: claim.number, by: holder), of: claim)
     }
     let term = claim.isMaster ? claim.term : max(claim.term, record.term == .max ? .max : record.term + 1)
@@ -292,6 +293,9 @@ package struct Claimant: Hashable, Sendable {
     }
     batch.records[claim.group] = new
   }
+
+  /// A name from the store, where anybody may have written anything, fit for status and log. That of a node stays as it is.
+  private static func shown(_ node: String) -> String { ReceivedText.shown(node, atMost: 64) }
 
   /// Stands for the revision of a change that is under way.
   private static let justWritten: Int64 = -1

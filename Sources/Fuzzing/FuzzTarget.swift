@@ -1,5 +1,5 @@
-// Everything in Baton that takes bytes from outside, each as one function that any bytes may be fed to. A fuzzer feeds
-// what it makes up (Sources/fuzz), and the tests feed what it once found (Tests/FuzzingTests/Corpus).
+// Baton's decoders of bytes from outside, each as one function that any bytes may be fed to. A fuzzer feeds what it makes
+// up (Sources/fuzz), and the tests feed what it once found (Tests/FuzzingTests/Corpus), and mutations of that.
 //
 // Bytes may be refused, but nothing may trap, and what is accepted must keep a promise that each target states.
 
@@ -29,6 +29,38 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case httpAnswer = "http-answer"
   /// What any other service answers to a probe.
   case probeAnswer = "probe-answer"
+  /// A regular expression, and a text that it is looked for in.
+  case pattern
+  /// A message in protobuf's encoding.
+  case protobuf
+  /// The message of a gRPC health service, in its frame.
+  case grpcHealth = "grpc-health"
+  /// What a gRPC server answers to a probe, as HTTP/2.
+  case grpcAnswer = "grpc-answer"
+  /// What etcd answers to two calls, as HTTP/2.
+  case etcdAnswer = "etcd-answer"
+  /// The messages of etcd, one after the other, to a node that claims a group.
+  case etcdMessages = "etcd-messages"
+  /// The certificate of a probed service.
+  case certificate
+  /// What the helper is asked for.
+  case helperRequest = "helper-request"
+  /// The stream between agent and prober.
+  case proberMessages = "prober-messages"
+  /// What a hook or a check writes.
+  case programOutput = "program-output"
+  /// ARP, a neighbour advertisement or an IPv4 packet: whoever is on the link.
+  case linkPacket = "link-packet"
+  /// What the kernel says of interfaces and addresses.
+  case netlink
+  /// The path, the query and the token of a request to baton-web.
+  case webRequest = "web-request"
+  /// state.json.
+  case stateFile = "state-file"
+  /// A line of the journal, or the mark beside it.
+  case journal
+  /// A flight record.
+  case flight
 
   /// Feeds some bytes.
   ///
@@ -36,7 +68,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   /// - Throws: The promise that was not kept.
   package func feed(_ bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     switch self {
-    case .datagram: try Datagrams.feed(bytes)
+    case .datagram: try HeartbeatHeaders.feed(bytes)
     case .heartbeat: try Datagrams.feed(signing: bytes)
     case .node: try MadPeers.feed(bytes)
     case .advertisement: try Advertisements.feed(bytes)
@@ -48,6 +80,22 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .message: try GuardianMessages.feed(bytes)
     case .httpAnswer: try HTTPAnswers.feed(bytes)
     case .probeAnswer: try ProbeAnswers.feed(bytes)
+    case .pattern: try Patterns.feed(bytes)
+    case .protobuf: try GRPCAnswers.feed(protobuf: bytes)
+    case .grpcHealth: try GRPCAnswers.feed(health: bytes)
+    case .grpcAnswer: try GRPCAnswers.feed(stream: bytes)
+    case .etcdAnswer: try EtcdAnswers.feed(stream: bytes)
+    case .etcdMessages: try EtcdAnswers.feed(messages: bytes)
+    case .certificate: try Certificates.feed(bytes)
+    case .helperRequest: try OtherProcesses.feed(helperRequest: bytes)
+    case .proberMessages: try OtherProcesses.feed(prober: bytes)
+    case .programOutput: try OtherProcesses.feed(output: bytes)
+    case .linkPacket: try Packets.feed(link: bytes)
+    case .netlink: try Packets.feed(netlink: bytes)
+    case .webRequest: try WebRequests.feed(bytes)
+    case .stateFile: try StoredFiles.feed(state: bytes)
+    case .journal: try StoredFiles.feed(journal: bytes)
+    case .flight: try StoredFiles.feed(flight: bytes)
     }
   }
 }
@@ -63,4 +111,22 @@ package struct BrokenPromise: Error, CustomStringConvertible {
 /// Checks a promise.
 func promise(_ isKept: Bool, _ text: @autoclosure () -> String) throws(BrokenPromise) {
   guard isKept else { throw BrokenPromise(text()) }
+}
+
+/// Checks that a text from outside can do no harm in a log or a terminal.
+func promise(isOneLine text: String) throws(BrokenPromise) {
+  let isPrintable = text.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control }
+  try promise(isPrintable && text.unicodeScalars.count < 256, "not a line: \(text.debugDescription)")
+}
+
+/// Checks that a value was written as something that reads the same.
+func promise<Value: Equatable>(_ value: Value, readsBackAs again: Value?) throws(BrokenPromise) {
+  try promise(again == value, "\(value) became \(again.map { "\($0)" } ?? "unreadable")")
+}
+
+extension ArraySlice<UInt8> {
+  /// The bytes as they might arrive, so many at a time.
+  func portions(of size: Int) -> [ArraySlice<UInt8>] {
+    stride(from: 0, to: count, by: Swift.max(size, 1)).map { dropFirst($0).prefix(Swift.max(size, 1)) }
+  }
 }

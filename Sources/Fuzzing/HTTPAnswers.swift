@@ -6,8 +6,6 @@
 
 import Vocabulary
 import Health
-import NIOCore
-import NIOEmbedded
 import Probes
 
 enum HTTPAnswers {
@@ -50,53 +48,8 @@ enum HTTPAnswers {
     _ probe: HTTPProbe,
     _ answer: [UInt8],
     portion: Int
-  ) throws(BrokenPromise) -> [Listener.Verdict] {
-    let listener = Listener()
-    let connection = HTTPConnection(probe, owner: listener)
-    let channel = EmbeddedChannel()
-    do {
-      try connection.configure(channel.pipeline.syncOperations)
-      try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 80)).wait()
-    } catch {
-      throw BrokenPromise("the connection was not set up: \(error)")
-    }
-    var rest = answer[...]
-    while !rest.isEmpty, channel.isActive {
-      // What reaches the end of the pipeline is dropped there in the daemon as well.
-      _ = try? channel.writeInbound(ByteBuffer(bytes: rest.prefix(portion)))
-      rest = rest.dropFirst(portion)
-    }
-    let hadStood = listener.verdicts.last == .answered(nil) || !listener.isOver
-    _ = try? channel.finish(acceptAlreadyClosed: true)
-    try promise(!listener.verdicts.isEmpty, "the connection ended without a verdict")
-    try promise(hadStood || listener.isOver, "the connection ended and its owner does not know")
-    try promise(listener.wordsAfterEnd == 0, "the owner of a connection that was over heard of it again")
-    return listener.verdicts
-  }
-}
-
-/// Writes down what an owner hears.
-private final class Listener: ProbeConnectionOwner {
-  enum Verdict: Equatable {
-    case answered(ProbeOutcome?)
-    case failed(ProbeOutcome)
-  }
-
-  private(set) var verdicts: [Verdict] = []
-  private(set) var isOver = false
-  private(set) var wordsAfterEnd = 0
-
-  func connection(_ connection: any ProbeConnection, answeredWith fault: ProbeOutcome?, isStanding: Bool) {
-    note(.answered(fault), isLast: !isStanding)
-  }
-
-  func connection(_ connection: any ProbeConnection, failedWith outcome: ProbeOutcome) {
-    note(.failed(outcome), isLast: true)
-  }
-
-  private func note(_ verdict: Verdict, isLast: Bool) {
-    if isOver { wordsAfterEnd += 1 }
-    verdicts.append(verdict)
-    isOver = isOver || isLast
+  ) throws(BrokenPromise) -> [ProbeListener.Verdict] {
+    let listener = ProbeListener()
+    return try listener.hear(answer[...], portion: portion, HTTPConnection(probe, owner: listener).configure)
   }
 }

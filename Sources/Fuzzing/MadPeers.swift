@@ -42,7 +42,7 @@ private struct Script {
 }
 
 /// A node of three with two groups, its clock and its luck.
-private struct Stage {
+struct Stage {
   private(set) var node: Node
   private(set) var mostEffects = 0
   /// Whether any peer was ever admitted.
@@ -53,7 +53,7 @@ private struct Stage {
   private var challenges: [WireID: UInt64] = [:]
   private var sequence: UInt64 = 0
 
-  init() {
+  init(memory: Node.Memory = Node.Memory()) {
     let names = ["a", "b", "c"]
     let nodes = names.enumerated().map { index, name in
       NodeSettings(name: name, addresses: (0..<2).map { IPAddress(v4: 0x0a00_0001 + UInt32($0 << 8 + index)) })
@@ -91,7 +91,7 @@ private struct Stage {
       here: 0,
       groups: groups
     )
-    node = Node(settings: settings, bootID: 0x0b07, at: now)
+    node = Node(settings: settings, bootID: 0x0b07, memory: memory, at: now)
   }
 
   mutating func handle(_ input: Input) {
@@ -162,7 +162,7 @@ private struct Stage {
   }
 
   /// A heartbeat of peer `b` or `c`. The first byte of the script says which fields are as a sane peer would have them.
-  mutating func heartbeat(from peer: Int, _ script: inout Script) -> Heartbeat {
+  fileprivate mutating func heartbeat(from peer: Int, _ script: inout Script) -> Heartbeat {
     let steering = script.byte() ?? 0
     let sender = WireID(name: peer == 0 ? "b" : "c")
     let here = WireID(name: "a")

@@ -68,10 +68,7 @@ enum ProbeAnswers {
 
   private static func isFitToBeShown(_ progress: DialogueProgress) throws(BrokenPromise) {
     guard case .complete(let fault, let said) = progress else { return }
-    for text in [said, fault.map { "\($0)" } ?? ""] {
-      let isOneLine = text.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control }
-      try promise(isOneLine && text.unicodeScalars.count < 256, "not a line: \(text)")
-    }
+    for text in [said, fault.map { "\($0)" } ?? ""] { try promise(isOneLine: text) }
   }
 
   private static func read(_ datagram: ArraySlice<UInt8>, _ variant: UInt8) throws(BrokenPromise) -> Bool {

@@ -6,12 +6,12 @@ package enum ReceivedText {
   package static let longestShown = 60
 
   /// The beginning of a text, with a mark for each character that a terminal would not show; `empty` for nothing.
-  package static func shown(_ text: String) -> String {
+  package static func shown(_ text: String, atMost longest: Int = longestShown) -> String {
     // Far more than is shown is never looked at.
-    let scalars = text.unicodeScalars.prefix(longestShown + 1)
+    let scalars = text.unicodeScalars.prefix(longest + 1)
     let printable = scalars.map { $0.properties.isPrintable ? Character($0) : "\u{fffd}" }
-    let shown = String(printable.prefix(longestShown))
-    return shown.isEmpty ? "empty" : shown + (printable.count > longestShown ? "…" : "")
+    let shown = String(printable.prefix(longest))
+    return shown.isEmpty ? "empty" : shown + (printable.count > longest ? "…" : "")
   }
 
   /// The same for bytes that need not be text, without the ends of lines at their end.

@@ -44,7 +44,7 @@ package enum ARPFrame {
   }
 
   /// Who an ARP message, from its own header on, is a reply from; nil when it is none.
-  static func answerer(_ message: ArraySlice<UInt8>) -> IPAddress? {
+  package static func answerer(_ message: ArraySlice<UInt8>) -> IPAddress? {
     let form: [UInt8] = [0, 1, 0x08, 0x00, 6, 4, 0, Form.reply.rawValue]
     guard message.count >= 28, message.starts(with: form) else { return nil }
     return IPAddress(bytes: message.dropFirst(14).prefix(4))

@@ -71,7 +71,7 @@ package struct ClaimListener: ~Copyable, Sendable {
   }
 
   /// Reads an ARP message, from its own header on.
-  static func arpClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+  package static func arpClaim(_ message: ArraySlice<UInt8>) -> Claim? {
     guard message.count >= 28, message.starts(with: [0, 1, 0x08, 0x00, 6, 4]),
       let hardwareAddress = HardwareAddress(bytes: message.dropFirst(8).prefix(6)),
       let address = IPAddress(bytes: message.dropFirst(14).prefix(4))
@@ -80,7 +80,7 @@ package struct ClaimListener: ~Copyable, Sendable {
   }
 
   /// Reads a neighbour advertisement, from the ICMPv6 header on. One that does not say where the address is says nothing.
-  static func discoveryClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+  package static func discoveryClaim(_ message: ArraySlice<UInt8>) -> Claim? {
     var options = message.dropFirst(24)
     guard message.first == 136, let address = IPAddress(bytes: message.dropFirst(8).prefix(16)) else { return nil }
     while options.count >= 8, let type = options.first, let units = options.dropFirst().first, units > 0 {

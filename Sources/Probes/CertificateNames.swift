@@ -1,9 +1,9 @@
 // Whether a certificate names itself as its authority, which the TLS library knows and does not tell.
 
 /// The names in a certificate (RFC 5280, section 4.1), read as far as that takes.
-enum CertificateNames {
+package enum CertificateNames {
   /// Whether issuer and subject are the same.
-  static func areEqual(inDER bytes: [UInt8]) -> Bool {
+  package static func areEqual(inDER bytes: [UInt8]) -> Bool {
     var rest = bytes[...]
     // Certificate, and in it TBSCertificate.
     guard var certificate = element(from: &rest), var fields = element(from: &certificate.content) else { return false }

@@ -121,7 +121,8 @@ enum Connecting {
       }
     case ChannelError.connectTimeout: .timeout(.connecting)
     case is ChannelError: .closed
-    default: .unreachable("connect to \(target): \(error)")
+    // The errors of a protocol's library may quote what the server has sent.
+    default: .unreachable("connect to \(target): \(ReceivedText.shown("\(error)", atMost: 160))")
     }
   }
 }

@@ -15,9 +15,9 @@ import NIOTLS
 
 /// A connection to a gRPC server (RFC 9113; github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). Lives on one event
 /// loop.
-final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
-  typealias InboundIn = HTTP2Frame
-  typealias OutboundOut = HTTP2Frame
+package final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
+  package typealias InboundIn = HTTP2Frame
+  package typealias OutboundOut = HTTP2Frame
 
   /// The most bytes that one answer may take, with headers, certificates and whatever else the server says meanwhile.
   private static let maximumAnswer = 256 * 1024
@@ -47,32 +47,32 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
   private let gate = SocketGate(limit: maximumAnswer)
   private var tls: TLSLayer?
   private weak var owner: (any ProbeConnectionOwner)?
-  var onStep: ((String) -> Void)?
+  package var onStep: ((String) -> Void)?
   private var channel: (any Channel)?
   private var state = State.connecting
   private var lastError: (any Error)?
   private var stream = -1
   /// Whether the server has said that it will take no further calls.
   private var isGoingAway = false
-  private(set) var answers = 0
-  private(set) var lastAnswerWasGood = false
+  package private(set) var answers = 0
+  package private(set) var lastAnswerWasGood = false
 
   /// - Parameter deadline: How long the server is told to try, at most.
-  init(_ probe: GRPCProbe, deadline: TimeAmount, owner: any ProbeConnectionOwner) {
+  package init(_ probe: GRPCProbe, deadline: TimeAmount, owner: any ProbeConnectionOwner) {
     self.probe = probe
     self.deadline = deadline
     self.owner = owner
   }
 
-  var faultSoFar: ProbeOutcome? {
+  package var faultSoFar: ProbeOutcome? {
     if case .reading(let reading) = state { reading.fault } else { nil }
   }
 
-  var warning: String? { tls?.warning }
+  package var warning: String? { tls?.warning }
 
-  var saidGoodbye: Bool? { isGoingAway }
+  package var saidGoodbye: Bool? { isGoingAway }
 
-  var stage: ProbeOutcome.Stage {
+  package var stage: ProbeOutcome.Stage {
     switch state {
     case .connecting: .connecting
     case .agreeing: .handshake
@@ -81,7 +81,7 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  func open(on loop: any EventLoop, timeout: TimeAmount) {
+  package func open(on loop: any EventLoop, timeout: TimeAmount) {
     do {
       tls = try probe.tls.map { try TLSLayer($0, to: probe.target, protocols: ["h2"]) }
     } catch {
@@ -94,7 +94,7 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  func ask() {
+  package func ask() {
     guard let channel else { return }
     state = .waiting
     gate.reset()
@@ -115,13 +115,14 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  func close() {
+  package func close() {
     let isIdle = if case .idle = state { true } else { false }
     state = .over
     if isIdle { channel?.close(promise: nil) } else { gate.closeSocket() }
   }
 
-  private func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
+  /// Puts the connection and what stands before it into the pipeline of a channel that is not connected yet.
+  package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
     var connection = NIOHTTP2Handler.ConnectionConfiguration.grpc(window: Self.window)
     connection.maximumBufferedControlFrames = 100
     try pipeline.addHandler(gate)
@@ -129,23 +130,23 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     try pipeline.addHandlers(NIOHTTP2Handler(mode: .client, connectionConfiguration: connection), self)
   }
 
-  func handlerAdded(context: ChannelHandlerContext) {
+  package func handlerAdded(context: ChannelHandlerContext) {
     channel = context.channel
     if case .over = state { gate.closeSocket() }
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) {
+  package func handlerRemoved(context: ChannelHandlerContext) {
     channel = nil
   }
 
-  func channelActive(context: ChannelHandlerContext) {
+  package func channelActive(context: ChannelHandlerContext) {
     if Connecting.isConnectedToItself(context.channel) { return end(with: .refused) }
     onStep?("connected")
     if tls == nil { ask() } else { state = .agreeing }
     context.fireChannelActive()
   }
 
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+  package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if case .handshakeCompleted(let name)? = event as? TLSUserEvent, case .agreeing = state {
       guard name == "h2" else { return end(with: .unexpected("the server offers no HTTP/2")) }
       onStep?(tls?.agreement ?? "TLS agreed")
@@ -154,7 +155,7 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     context.fireUserInboundEventTriggered(event)
   }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let frame = unwrapInboundIn(data)
     switch frame.payload {
     case .headers(let headers) where isCurrent(frame):
@@ -202,7 +203,8 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     if let update = HTTP2Frame.windowUpdate(after: data) {
       channel?.pipeline.syncOperations.writeAndFlush(NIOAny(update), promise: nil)
     }
-    if data.endStream {
+    // Giving the window back fails after the last call of a server that goes away, and then the owner has heard of the end.
+    if data.endStream, case .reading = state {
       if reading.fault == nil { reading.fault = .malformed("no gRPC status") }
       finish(reading)
     }
@@ -248,7 +250,7 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) {
     lastError = lastError ?? error
     switch state {
     case .waiting, .reading:
@@ -265,7 +267,7 @@ final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  func channelInactive(context: ChannelHandlerContext) {
+  package func channelInactive(context: ChannelHandlerContext) {
     if let fault = faultSoFar {
       refuse(fault)
     } else {

@@ -72,7 +72,7 @@ package struct FlightLog: Sendable {
   }
 
   /// The turns in a log. What stands behind the last whole one is left out: the agent may have died while it wrote.
-  static func turns(in bytes: ArraySlice<UInt8>) -> [FlightTurn] {
+  package static func turns(in bytes: ArraySlice<UInt8>) -> [FlightTurn] {
     var reader = TreeReader(bytes)
     var turns: [FlightTurn] = []
     var time = Instant(nanoseconds: 0)
@@ -88,8 +88,11 @@ package struct FlightLog: Sendable {
     switch Entry(rawValue: try reader.byte()) {
     case nil: throw RecordingError.damaged("an unknown entry")
     case .drawn:
-      let count = try reader.natural()
-      for _ in 0..<count where !turns.isEmpty { turns[turns.count - 1].drawn.append(try reader.natural()) }
+      // Each is read, also where no turn has drawn it, so that no count outlasts the bytes.
+      for _ in 0..<(try reader.natural()) {
+        let number = try reader.natural()
+        if !turns.isEmpty { turns[turns.count - 1].drawn.append(number) }
+      }
     case .turn:
       time = time + .nanoseconds(try reader.integer())
       var turn = FlightTurn(time: time)

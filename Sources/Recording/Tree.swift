@@ -139,7 +139,11 @@ struct TreeReader {
     return bytes[offset..<offset + Int(count)]
   }
 
-  mutating func tree() throws(RecordingError) -> Tree {
+  /// Several times as deep as the state of a node, and far from the end of the stack.
+  private static let deepest = 100
+
+  mutating func tree(depth: Int = 0) throws(RecordingError) -> Tree {
+    guard depth < Self.deepest else { throw .damaged("a value is nested too deeply") }
     guard let tag = Tree.Tag(rawValue: try byte()) else { throw .damaged("an unknown kind of value") }
     switch tag {
     case .none: return .none
@@ -151,11 +155,11 @@ struct TreeReader {
     case .text: return .text(String(decoding: try content(), as: UTF8.self))
     case .fields:
       var fields: [Tree.Field] = []
-      for _ in 0..<(try natural()) { fields.append(Tree.Field(name: try name(), value: try tree())) }
+      for _ in 0..<(try natural()) { fields.append(Tree.Field(name: try name(), value: try tree(depth: depth + 1))) }
       return .fields(fields)
     case .list:
       var items: [Tree] = []
-      for _ in 0..<(try natural()) { items.append(try tree()) }
+      for _ in 0..<(try natural()) { items.append(try tree(depth: depth + 1)) }
       return .list(items)
     }
   }

@@ -1,5 +1,6 @@
 // What fuzzing starts from and what it has found, fed to the same doors again: every promise is kept. A find is pinned
-// by copying the fuzzer's file into the folder of its target.
+// by copying the fuzzer's file into the folder of its target. A file whose name begins with `valid-` must be understood,
+// and one with `refused-` must not.
 
 import Foundation
 import Fuzzing
@@ -22,13 +23,48 @@ struct CorpusTests {
     var understood = 0
     for file in try Self.files(of: target) {
       do {
-        if try target.feed([UInt8](Data(contentsOf: file))) { understood += 1 }
+        let isUnderstood = try target.feed([UInt8](Data(contentsOf: file)))
+        if isUnderstood { understood += 1 }
+        let name = file.lastPathComponent
+        #expect(!name.hasPrefix(isUnderstood ? "refused-" : "valid-"), "\(name)")
       } catch {
         Issue.record("\(file.lastPathComponent): \(error)")
       }
     }
     // A corpus that is refused as a whole fuzzes nothing but the refusal: the format has moved on without it.
     #expect(understood > 0)
+  }
+
+  /// How many times the usual number of mutations is fed, for a longer search without a fuzzer.
+  private static let factor: Int = ProcessInfo.processInfo.environment["BATON_MUTATIONS"].flatMap { Int($0) } ?? 1
+
+  /// As many as take a fraction of a second in a build for debugging.
+  private static func mutations(of target: FuzzTarget) -> Int {
+    switch target {
+    case .node, .httpAnswer, .keepalived: 20
+    case .configuration, .grpcAnswer, .etcdAnswer, .proberMessages, .stateFile, .flight: 60
+    default: 200
+    }
+  }
+
+  @Test("every promise is kept for mutations of the corpus", arguments: FuzzTarget.allCases)
+  func mutations(target: FuzzTarget) throws {
+    let corpus: [[UInt8]] = try Self.files(of: target).map { try [UInt8](Data(contentsOf: $0)) }
+    var mutator = Mutator(corpus: corpus, dice: Dice(seed: UInt64(Self.factor), for: target.rawValue))
+    // A trap takes the process with it, and leaves this file.
+    let name = "baton-mutation-\(ProcessInfo.processInfo.processIdentifier)-\(target.rawValue)"
+    let latest = FileManager.default.temporaryDirectory.appending(path: name)
+    for _ in 0..<Self.mutations(of: target) * Self.factor {
+      let bytes = mutator.next()
+      try Data(bytes).write(to: latest)
+      do {
+        if try target.feed(bytes) { mutator.keep(bytes) }
+      } catch {
+        Issue.record("\(latest.path): \(error)")
+        return
+      }
+    }
+    try FileManager.default.removeItem(at: latest)
   }
 
   @Test("whatever peers with the key say, nothing of it outlasts them", arguments: 0..<8 as Range<UInt64>)

@@ -10,7 +10,7 @@ import Logging
 import Vocabulary
 
 /// The memory between two incarnations of an agent, as a file.
-struct StateFile: Codable, Equatable {
+package struct StateFile: Codable, Equatable {
   /// The highest term known of each group, by name.
   var terms: [String: UInt64] = [:]
   /// Whether the node is in maintenance.
@@ -24,7 +24,7 @@ struct StateFile: Codable, Equatable {
   /// The addresses of the configuration that was in force.
   var addresses: [Address] = []
   /// Its routes and rules, as text.
-  var routing: [String] = []
+  package var routing: [String] = []
   /// The last agent.
   var agent: Agent?
   /// The servers that an operator keeps without new connections.
@@ -62,10 +62,13 @@ struct StateFile: Codable, Equatable {
       if error.code == ENOENT { return (StateFile(), []) }
       throw .unreadable(path: path, cause: error.message)
     }
-    guard let found = try? JSONDecoder().decode(TolerantStateFile.self, from: Data(content.bytes)) else {
-      throw .damaged(path: path)
-    }
-    return (found.file, found.damaged)
+    guard let found = read(content.bytes) else { throw .damaged(path: path) }
+    return found
+  }
+
+  /// The same of a file's content; nil when nothing of it can be used.
+  package static func read(_ bytes: [UInt8]) -> (file: StateFile, damaged: [String])? {
+    (try? JSONDecoder().decode(TolerantStateFile.self, from: Data(bytes))).map { ($0.file, $0.damaged) }
   }
 
   /// Writes the file so that a crash leaves the old or the new one, never a mixture.

@@ -145,7 +145,7 @@ extension StateFile {
   /// What a new node is to know of this.
   ///
   /// - Parameter now: The present moment by the node's clock, which does not outlive the host's boot.
-  func memory(at now: Instant) -> Node.Memory {
+  package func memory(at now: Instant) -> Node.Memory {
     Node.Memory(
       terms: Dictionary(terms.map { (WireID(name: $0.key), $0.value) }, uniquingKeysWith: max),
       maintenance: Maintenance(isOn: isInMaintenance, until: maintenanceLeft.map { now + $0 }),

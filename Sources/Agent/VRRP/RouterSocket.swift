@@ -178,14 +178,10 @@ extension RouterSocket.Place {
     return IPAddress(sender).map { RouterSocket.Packet(message: bytes, source: $0, destination: destination) }
   }
 
-  /// A raw IPv4 socket gets the header, too (RFC 791).
+  /// A raw IPv4 socket gets the header, too.
   private func packetV4(_ bytes: [UInt8]) -> RouterSocket.Packet? {
-    guard let first = bytes.first, bytes.count >= 20 else { return nil }
-    let length = Int(first & 0xf) * 4
     // One that a router has passed on is not of this link.
-    guard (20...bytes.count).contains(length), isUnicast || bytes[8] == Advertisement.timeToLive,
-      let source = IPAddress(bytes: bytes[12..<16]), let destination = IPAddress(bytes: bytes[16..<20])
-    else { return nil }
-    return RouterSocket.Packet(message: Array(bytes[length...]), source: source, destination: destination)
+    guard let packet = IPv4Packet(bytes), isUnicast || packet.timeToLive == Advertisement.timeToLive else { return nil }
+    return RouterSocket.Packet(message: packet.payload, source: packet.source, destination: packet.destination)
   }
 }

@@ -23,7 +23,7 @@ package struct ImportReport {
   package var mistakes: [String] {
     findings.filter { $0.kind == .mistake }.map { finding in
       "\(finding.place.map { "\($0): " } ?? "")error: \(finding.text)\(finding.advice.map { "; \($0)" } ?? "")"
-    }
+    }.map(Self.printable)
   }
 
   /// The sections that have something to say. The gravest comes last, because the end of a long text is what a terminal shows.
@@ -37,7 +37,14 @@ package struct ImportReport {
     return sections.flatMap { kind, title -> [String] in
       let entries = entries(of: kind)
       return entries.isEmpty ? [] : [title] + entries.flatMap { Self.lines(for: $0, kind) } + [""]
-    }
+    }.map(Self.printable)
+  }
+
+  /// With escapes for control characters: findings repeat words of the files, and those may hold anything.
+  private static func printable(_ line: String) -> String {
+    line.unicodeScalars.map { scalar -> String in
+      scalar.properties.generalCategory == .control ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
+    }.joined()
   }
 
   private func entries(of kind: Finding.Kind) -> [Entry] {

@@ -11,17 +11,17 @@ import NIOTLS
 import Vocabulary
 
 /// Why etcd has not done what it was asked for, for people.
-struct EtcdFault: Error, Hashable {
-  let text: String
+package struct EtcdFault: Error, Hashable {
+  package let text: String
   /// Whether the same member would say the same again, though it is well.
   var isRefusal = false
 }
 
 /// A connection to one member. Lives on one event loop.
-final class EtcdConnection: ChannelInboundHandler {
-  typealias InboundIn = HTTP2Frame
-  typealias OutboundOut = HTTP2Frame
-  typealias Completion = (Result<ArraySlice<UInt8>, EtcdFault>) -> Void
+package final class EtcdConnection: ChannelInboundHandler {
+  package typealias InboundIn = HTTP2Frame
+  package typealias OutboundOut = HTTP2Frame
+  package typealias Completion = (Result<ArraySlice<UInt8>, EtcdFault>) -> Void
 
   /// The most bytes that one answer may have: a thousand groups take a tenth.
   private static let maximumAnswer = 4 << 20
@@ -46,7 +46,9 @@ final class EtcdConnection: ChannelInboundHandler {
   private var waiting: [(method: String, message: [UInt8], completion: Completion)] = []
   private var lastError: (any Error)?
 
-  init(to endpoint: Endpoint, _ settings: TLSSettings?) { (target, self.settings) = (.endpoint(endpoint), settings) }
+  package init(to endpoint: Endpoint, _ settings: TLSSettings?) {
+    (target, self.settings) = (.endpoint(endpoint), settings)
+  }
 
   /// Whether it takes further calls.
   var isUsable: Bool { !isOver && lastStream < Self.lastStream }
@@ -61,16 +63,21 @@ final class EtcdConnection: ChannelInboundHandler {
       return end(because: error)
     }
     Connecting.open(to: target, on: loop, timeout: timeout) { [self] pipeline in
-      if let tls { try pipeline.addHandler(tls.handler) }
-      let configuration = NIOHTTP2Handler.ConnectionConfiguration.grpc(window: Self.maximumAnswer)
-      try pipeline.addHandlers(NIOHTTP2Handler(mode: .client, connectionConfiguration: configuration), self)
+      try configure(pipeline)
     } failed: { [self] error in
       end(because: error)
     }
   }
 
+  /// Puts the connection and what stands before it into the pipeline of a channel that is not connected yet.
+  package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
+    if let tls { try pipeline.addHandler(tls.handler) }
+    let configuration = NIOHTTP2Handler.ConnectionConfiguration.grpc(window: Self.maximumAnswer)
+    try pipeline.addHandlers(NIOHTTP2Handler(mode: .client, connectionConfiguration: configuration), self)
+  }
+
   /// Calls a method; `completion` gets the message that comes back.
-  func call(_ method: String, _ message: [UInt8], _ completion: @escaping Completion) {
+  package func call(_ method: String, _ message: [UInt8], _ completion: @escaping Completion) {
     guard !isOver else { return completion(.failure(EtcdFault(text: "the connection is over"))) }
     guard let channel, isReady else { return waiting.append((method, message, completion)) }
     lastStream += 2
@@ -88,17 +95,17 @@ final class EtcdConnection: ChannelInboundHandler {
 
   // MARK: The channel
 
-  func handlerAdded(context: ChannelHandlerContext) {
+  package func handlerAdded(context: ChannelHandlerContext) {
     channel = context.channel
     if isOver { context.close(promise: nil) }
   }
 
-  func channelActive(context: ChannelHandlerContext) {
+  package func channelActive(context: ChannelHandlerContext) {
     if tls == nil { ready() }
     context.fireChannelActive()
   }
 
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+  package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if case .handshakeCompleted(let name)? = event as? TLSUserEvent {
       name == "h2" ? ready() : end(because: EtcdFault(text: "the server offers no HTTP/2"))
     }
@@ -112,7 +119,7 @@ final class EtcdConnection: ChannelInboundHandler {
     for (method, message, completion) in calls { call(method, message, completion) }
   }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let frame = unwrapInboundIn(data)
     let stream = Int(frame.streamID)
     switch frame.payload {
@@ -135,7 +142,8 @@ final class EtcdConnection: ChannelInboundHandler {
 
   private func read(_ headers: HPACKHeaders, isLast: Bool, of stream: Int) {
     if let status = headers.first(name: ":status"), status != "200" {
-      calls[stream]?.fault = EtcdFault(text: "HTTP status \(status): this is no etcd, or a proxy before it")
+      let shown = ReceivedText.shown(status)
+      calls[stream]?.fault = EtcdFault(text: "HTTP status \(shown): this is no etcd, or a proxy before it")
     }
     guard isLast, let call = calls[stream] else { return }
     if let fault = call.fault { return finish(stream, .failure(fault)) }
@@ -155,12 +163,12 @@ final class EtcdConnection: ChannelInboundHandler {
     calls.removeValue(forKey: stream)?.completion(result)
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) {
     lastError = lastError ?? error
     end(because: lastError ?? error)
   }
 
-  func channelInactive(context: ChannelHandlerContext) { end(because: lastError ?? EtcdFault(text: "closed")) }
+  package func channelInactive(context: ChannelHandlerContext) { end(because: lastError ?? EtcdFault(text: "closed")) }
 
   private func end(because error: any Error) {
     guard !isOver else { return }
@@ -182,9 +190,13 @@ final class EtcdConnection: ChannelInboundHandler {
 }
 
 extension EtcdFault {
+  /// In characters; the messages of etcd itself are shorter.
+  private static let longestMessage = 160
+
   /// What a gRPC status says, with the way out where there is one (server/etcdserver/api/v3rpc/rpctypes/error.go).
   fileprivate init(status: Int?, message: String) {
-    let text = message.isEmpty ? status.map(GRPCHealth.name) ?? "no status" : message
+    let name = status.map(GRPCHealth.name) ?? "no status"
+    let text = message.isEmpty ? name : ReceivedText.shown(message, atMost: Self.longestMessage)
     switch message {
     case let text where text.contains("database space exceeded"):
       self.init(text: "its quota of disk space is used up: compact and defragment it, then disarm its alarm")
@@ -194,7 +206,7 @@ extension EtcdFault {
       self.init(text: "it wants to know who asks: give `client-certificate` the certificate of a user", isRefusal: true)
     case let text where text.contains("no leader"):
       self.init(text: "its members have no leader: a majority of them is gone or cut off")
-    case let text where text.contains("timed out") || text.contains("too many requests"):
+    case let said where said.contains("timed out") || said.contains("too many requests"):
       self.init(text: "it is overloaded, or its disk is slow: \(text)")
     default: self.init(text: text)
     }

@@ -8,7 +8,7 @@ import NIOCore
 import Vocabulary
 
 /// One message; each client of a probe has a number.
-enum ProberMessage: Codable, Hashable {
+package enum ProberMessage: Codable, Hashable {
   // To the prober.
   /// There is a client more.
   case open(UInt32, ProbeSpecification.Kind, timeout: Duration)
@@ -39,10 +39,11 @@ enum ProberMessage: Codable, Hashable {
   .flatMap { [ProbeResult(outcome: $0), ProbeResult(outcome: $0, isDecisive: true)] }
 
   /// Reads one message; throws when it is none.
-  init(_ bytes: inout ByteBuffer) throws {
+  package init(_ bytes: inout ByteBuffer) throws {
     let kind = bytes.readInteger(as: UInt8.self).flatMap(Kind.init)
     if kind == .json {
       self = try JSONDecoder().decode(ProberMessage.self, from: Data(bytes.readableBytesView))
+      if case .result(_, let result) = self, !Self.isPossible(result) { throw ProberFault.malformed }
       return
     }
     guard let kind, let number = bytes.readInteger(as: UInt32.self) else { throw ProberFault.malformed }
@@ -59,8 +60,15 @@ enum ProberMessage: Codable, Hashable {
     }
   }
 
+  /// Whether an attempt can have this result. The agent calculates with its numbers, and a prober may have been taken over.
+  private static func isPossible(_ result: ProbeResult) -> Bool {
+    let longest: Duration = .nanoseconds(Int64.max)
+    if case .passed(let span) = result.outcome, span > longest || span < .zero - longest { return false }
+    return (-254...254).contains(result.weight)
+  }
+
   /// Writes it.
-  func write(into bytes: inout ByteBuffer) throws {
+  package func write(into bytes: inout ByteBuffer) throws {
     switch self {
     case .ask(let number, let isWatched):
       bytes.writeMultipleIntegers((isWatched ? Kind.watchedAsk : .ask).rawValue, number)
@@ -85,8 +93,11 @@ enum ProberFault: Error {
 }
 
 /// Either end of the stream: messages in, and messages out, all of one turn of the loop together. Lives on one event loop.
-final class ProberStream: ChannelInboundHandler {
-  typealias InboundIn = ByteBuffer
+package final class ProberStream: ChannelInboundHandler {
+  package typealias InboundIn = ByteBuffer
+
+  /// The most bytes of one message: far more than the news of all groups that a configuration can have.
+  package static let largestMessage = 16 << 20
 
   private let loop: any EventLoop
   private let take: (ProberMessage) -> Void
@@ -97,7 +108,7 @@ final class ProberStream: ChannelInboundHandler {
   private var isFlushing = false
 
   /// - Parameter ended: Called once when nothing comes any more.
-  init(on loop: any EventLoop, take: @escaping (ProberMessage) -> Void, ended: @escaping () -> Void) {
+  package init(on loop: any EventLoop, take: @escaping (ProberMessage) -> Void, ended: @escaping () -> Void) {
     self.loop = loop
     self.take = take
     self.ended = ended
@@ -125,25 +136,27 @@ final class ProberStream: ChannelInboundHandler {
 
   func close() { channel?.close(promise: nil) }
 
-  func channelActive(context: ChannelHandlerContext) {
+  package func channelActive(context: ChannelHandlerContext) {
     channel = context.channel
     flush()
   }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     var bytes = unwrapInboundIn(data)
     incoming.writeBuffer(&bytes)
     do {
       while var message = incoming.readLengthPrefixedSlice(as: UInt32.self) { take(try ProberMessage(&message)) }
+      let announced = incoming.getInteger(at: incoming.readerIndex, as: UInt32.self) ?? 0
+      guard announced <= Self.largestMessage else { throw ProberFault.malformed }
     } catch {
       context.close(promise: nil)
     }
     incoming.discardReadBytes()
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
-  func channelInactive(context: ChannelHandlerContext) {
+  package func channelInactive(context: ChannelHandlerContext) {
     channel = nil
     ended()
   }

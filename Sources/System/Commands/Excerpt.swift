@@ -16,7 +16,7 @@ package struct Excerpt: Hashable, Sendable {
   package init() {}
 
   /// Takes what came next.
-  mutating func append(_ bytes: some Collection<UInt8>) {
+  package mutating func append(_ bytes: some Collection<UInt8>) {
     for byte in bytes where !isHeadComplete {
       if byte == UInt8(ascii: "\n") {
         // Empty lines say nothing.

@@ -8,7 +8,7 @@ import System
 import Vocabulary
 
 /// The last sign of life of an agent, on disk.
-struct AliveMark: Codable {
+package struct AliveMark: Codable {
   var time: Timestamp
   /// The boot of the host (random(4), boot_id).
   var boot: String

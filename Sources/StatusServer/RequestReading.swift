@@ -1,0 +1,24 @@
+// All that is read of a request behind the HTTP library, in one place that a fuzzer can reach without a server.
+
+import HTTPTypes
+import HummingbirdCore
+
+/// What the readers of path, query and token make of one request.
+package struct RequestReading {
+  /// Whether the path names something.
+  package let hasRoute: Bool
+  /// How many events the query asks for at most; nil when it is refused.
+  package let eventLimit: Int?
+  /// Whether the token was given.
+  package let isAdmitted: Bool
+
+  /// The most events that a query may ask for.
+  package static var mostEvents: Int { AgentWatch.eventLimit }
+
+  package init(target: String, authorization: String, token: String) {
+    let uri = URI(target)
+    hasRoute = Route(path: uri.path) != nil
+    eventLimit = (try? EventQuery(uri))?.limit
+    isAdmitted = (try? TokenCheck(token).check([.authorization: authorization])) != nil
+  }
+}
