@@ -2,7 +2,7 @@
 import PackageDescription
 
 // One look at the layers, from the ground up; arrows point down only, and `make check` proves that each target imports just
-// what is named here. What decides is pure: it imports nothing but the standard library and its like (Wire: and Crypto).
+// what is named here. What decides is pure: it imports nothing but the standard library and its like (Wire: and Sodium).
 
 let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
 // Docs/Decisions/0049-price-of-a-heartbeat.md
@@ -19,14 +19,14 @@ let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
-let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
 let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
 let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
 let nioHTTPTypes: Target.Dependency = .product(name: "NIOHTTPTypes", package: "swift-nio-extras")
-// One of Hummingbird's packages has a module that is called as one here.
+// swift-configuration has a module of the same name as one here. async-http-client brings it into the package graph whatever
+// Hummingbird's traits are, and an alias reaches it only through the trait ConfigurationSupport, which is on for that reason.
 let aliases = ["Configuration": "SwiftConfiguration"]
 let hummingbird: Target.Dependency = .product(
   name: "HummingbirdCore",
@@ -67,7 +67,6 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
     .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
-    .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
     .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
     .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
     .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
@@ -83,6 +82,8 @@ let package = Package(
     library("Vocabulary"),
     .target(name: "CLinux"),
     library("System", ["Vocabulary", "CLinux", logging]),
+    .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
+    library("Sodium", ["Vocabulary", "CSodium"]),
 
     // What decides: pure.
     library("Health", ["Vocabulary"]),
@@ -92,7 +93,7 @@ let package = Package(
     library("Election", ["Arbitration", "Balancing", "Health", "VRRP", "Vocabulary"]),
     library("Supervision", ["Election", "Vocabulary"]),
     library("Execution", ["Election", "Vocabulary"]),
-    library("Wire", ["Election", "Vocabulary", crypto]),
+    library("Wire", ["Election", "Vocabulary", "Sodium"]),
     library("Telemetry", ["Vocabulary"]),
     library("KeepalivedImport", ["Vocabulary"]),
     library("Recording", ["Election", "Health", "Wire", "Vocabulary"]),
@@ -139,7 +140,7 @@ let package = Package(
       "batond",
       [
         "Agent", "Guardian", "Helper", "Probes", "Configuration", "Control", "LinuxNetwork", "System", "Vocabulary",
-        "CLinux", logging,
+        "CLinux", "Sodium", logging,
       ],
       linked: [hotCodeTogether]
     ),
@@ -148,7 +149,7 @@ let package = Package(
     executable(
       "baton",
       [
-        "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Survey", "System", "Vocabulary",
+        "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Sodium", "Survey", "System", "Vocabulary",
         argumentParser,
       ]
     ),
@@ -157,7 +158,7 @@ let package = Package(
     .target(
       name: "StatusServer",
       dependencies: [
-        "Configuration", "Control", "System", "Vocabulary", crypto, httpTypes, hummingbird, hummingbirdTLS, logging,
+        "Configuration", "Control", "System", "Vocabulary", "Sodium", httpTypes, hummingbird, hummingbirdTLS, logging,
         nioCore,
         nioHTTPTypes, nioPosix, nioSSL,
       ],
@@ -166,13 +167,13 @@ let package = Package(
     ),
     executable(
       "baton-web",
-      ["Configuration", "Control", "StatusServer", "System", "Vocabulary", argumentParser, logging]
+      ["Configuration", "Control", "Sodium", "StatusServer", "System", "Vocabulary", argumentParser, logging]
     ),
 
     // The failover drill: two hosts, a client and a switch as network namespaces.
     library("Drill", ["Election", "Control", "Vocabulary", "CLinux"]),
-    // It names the programs that are installed, so one build of it brings them all.
-    executable("failover-drill", ["batond", "baton", "baton-web", "Drill", "Election", "Vocabulary", argumentParser]),
+    // It names the programs that it drills, so one build brings all three.
+    executable("failover-drill", ["batond", "baton", "Drill", "Election", "Vocabulary", argumentParser]),
 
     // The simulation: clusters of real nodes in virtual time.
     library(
@@ -181,13 +182,13 @@ let package = Package(
     ),
     executable("simulate", ["Simulation", "Recording", "Election", "System", "Vocabulary", argumentParser]),
 
-    // Everything that takes bytes from outside, each as one function that a fuzzer or a test feeds.
+    // The decoders of bytes from outside, each as one function that a fuzzer or a test feeds.
     library(
       "Fuzzing",
       [
-        "Election", "Health", "VRRP", "Wire", "Configuration", "Control", "Guardian", "KeepalivedImport", "Probes",
-        "Simulation",
-        "Vocabulary", crypto, nioCore, nioEmbedded,
+        "Agent", "Arbitration", "Election", "Health", "VRRP", "Wire", "Configuration", "Control", "Guardian",
+        "KeepalivedImport", "LinuxNetwork", "Probes", "Recording", "Simulation", "StatusServer", "System",
+        "Vocabulary", "Sodium", nioCore, nioEmbedded,
       ]
     ),
     .testTarget(
@@ -206,6 +207,7 @@ let package = Package(
     tests("Execution", ["Election", "Vocabulary"]),
     tests("Supervision", ["Election", "Vocabulary"]),
     tests("Wire", ["Balancing", "Election", "Health", "Vocabulary"]),
+    tests("Sodium"),
     tests("Telemetry", ["Vocabulary"]),
     tests("Recording", ["Election", "Health", "Simulation", "Vocabulary"]),
     tests("Configuration", ["Balancing", "Election", "Health", "VRRP", "Wire", "Vocabulary"]),
@@ -264,6 +266,16 @@ let package = Package(
         "Agent", "Balancing", "baton", "Configuration", "Control", "Election", "Guardian", "Health", "Probes",
         "System", "Vocabulary", "Wire",
       ],
+      swiftSettings: strict
+    ),
+    // Reads what earlier releases wrote, and looks for their names in the code.
+    .testTarget(
+      name: "CompatibilityTests",
+      dependencies: [
+        "Agent", "Balancing", "baton", "Configuration", "Control", "Election", "Guardian", "Probes", "StatusServer",
+        "System", "Vocabulary", "Wire",
+      ],
+      exclude: ["Inputs", "Releases", "keep-release"],
       swiftSettings: strict
     ),
     tests("Drill", ["Election", "Vocabulary"]),

@@ -1,8 +1,8 @@
 // Heartbeats as bytes, before and behind the MAC. No fuzzer guesses a MAC, so one target signs what it is given: it
 // reaches the parser that only a peer can reach otherwise.
 
-import Crypto
 import Election
+import Sodium
 import Wire
 
 enum Datagrams {
@@ -38,7 +38,7 @@ enum Datagrams {
   /// The datagram whose bytes behind magic, version and key are these.
   static func datagram(signing body: [UInt8]) -> [UInt8] {
     let message = Array("BATN".utf8) + [1, keyID] + body
-    return message + HMAC<SHA256>.authenticationCode(for: message, using: SymmetricKey(data: secret))
+    return message + message.withUnsafeBytes { HMAC(key: secret).code(for: $0).bytes }
   }
 
   private static func checkRoundTrip(of heartbeat: Heartbeat) throws(BrokenPromise) {

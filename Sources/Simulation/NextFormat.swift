@@ -31,7 +31,7 @@ enum NextFormat {
     for record in blocks(in: datagram[headerSize...].dropLast(KeyRing.macSize)) {
       message += extend(record: record).bytes + unknown
     }
-    return message + message.withUnsafeBytes { Array(keys.sign($0)) }
+    return message + message.withUnsafeBytes { keys.sign($0) }
   }
 
   private static func extend(record: Block) -> Block {

@@ -1,19 +1,19 @@
 // Who may read: whoever sends the token, as a program does (RFC 6750) or as the password that a browser asks for (RFC 7617).
 
 import Control
-import Crypto
 import FoundationEssentials
 import HTTPTypes
+import Sodium
 
 /// Knows a token by its digest; digests are compared in the same time, however alike they are.
 struct TokenCheck: Sendable {
-  private let digest: SHA256Digest
+  private let digest: Digest
 
-  init(_ token: String) { digest = Self.digest(of: token) }
+  init(_ token: String) { digest = Digest(sha256: token) }
 
   /// - Throws: What to send in place of an answer.
   func check(_ headers: HTTPFields) throws(Refusal) {
-    guard let given = Self.token(in: headers), Self.digest(of: given) == digest else {
+    guard let given = Self.token(in: headers), Digest(sha256: given) == digest else {
       let failure = Failure(
         .notPermitted,
         "this needs the token",
@@ -33,6 +33,4 @@ struct TokenCheck: Sendable {
     default: return nil
     }
   }
-
-  private static func digest(of token: String) -> SHA256Digest { SHA256.hash(data: Data(token.utf8)) }
 }

@@ -12,12 +12,12 @@ package struct Component: Hashable, Sendable, CustomStringConvertible {
   /// The Swift packages in each program. A test compares them with the versions that Package.swift pins.
   package static let ofDaemon = [
     Component("swift-nio", "2.101.2"), Component("swift-nio-ssl", "2.37.6"), Component("swift-nio-http2", "1.46.0"),
-    Component("swift-crypto", "4.5.2"), Component("swift-log", "1.16.2"),
+    Component("swift-log", "1.16.2"),
   ]
-  package static let ofCommandLine = [Component("swift-argument-parser", "1.8.2"), Component("swift-crypto", "4.5.2")]
+  package static let ofCommandLine = [Component("swift-argument-parser", "1.8.2")]
   package static let ofWebServer = [
     Component("hummingbird", "2.28.1"), Component("swift-nio", "2.101.2"), Component("swift-nio-ssl", "2.37.6"),
-    Component("swift-nio-extras", "1.35.2"), Component("swift-http-types", "1.8.0"), Component("swift-crypto", "4.5.2"),
+    Component("swift-nio-extras", "1.35.2"), Component("swift-http-types", "1.8.0"),
     Component("swift-log", "1.16.2"), Component("swift-argument-parser", "1.8.2"),
   ]
 }

@@ -5,6 +5,7 @@ import Configuration
 import Control
 import Glibc
 import Logging
+import Sodium
 import StatusServer
 import System
 import Vocabulary
@@ -16,7 +17,7 @@ struct BatonWeb: AsyncParsableCommand {
     commandName: "baton-web",
     abstract: "Serve the status of the batond on this host over HTTP: a page, JSON, and answers for load balancers.",
     discussion: "It only reads. Its options are in a file, and without one it answers on this host alone.",
-    version: Version.text(of: "baton-web", with: Component.ofWebServer + [.libyaml])
+    version: Version.text(of: "baton-web", with: Component.ofWebServer + [.libsodium, .libyaml])
   )
 
   @Option(help: ArgumentHelp("The options' file.", valueName: "file"))

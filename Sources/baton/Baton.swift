@@ -1,5 +1,6 @@
 // The operator's command line: argument parsing, the question to the daemon, the answer's text. Nothing is decided here.
 
+import Sodium
 import Vocabulary
 import ArgumentParser
 import Configuration
@@ -20,7 +21,7 @@ struct Baton: ParsableCommand {
       Exit status:
       \(Exit.explanation)
       """,
-    version: Version.text(of: "baton", with: Component.ofCommandLine + [.libnl, .libyaml]),
+    version: Version.text(of: "baton", with: Component.ofCommandLine + [.libnl, .libsodium, .libyaml]),
     subcommands: [
       Init.self, Status.self, Probes.self, Probe.self, Services.self, Drain.self, Handover.self, Maintenance.self,
       Events.self, Why.self,

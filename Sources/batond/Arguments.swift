@@ -1,6 +1,7 @@
 // The daemon's options, and the one by which its two processes start each other. They are read by hand: an argument
 // parser would cost the daemon a third of its memory (Docs/Decisions/0005-batond-arguments.md).
 
+import Sodium
 import Vocabulary
 import Agent
 import Configuration
@@ -48,7 +49,8 @@ enum Arguments {
     while let argument = rest.popFirst() {
       switch argument {
       case "--help", "-h": return .print(usage)
-      case "--version": return .print(Version.text(of: "batond", with: Component.ofDaemon + [.libnl, .libyaml]))
+      case "--version":
+        return .print(Version.text(of: "batond", with: Component.ofDaemon + [.libnl, .libsodium, .libyaml]))
       default: break
       }
       if let internalRole = Role(rawValue: argument) {

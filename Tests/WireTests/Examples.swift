@@ -69,7 +69,7 @@ func fullRecord(id: UInt32 = 0xc1c2_c300) -> GroupRecord {
 
 /// A message with a MAC that holds.
 func signed(_ message: [UInt8], _ codec: HeartbeatCodec) -> [UInt8] {
-  message + message.withUnsafeBytes { Array(codec.keys.sign($0)) }
+  message + message.withUnsafeBytes { codec.keys.sign($0) }
 }
 
 func hex(_ bytes: some Sequence<UInt8>) -> String {

@@ -1,7 +1,7 @@
 // The whole document around the parts: style and script are in it, and nothing else may be loaded or run.
 
-import Crypto
 import FoundationEssentials
+import Sodium
 
 /// The page as a browser gets it.
 enum Document {
@@ -27,6 +27,6 @@ enum Document {
     """
 
   private static func digest(_ content: HTML) -> String {
-    "sha256-" + Data(SHA256.hash(data: Data(content.text.utf8))).base64EncodedString()
+    "sha256-" + Data(Digest(sha256: content.text).bytes).base64EncodedString()
   }
 }
