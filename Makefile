@@ -2,7 +2,7 @@
 
 PREFIX ?= /usr/local
 
-.PHONY: build programs release test test-page test-systemd test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb format check clean
+.PHONY: build build-tests programs release test test-page test-systemd test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb format check clean
 
 build:
 	etc/install-dependencies
@@ -13,10 +13,14 @@ programs:
 	etc/install-dependencies
 	etc/build
 
-test:
+build-tests:
 	etc/install-dependencies test
 	swift build --build-tests
-	swift test --skip-build
+
+# All tests but the slow ones of Tests/lanes.txt. To run some: etc/run-tests PATTERN.
+test: build-tests
+	etc/run-tests $(TESTS)
+	Tests/seeds
 	etc/manual-test .build/debug/baton
 	etc/examples-test
 	promtool test rules etc/prometheus/baton.test.yml
@@ -31,11 +35,11 @@ test-systemd: $(if $(PACKAGE)$(filter-out file,$(origin PROGRAMS)),,programs)
 	$(if $(PACKAGE),Tests/Systemd/first-steps $(SUITE) $(PACKAGE))
 
 # Tries the Ansible role on two hosts with the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a
-# package that is built already.
+# package that is built already; CASES is as above, here and for kernel and page.
 test-ansible: $(if $(PACKAGE),,deb)
 	etc/install-dependencies ansible
 	cd etc/ansible && ansible-lint --offline
-	Tests/Ansible/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb)
+	Tests/Ansible/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Tries a pair of hosts under a Debian release's own kernel, in a virtual machine, on links that not every kernel has. PACKAGE=FILE.deb
 # tries a package that is built already.
@@ -53,7 +57,7 @@ measure-balancing: $(if $(PACKAGE),,deb)
 # are built already.
 test-page: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies page
-	Tests/Page/run $(PROGRAMS)
+	Tests/Page/run $(PROGRAMS) "$(CASES)"
 
 # Upgrades clusters from the previous release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
 # the previous release's programs, if they are built already.
@@ -62,7 +66,8 @@ test-upgrade: programs
 	Tests/Upgrade/run
 
 # Everything that there is to try on one machine, on both Debian releases. It takes some hours.
-test-all: test deb
+test-all: check deb
+	$(MAKE) test TESTS=--all
 	for suite in bookworm trixie; do \
 	  $(MAKE) test-systemd test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
 	done
@@ -102,7 +107,7 @@ golden:
 	swift build $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
 	for scenario in Tests/SimulationTests/Scenarios/*.txt; do $(SIMULATE) run --keep $$scenario || exit 1; done
 
-# Feeds made-up bytes to everything that takes bytes from outside, each for FUZZ_SECONDS; make fuzz TARGET=node feeds one.
+# Feeds made-up bytes to the decoders of bytes from outside, each for FUZZ_SECONDS; make fuzz TARGET=node feeds one.
 FUZZ_SECONDS = 60
 # Of several -sanitize options the Swift compiler takes the last one alone, so the last must name both.
 FUZZ_FLAGS = --sanitize address --sanitize fuzzer -Xswiftc -sanitize=fuzzer,address
@@ -156,10 +161,13 @@ format:
 
 check:
 	swift format lint --strict -r Package.swift Sources Tests
+	etc/install-dependencies check
+	etc/lint
+	etc/lint-test
+	etc/run-tests-test
 	etc/house-test
 	etc/release-test
 	git apply --check Tests/Upgrade/next-release.patch
-	etc/mutate --check
 	etc/house
 
 clean:

@@ -5,8 +5,8 @@ import Testing
 
 @Suite("Simulated swarm")
 struct SwarmTests {
-  /// How many seeds each part runs; all of them take a few minutes. `make sim` runs many more.
-  private static let seeds: UInt64 = 64
+  /// How many seeds each part runs; Tests/seeds runs many more in an optimised build.
+  private static let seeds: UInt64 = 4
 
   @Test("no history breaks a promise", arguments: 0..<8 as Range<UInt64>)
   func swarm(part: UInt64) {
