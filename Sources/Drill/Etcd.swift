@@ -10,6 +10,8 @@ package struct EtcdPlan: Hashable, Sendable {
   package var speaksTLS = false
   /// What the hosts do without it, in the configuration's word.
   package var onLoss = "keep-while-all-nodes-agree"
+  /// How long a host's lease lives without renewal; nil for the configuration's default.
+  package var lease: Duration?
 
   package init(members: Int = 1, speaksTLS: Bool = false) { (self.members, self.speaksTLS) = (members, speaksTLS) }
 }
@@ -30,7 +32,8 @@ struct Etcd {
       plan.speaksTLS
       ? ", server-name: \(Certificate.name), ca-file: \(file("certificate.pem")), client-certificate: \(file("certificate.pem")), "
         + "client-key: \(file("certificate.key"))" : ""
-    return "arbiter: { etcd: { endpoints: [\(endpoints)]\(files) } }\non-arbiter-loss: \(plan.onLoss)"
+    let lease = plan.lease.map { ", lease: \($0.nanoseconds / 1_000_000)ms" } ?? ""
+    return "arbiter: { etcd: { endpoints: [\(endpoints)]\(files)\(lease) } }\non-arbiter-loss: \(plan.onLoss)"
   }
 
   private func file(_ name: String) -> String { host.directory + "/" + name }

@@ -41,6 +41,8 @@ package struct QuorumMeasurement: Sendable {
   package var measuresRest = false
   package var interval = Settings.defaultInterval
   package var runs = 5
+  /// What a busy machine may add to an outage. It excuses nothing else.
+  package var slack: Duration = .zero
   /// How long frames are lost, and etcd is away.
   package var duration: Duration = .seconds(20)
   package var fallbackService: [String]?
@@ -180,7 +182,7 @@ package struct QuorumMeasurement: Sendable {
       MonotonicClock.sleep(for: interval * 10)
       leader.signal(event == .leaderDies ? SIGKILL : SIGSTOP)
       // By then the others have another leader, and the lease that it knew would be over.
-      MonotonicClock.sleep(for: .seconds(5))
+      MonotonicClock.sleep(for: max(etcd.lease ?? .zero, .seconds(5)))
     }
     guard agent is Baton else { return MonotonicClock.sleep(for: interval * 10) }
     if movesNothing(event) {
@@ -247,7 +249,7 @@ package struct QuorumMeasurement: Sendable {
     let two = all.map(\.twoHosts).max() ?? .zero
     let changes = all.map(\.stateChanges).max() ?? 0
     let problems = all.flatMap(\.problems)
-    let limit = budget(event)
+    let limit = budget(event) + slack
     let outage = others.map(\.outage).sorted()
     let beside =
       others.isEmpty
@@ -261,7 +263,10 @@ package struct QuorumMeasurement: Sendable {
         + beside,
       budget: "median \(limit.readable), never two hosts",
       passed: median <= limit && two == .zero && changes == 0 && problems.isEmpty,
-      figures: ["medianMilliseconds": median.milliseconds, "worstMilliseconds": worst.milliseconds]
+      figures: [
+        "medianMilliseconds": median.milliseconds, "worstMilliseconds": worst.milliseconds,
+        "twoHostsMilliseconds": two.milliseconds, "stateChanges": Double(changes), "problems": Double(problems.count),
+      ]
     )
   }
 }

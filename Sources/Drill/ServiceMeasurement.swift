@@ -99,7 +99,10 @@ package struct ServiceMeasurement: Sendable {
             : "\(times.count) of \(runs) moved; \(problems.first ?? "")",
           budget: budget,
           passed: isComplete && times.median <= Self.crashBudget,
-          figures: ["median": times.median.milliseconds, "worst": worst.milliseconds, "runs": Double(times.count)]
+          figures: [
+            "median": times.median.milliseconds, "worst": worst.milliseconds, "runs": Double(times.count),
+            "problems": Double(problems.count),
+          ]
         )
       )
     }

@@ -199,7 +199,8 @@ private struct Stage {
         ?? "no verdict",
       budget: "≤ \(bound.readable)",
       passed: isWellSaid && (elapsed ?? .zero) <= bound,
-      figures: ["bound": bound.milliseconds].merging(elapsed.map { ["elapsed": $0.milliseconds] } ?? [:]) { $1 }
+      figures: ["bound": bound.milliseconds, "rightWords": isWellSaid ? 1 : 0]
+        .merging(elapsed.map { ["elapsed": $0.milliseconds] } ?? [:]) { $1 }
     )
     narrate("  \(finding.subject): \(finding.measured)")
     sightings.append(

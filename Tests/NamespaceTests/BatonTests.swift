@@ -13,9 +13,9 @@ import Testing
   .enabled(if: Privilege.isSufficient, "needs root or a user namespace")
 )
 struct BatonTests {
-  private static let interval = Duration.milliseconds(300)
+  static let interval = Duration.milliseconds(300)
   /// What a busy machine may add to an outage.
-  private static let slack = Duration.milliseconds(100)
+  static let slack = Duration.milliseconds(100)
 
   /// The programs are built next to the bundle of tests.
   static var programs: String {
@@ -23,8 +23,9 @@ struct BatonTests {
     return String(bundle[..<(bundle.lastIndex(of: "/") ?? bundle.startIndex)])
   }
 
-  @Test("A pair of daemons comes through", arguments: Scenario.allCases.filter { $0.obstacle == nil })
+  @Test("A pair of daemons comes through", arguments: Scenario.allCases)
   func comesThrough(scenario: Scenario) throws {
+    try #require(scenario.obstacle == nil)
     let workspace = try Workspace()
     defer { workspace.close() }
     let agent = try Baton(directory: Self.programs)

@@ -191,7 +191,8 @@ extension BatonTests {
         try pair.waitUntilSettled(master: pair.alpha)
         let result = try pair.baton(pair.alpha, "drain", "http", "10.77.0.1", "--wait")
         // A kernel with IPVS counts none, and the drain is over at once.
-        #expect(result.status == 0 || result.output.contains("does not know the connections"), "\(result)")
+        let hasIPVS = access("/proc/net/ip_vs", F_OK) == 0
+        #expect(result.status == 0 ? hasIPVS : result.output.contains("does not know the connections"), "\(result)")
       }
     }
 

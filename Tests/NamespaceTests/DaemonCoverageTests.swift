@@ -127,7 +127,7 @@ extension BatonTests {
         #expect(status == 0, "\(output)")
         try pair.waitUntilSettled(master: pair.beta)
         #expect(answers(Lab.virtualAddress, pair))
-        #expect(pair.events(of: pair.alpha).allSatisfy { $0.kind != "configuration" })
+        #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "configuration" })
       }
     }
   }

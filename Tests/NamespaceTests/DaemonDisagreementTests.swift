@@ -24,7 +24,7 @@ extension BatonTests {
         try pair.wait(for: "both hosts to agree") { !pair.lab.hosts.contains { disagrees($0, pair) } }
         #expect(pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta))
         #expect(pair.lab.hosts.map { pair.group(on: $0)?.master } == ["alpha", "alpha"])
-        #expect(pair.events(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "the address was never gone")
+        #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "the address was never gone")
       }
     }
 

@@ -7,8 +7,6 @@ import Testing
 extension BatonTests {
   @Suite("Hosts that meet late")
   struct DaemonMeetingTests {
-    private static let families = access("/proc/net/if_inet6", F_OK) == 0 ? [false, true] : [false]
-
     @Test("Without preemption a host that begins behind a closed switch port leaves the group where it is")
     func slowPort() throws {
       try DaemonPair.inLab { pair in
@@ -26,7 +24,7 @@ extension BatonTests {
       }
     }
 
-    @Test("A host takes nothing over before its own address is there", arguments: families)
+    @Test("A host takes nothing over before its own address is there", arguments: [false, true])
     func lateAddress(isV6: Bool) throws {
       try DaemonPair.inLab { pair in
         let own = isV6 ? ["fd00:77::1", "fd00:77::2"] : pair.lab.hosts.map { $0.addresses[0] }

@@ -97,7 +97,7 @@ extension BatonTests {
         }
         #expect(pair.group(on: pair.alpha)?.warnings.count == 1)
         pair.expectSameMaster(since: mark)
-        #expect(!pair.events(of: pair.beta).contains { $0.kind == "conflict" })
+        #expect(try !pair.journal(of: pair.beta).contains { $0.kind == "conflict" })
       }
     }
 

@@ -124,7 +124,12 @@ final class DaemonPair {
   func peer(of host: Host) -> NodeReport? { status(of: host)?.nodes.first { !$0.isHere } }
 
   func events(of host: Host, since sequence: UInt64 = 0) -> [EventRecord] {
-    (try? client(of: host).events(since: sequence, limit: ControlProtocol.maximumEventLimit)) ?? []
+    (try? journal(of: host, since: sequence)) ?? []
+  }
+
+  /// The events, to show that one is not among them: a daemon that cannot be asked would prove that of any.
+  func journal(of host: Host, since sequence: UInt64 = 0) throws -> [EventRecord] {
+    try client(of: host).events(since: sequence, limit: ControlProtocol.maximumEventLimit)
   }
 
   func lastEvent(of host: Host) throws -> UInt64 {
@@ -294,7 +299,7 @@ final class DaemonPair {
       let group = self.group(on: host)
       #expect(group?.term == mark.term, "term on \(host.name)", sourceLocation: sourceLocation)
       #expect(group?.master == mark.master, "master on \(host.name)", sourceLocation: sourceLocation)
-      let transitions = events(of: host, since: event).filter { $0.kind == "transition" }.map(\.message)
+      let transitions = try? journal(of: host, since: event).filter { $0.kind == "transition" }.map(\.message)
       #expect(transitions == [], "on \(host.name)", sourceLocation: sourceLocation)
     }
   }

@@ -47,7 +47,7 @@ extension BatonTests {
         #expect(pair.group(on: pair.alpha)?.probes.map(\.target) == ["GET http://127.0.0.1:80/"])
         try pair.exchange(5)
         pair.expectSameMaster(since: mark)
-        #expect(pair.events(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "nothing was lost on the way")
+        #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "nothing was lost on the way")
       }
     }
 
@@ -140,7 +140,7 @@ extension BatonTests {
       try pair.process(of: pair.alpha).signal(SIGHUP)
       try pair.wait(for: "the log to say: \(words)") { pair.log(of: pair.alpha).contains(words) }
       try pair.exchange(4)
-      #expect(pair.events(of: pair.alpha).allSatisfy { $0.kind != "configuration" })
+      #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "configuration" })
     }
 
     @Test("Keys are rotated on one host after the other, and no heartbeat is refused")

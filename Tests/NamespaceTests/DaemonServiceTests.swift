@@ -115,11 +115,11 @@ extension BatonTests {
         try pair.expectToLast("alpha holds the group") { pair.has(Lab.virtualAddress, alpha) }
         _ = try Tool.run(["prlimit", "--pid", "\(agent)", "--nofile=1024:"])
         try pair.wait(for: "the daemon to answer again") { pair.status(of: alpha) != nil }
-        #expect(pair.events(of: alpha, since: mark).filter { $0.kind == "transition" }.isEmpty)
+        #expect(try pair.journal(of: alpha, since: mark).filter { $0.kind == "transition" }.isEmpty)
       }
     }
 
-    @Test("Asked to be real-time, it is where that is permitted, and says so")
+    @Test("Asked to be real-time, it is, and says so", .enabled(if: Scheduling.isRealtimePermitted, "needs SCHED_FIFO"))
     func realtime() throws {
       try DaemonPair.inLab { pair in
         let alpha = pair.alpha
@@ -130,18 +130,27 @@ extension BatonTests {
         try pair.wait(for: "alpha to be master") { pair.group(on: alpha)?.state == .master }
         let threads = Scheduling.threads(of: try pair.agent(of: alpha))
         let raised = threads.filter { $0.policy == UInt32(SCHED_FIFO) }
-        if Scheduling.isRealtimePermitted {
-          #expect(pair.status(of: alpha)?.realtime == true)
-          // The loop that sends heartbeats, and the thread that moves addresses; not those that serve people.
-          #expect(raised.count == 2 && threads.count > 4, "\(threads)")
-          #expect(raised.allSatisfy { $0.priority == 40 })
-          #expect(raised.contains { $0.name.hasPrefix("NIO-") }, "\(threads)")
-          let guardian = Scheduling.threads(of: try pair.process(of: alpha).pid)
-          #expect(guardian.allSatisfy { $0.policy == UInt32(SCHED_FIFO) }, "\(guardian)")
-        } else {
-          #expect(pair.status(of: alpha)?.realtime == false)
-          #expect(pair.log(of: alpha).contains("realtime was asked for and is not permitted"))
-        }
+        #expect(pair.status(of: alpha)?.realtime == true)
+        // The loop that sends heartbeats, and the thread that moves addresses; not those that serve people.
+        #expect(raised.count == 2 && threads.count > 4, "\(threads)")
+        #expect(raised.allSatisfy { $0.priority == 40 })
+        #expect(raised.contains { $0.name.hasPrefix("NIO-") }, "\(threads)")
+        let guardian = Scheduling.threads(of: try pair.process(of: alpha).pid)
+        #expect(!guardian.isEmpty && guardian.allSatisfy { $0.policy == UInt32(SCHED_FIFO) }, "\(guardian)")
+      }
+    }
+
+    @Test("Asked to be real-time without the right, it serves all the same, and says so")
+    func realtimeRefused() throws {
+      try DaemonPair.inLab { pair in
+        let alpha = pair.alpha
+        var plan = DaemonPlan()
+        plan.realtime = true
+        try pair.write(plan, on: alpha)
+        try pair.start(on: alpha, environment: ["prlimit", "--rtprio=0", "setpriv", "--bounding-set=-sys_nice"])
+        try pair.wait(for: "alpha to be master") { pair.group(on: alpha)?.state == .master }
+        #expect(pair.status(of: alpha)?.realtime == false)
+        #expect(pair.log(of: alpha).contains("realtime was asked for and is not permitted"))
       }
     }
 

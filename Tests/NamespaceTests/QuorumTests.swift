@@ -19,10 +19,10 @@ extension BatonTests {
         as [QuorumMeasurement.Event]
     )
     func etcd(event: QuorumMeasurement.Event) throws {
-      try live(
-        through: event,
-        etcd: EtcdPlan(members: event == .leaderDies ? 3 : 1, speaksTLS: event == .powerOff)
-      )
+      var etcd = EtcdPlan(members: event == .leaderDies ? 3 : 1, speaksTLS: event == .powerOff)
+      // etcd takes one to two seconds for each attempt to elect a leader, which the default lease does not always outlast.
+      if event == .leaderDies { etcd.lease = .seconds(8) }
+      try live(through: event, etcd: etcd)
     }
 
     @Test("Hundreds of groups get their votes at the start, in a handover and after a power-off")
@@ -32,10 +32,13 @@ extension BatonTests {
       var measurement = ScaleMeasurement(agent: try Baton(directory: BatonTests.programs))
       (measurement.loads, measurement.hasWitness) = ([.init(groups: 200)], true)
       (measurement.interval, measurement.duration) = (.seconds(1), .seconds(2))
-      // It is a miss where the addresses do not come.
-      for finding in try measurement.run(workspace: workspace, narrate: { _ in }) {
-        #expect(finding.passed != false, "\(finding.subject): \(finding.measured)")
-      }
+      let findings = try measurement.run(workspace: workspace) { _ in }
+      let table = Finding.text(findings, of: "scale")
+      // At rest, there and back, through a flush of the firewall, and through a reload.
+      #expect(findings.compactMap { $0.figures["lostLeases"] } == [0, 0, 0, 0], "\(table)")
+      // There is a time only where all addresses came: the start, the handover, the power-off, and the kernel alone.
+      #expect(findings.count { $0.figures["milliseconds"] != nil } == 4, "\(table)")
+      #expect(findings.allSatisfy { $0.passed ?? $0.budget.isEmpty }, "\(table)")
     }
 
     private func live(through event: QuorumMeasurement.Event, etcd: EtcdPlan? = nil) throws {
@@ -43,14 +46,15 @@ extension BatonTests {
       defer { workspace.close() }
       var measurement = QuorumMeasurement(agent: try Baton(directory: BatonTests.programs))
       (measurement.events, measurement.runs, measurement.etcd) = ([event], 1, etcd)
-      // A debug build on a busy machine is slower than the budget, and still nobody is missed or doubled.
-      (measurement.interval, measurement.duration) = (.milliseconds(300), .seconds(5))
+      (measurement.interval, measurement.slack) = (BatonTests.interval, BatonTests.slack)
+      measurement.duration = .seconds(5)
       measurement.fallbackService = [BatonTests.programs + "/failover-drill", "serve"]
       let finding = try #require(try measurement.run(workspace: workspace) { _ in }.first)
-      #expect(
-        finding.measured.contains("two hosts 0 s") && !finding.measured.contains("in vain"),
-        "\(finding.measured)"
-      )
+      let remarks: Comment = "\(finding.measured); allowed: \(finding.budget)"
+      #expect(finding.figures["twoHostsMilliseconds"] == 0, remarks)
+      #expect(finding.figures["stateChanges"] == 0, remarks)
+      #expect(finding.figures["problems"] == 0, remarks)
+      #expect(finding.passed == true, remarks)
     }
   }
 }

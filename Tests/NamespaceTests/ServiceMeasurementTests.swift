@@ -123,7 +123,11 @@ extension BatonTests {
       #expect(findings.allSatisfy { $0.passed != nil || $0.budget.isEmpty }, "\(findings.map(\.measured))")
       let comparison = try #require(findings.first { $0.subject == "ways to fail that are told apart" })
       #expect(comparison.passed == true, "\(comparison.measured)")
-      #expect(!findings.contains { $0.measured == "no verdict" }, "\(findings.map { $0.subject + ": " + $0.measured })")
+      let verdicts = findings.filter { $0.figures["bound"] != nil }
+      #expect(verdicts.count >= Ailment.allCases.count)
+      for verdict in verdicts {
+        #expect(verdict.figures["rightWords"] == 1, "\(verdict.subject): \(verdict.measured)")
+      }
     }
 
     @Test("The address goes to the other host whatever kind of service dies")
@@ -131,6 +135,7 @@ extension BatonTests {
       let findings = try measure(.crash)
       #expect(findings.count == ProbeKind.standing.count)
       #expect(findings.allSatisfy { $0.figures["runs"] == 1 }, "\(findings.map(\.measured))")
+      #expect(findings.allSatisfy { $0.figures["problems"] == 0 }, "\(findings.map(\.measured))")
     }
 
     @Test("A hang is a verdict, not before its attempts have had their time")
@@ -146,6 +151,8 @@ extension BatonTests {
       let findings = try measure(.day)
       #expect(findings.count == ProbeKind.lasting.count)
       #expect(findings.allSatisfy { $0.figures["attempts"] ?? 0 >= 100 }, "\(findings.map(\.measured))")
+      // A busy machine makes some attempts late, but not most.
+      #expect(findings.allSatisfy { $0.figures["failures"] ?? .infinity < 50 }, "\(findings.map(\.measured))")
     }
 
     @Test("Heartbeats and memory are seen while hostile servers are asked")
@@ -153,6 +160,7 @@ extension BatonTests {
       let findings = try measure(.hostile)
       #expect(findings.count == 10)
       let medians = findings.filter { $0.subject.contains("median") }
+      #expect(medians.count == 2)
       #expect(medians.allSatisfy { $0.figures["without"] ?? 0 > 10 && $0.figures["with"] ?? 0 > 10 })
     }
   }

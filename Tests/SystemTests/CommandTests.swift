@@ -203,7 +203,10 @@ struct CommandTests {
     #expect(lines.dropFirst(4) == ["0", "1", "2", "/"])
   }
 
-  @Test("From a real-time thread with a negative oom score, a command is an ordinary process", .enabled(if: isRoot))
+  @Test(
+    "From a real-time thread with a negative oom score, a command is an ordinary process",
+    .enabled(if: isRoot && (try? Tool.run(["chrt", "--fifo", "1", "true"])) != nil, "needs root and SCHED_FIFO")
+  )
   func realtime() async throws {
     let score = "/proc/self/oom_score_adj"
     // Not every root may (CAP_SYS_RESOURCE); then there is nothing to be inherited.
@@ -215,6 +218,7 @@ struct CommandTests {
       var parameters = sched_param()
       parameters.sched_priority = 1
       let isRaised = sched_setscheduler(0, SCHED_FIFO, &parameters) == 0
+      #expect(isRaised)
       let script = "cut -d' ' -f19,41 /proc/$$/stat; cat \(score); grep VmLck /proc/self/status"
       let command = Invocation(arguments: ["/bin/sh", "-c", script], user: "0:0")
       _ = RunningCommand.start(command) { done.resume(returning: $0) }

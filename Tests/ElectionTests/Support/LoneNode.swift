@@ -3,6 +3,7 @@
 
 import Election
 import Simulation
+import Testing
 import Vocabulary
 
 struct LoneNode {
@@ -48,7 +49,10 @@ struct LoneNode {
   /// - Parameter fingerprint: That of its configuration, if it has another one.
   mutating func hear(_ groups: [GroupRecord] = [], under fingerprint: UInt64? = nil) {
     let said = run(for: node.settings.interval)
-    guard case .send(let heartbeat, _)? = said.last(where: \.isSending) else { return }
+    guard case .send(let heartbeat, _)? = said.last(where: \.isSending) else {
+      Issue.record("the node sent no heartbeat that could be answered")
+      return
+    }
     sequence += 1
     var answer = heartbeat
     (answer.sender, answer.receiver) = (heartbeat.receiver, heartbeat.sender)
