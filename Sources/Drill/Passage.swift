@@ -20,6 +20,23 @@ package struct Passage: Sendable {
   /// What it amounts to.
   package var verdict: Verdict { manner.budget.verdict(on: steps) }
 
+  private var outage: Duration { steps.map(\.outage).max() ?? .zero }
+
+  /// Whether no other run can make up for it: two hosts answered, a step failed, or the outage was no handover's.
+  private var hasFailed: Bool {
+    if case .missed = Budget(worst: .milliseconds(50)).verdict(on: steps) { true } else { false }
+  }
+
+  /// Whether it missed its budget by some milliseconds of outage alone.
+  var isOnlySlow: Bool {
+    if case .missed = verdict { !hasFailed } else { false }
+  }
+
+  /// The one that counts of several runs: one that has failed, or else the median by outage.
+  static func deciding(among runs: [Passage]) -> Passage? {
+    runs.first(where: \.hasFailed) ?? runs.sorted { $0.outage < $1.outage }.dropFirst(runs.count / 2).first
+  }
+
   /// What passages amount to together, as an exit status: 0 when all passed, 1 when one missed, else 2.
   package static func status(of passages: [Passage], failures: Int) -> Int32 {
     let verdicts = passages.map(\.verdict)
@@ -38,7 +55,7 @@ package struct Passage: Sendable {
       let name = "\(passage.from) → \(passage.to)"
       let verdict = passage.verdict
       table.add([
-        name, "\(passage.size)", passage.manner.rawValue, (passage.steps.map(\.outage).max() ?? .zero).readable,
+        name, "\(passage.size)", passage.manner.rawValue, passage.outage.readable,
         passage.manner.budget.summary, (passage.steps.map(\.twoHosts).max() ?? .zero).readable,
         passage.versions.sorted().joined(separator: ", "), verdict.word,
       ])

@@ -55,11 +55,22 @@ package struct Upgrade: Sendable {
     self.new = new
   }
 
-  /// Upgrades a cluster and takes it back, and does so again where this machine was too busy to judge.
+  /// Upgrades a cluster and takes it back. The client asks once a millisecond, so one slow move says little: as in the drill,
+  /// the median of several runs then decides.
   ///
   /// - Returns: What was seen on the way there and on the way back.
   /// - Throws: When the cluster did not come to be, or a daemon does not end.
   package func run(workspace: Workspace) throws(DrillError) -> [Passage] {
+    var runs: [[Passage]] = [try judgedRun(workspace)]
+    while runs.count < Budget.runsForMedian, runs[0].contains(where: \.isOnlySlow) {
+      narrate("a move was slow; once more, for the median of \(Budget.runsForMedian) runs")
+      runs.append(try judgedRun(workspace))
+    }
+    return runs[0].indices.compactMap { way in Passage.deciding(among: runs.map { $0[way] }) }
+  }
+
+  /// One run, or another in its place where this machine was too busy to judge.
+  private func judgedRun(_ workspace: Workspace) throws(DrillError) -> [Passage] {
     var passages = try runOnce(workspace)
     for _ in 0..<Self.furtherRuns {
       guard passages.contains(where: { if case .notJudged = $0.verdict { true } else { false } }) else { break }
