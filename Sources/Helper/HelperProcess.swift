@@ -17,22 +17,26 @@ package final class HelperProcess: Sendable {
   private let end: @Sendable () -> Void
   /// Who may ask, by user.
   private let clients: Set<uid_t>
+  /// Whether it ends with its lifeline. Otherwise a service manager starts another one when somebody connects.
+  private let hasLifeline: Bool
   /// How many connections there are, and whether nobody comes back once they are gone.
   private let connections = Mutex((count: 0, areLast: false))
 
   /// What `ps -e` and `top` show.
   package static let name = "baton-helper"
-  /// How long it stays when nobody is connected. An agent that died has a successor by then.
+  /// How long it stays without a lifeline when nobody is connected. An agent that died has a successor by then.
   private static let patience: UInt32 = 5
 
   private init(
     _ configuration: String,
     _ clients: Set<uid_t>,
     _ program: Program,
+    _ hasLifeline: Bool,
     _ say: @escaping @Sendable (String) -> Void,
     _ end: @escaping @Sendable () -> Void
   ) {
     allowance = Allowance(configuration: configuration)
+    self.hasLifeline = hasLifeline
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }
 
@@ -40,6 +44,7 @@ package final class HelperProcess: Sendable {
   ///
   /// - Parameters:
   ///   - listener: A listening socket.
+  ///   - lifeline: A socket that hangs up when agent and guardian are both gone.
   ///   - configuration: The path of the configuration file.
   ///   - user: Who may ask, besides root.
   ///   - program: The executable, to start probers with.
@@ -47,6 +52,7 @@ package final class HelperProcess: Sendable {
   ///   - end: Ends the process, when nobody needs it any more.
   package static func run(
     listener: Int32,
+    lifeline: Int32? = nil,
     configuration: String,
     user: String?,
     program: Program,
@@ -61,7 +67,8 @@ package final class HelperProcess: Sendable {
     sigemptyset(&none)
     sigprocmask(SIG_SETMASK, &none, nil)
     let own = user.flatMap { try? Identity(of: $0).user.id }
-    let helper = HelperProcess(configuration, [0, geteuid(), own ?? 0], program, say, end)
+    let helper = HelperProcess(configuration, [0, geteuid(), own ?? 0], program, lifeline != nil, say, end)
+    if let lifeline { helper.follow(lifeline) }
     SideThread.start {
       sleep(1)
       // What it took to get here is done, and what a request needs comes back.
@@ -81,6 +88,23 @@ package final class HelperProcess: Sendable {
     }
   }
 
+  /// Ends once the lifeline has hung up and the last connection is closed. The connections still count: their programs have to be
+  /// killed first, and after a downgrade, agent and guardian of release 0.1.0 do not hand the lifeline on.
+  private func follow(_ lifeline: Int32) {
+    let watch: @Sendable () -> Void = { [self] in
+      var look = pollfd(fd: lifeline, events: 0, revents: 0)
+      while poll(&look, 1, -1) <= 0 {}
+      connections.withLock { $0.areLast = true }
+      endIfIdle()
+    }
+    while !SideThread.start(watch) { usleep(100_000) }
+  }
+
+  /// Under the lock, so that no program is started for a new connection meanwhile.
+  private func endIfIdle() {
+    connections.withLock { if $0.count == 0 { end() } }
+  }
+
   private func serve(_ connection: HelperConnection) {
     connections.withLock { $0.count += 1 }
     let isServed = SideThread.start { [self] in
@@ -89,11 +113,15 @@ package final class HelperProcess: Sendable {
         connections.count -= 1
         return (connections.count == 0, connections.areLast)
       }
-      guard isIdle else { return }
+      guard isIdle, isOver || !hasLifeline else { return }
       if !isOver { sleep(Self.patience) }
-      if connections.withLock({ $0.count == 0 }) { end() }
+      endIfIdle()
     }
-    if !isServed { connections.withLock { $0.count -= 1 } }
+    guard !isServed else { return }
+    connections.withLock { connections in
+      connections.count -= 1
+      if connections.count == 0, connections.areLast { end() }
+    }
   }
 
   /// Answers one request after the other until the client is gone.

@@ -10,7 +10,9 @@ package enum Separation {
   package static var socketName: String { "@baton-helper-\(getpid())" }
 
   /// Starts a helper that listens under this name.
-  package static func startHelper(_ name: String, _ program: Program) throws(SystemError) {
+  ///
+  /// - Returns: Its lifeline: it stays for as long as any process has that open.
+  package static func startHelper(_ name: String, _ program: Program) throws(SystemError) -> Int32 {
     let operation = "start a helper"
     let number = socket(AF_UNIX, Int32(SOCK_SEQPACKET.rawValue | SOCK_CLOEXEC.rawValue), 0)
     guard number >= 0 else { throw .last(operation) }
@@ -18,7 +20,18 @@ package enum Separation {
     guard let name = SocketName(path: name), name.with({ bind(number, $0, $1) }) == 0, listen(number, 64) == 0 else {
       throw .last(operation)
     }
-    _ = try program.start(as: .helper, number)
+    var ends: [Int32] = [-1, -1]
+    guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+      throw .last(operation)
+    }
+    defer { close(ends[1]) }
+    do throws(SystemError) {
+      _ = try program.start(as: .helper, number, ends[1])
+    } catch {
+      close(ends[0])
+      throw error
+    }
+    return ends[0]
   }
 
   /// What a batond makes there and opens again. One that ran as root may have left it.

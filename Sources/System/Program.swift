@@ -24,13 +24,18 @@ package struct Program: Sendable {
   private let arguments: [String]
   /// Memory without a name that agent and guardian hand to each other, so that it outlives either; nil when there is none.
   package let memory: Int32?
+  /// A socket that agent and guardian hand to each other and never use: the helper that was started with the other end sees it
+  /// hang up when both are gone. Nil when the helper is another service's, or was started by release 0.1.0.
+  private let lifeline: Int32?
 
   /// - Parameters:
   ///   - name: How it was started: a path, or a name to be looked for on the PATH.
   ///   - arguments: What to give it each time.
   ///   - memory: What agents and guardians get besides.
-  package init(name: String, arguments: [String], memory: Int32? = nil) {
+  ///   - lifeline: What they get after that.
+  package init(name: String, arguments: [String], memory: Int32? = nil, lifeline: Int32? = nil) {
     self.memory = memory
+    self.lifeline = lifeline
     self.path = name.utf8.contains(UInt8(ascii: "/")) ? name : Self.find(name)
     self.arguments = arguments
   }
@@ -45,8 +50,7 @@ package struct Program: Sendable {
   ///   one connects it with whoever started it.
   /// - Returns: Its process id.
   package func start(as role: Role, _ descriptors: Int32...) throws(SystemError) -> pid_t {
-    let keepsMemory = role == .agent || role == .guardian
-    let descriptors = descriptors + (keepsMemory ? [memory].compactMap(\.self) : [])
+    let descriptors: [Int32] = descriptors + (role == .agent || role == .guardian ? heritage : [])
     let code = Result { () throws(Failure) -> pid_t in try spawn(path, role, descriptors) }
     switch code {
     case .success(let pid): return pid
@@ -56,6 +60,12 @@ package struct Program: Sendable {
       }
       throw SystemError("start \(path)", code: failure.code)
     }
+  }
+
+  /// What agent and guardian hand on. Each is found by its position, so a missing one leaves a gap.
+  private var heritage: [Int32] {
+    guard let lifeline else { return memory.map { [$0] } ?? [] }
+    return [memory ?? -1, lifeline]
   }
 
   private struct Failure: Error {

@@ -21,6 +21,27 @@ func vote(_ options: AgentOptions) throws -> Int32 {
   return 0
 }
 
+/// The helper is the only process that keeps root's rights.
+func runHelper(_ options: AgentOptions, _ program: Program, _ logger: Logger) {
+  // No service manager would start another one, or end this one.
+  let isOnItsOwn: Bool = options.helper?.hasPrefix("@") == true
+  let lifeline: Int32? = isOnItsOwn ? Program.given(1) : nil
+  if isOnItsOwn {
+    set_thread_name("baton-keeper")
+    Memory.releaseProgramText()
+    keep_worker(lifeline ?? -1)
+  }
+  HelperProcess.run(
+    listener: Program.first,
+    lifeline: lifeline,
+    configuration: options.configuration,
+    user: options.user,
+    program: program,
+    say: { logger.warning("\($0)") },
+    end: { exit(0) }
+  )
+}
+
 func begin(
   _ options: AgentOptions,
   as role: (role: Role, descriptor: Int32)?,
@@ -31,24 +52,12 @@ func begin(
   if options.isWitness { return try vote(options) }
   // What was recorded of the last agent is in it.
   let memory = role.map { _ in Program.given(1) } ?? memfd_create("baton-flight", UInt32(MFD_CLOEXEC))
-  var program = Program(name: CommandLine.arguments[0], arguments: given, memory: memory)
+  let name: String = CommandLine.arguments[0]
+  var program = Program(name: name, arguments: given, memory: memory, lifeline: role == nil ? nil : Program.given(2))
   let logger = Logger(label: "batond") { _ in StandardErrorLog() }
   switch role?.role {
   case .helper:
-    // Where no service manager would start another one.
-    if options.helper?.hasPrefix("@") == true {
-      set_thread_name("baton-keeper")
-      Memory.releaseProgramText()
-      keep_worker()
-    }
-    HelperProcess.run(
-      listener: Program.first,
-      configuration: options.configuration,
-      user: options.user,
-      program: program,
-      say: { logger.warning("\($0)") },
-      end: { exit(0) }
-    )
+    runHelper(options, program, logger)
     return 0
   case .prober:
     try ProberProcess.run(stream: Program.first, line: Program.given(1))
@@ -59,8 +68,9 @@ func begin(
     HelperLink.use(socket: socket)
   } else if geteuid() == 0 {
     let socket = Separation.socketName
-    program = Program(name: CommandLine.arguments[0], arguments: given + ["--helper", socket], memory: memory)
-    try Separation.startHelper(socket, program)
+    let arguments: [String] = given + ["--helper", socket]
+    let lifeline: Int32 = try Separation.startHelper(socket, Program(name: name, arguments: arguments))
+    program = Program(name: name, arguments: arguments, memory: memory, lifeline: lifeline)
     HelperLink.use(socket: socket)
     if let user = options.user {
       try Separation.become(user, owning: [options.runtimeDirectory, options.stateDirectory])

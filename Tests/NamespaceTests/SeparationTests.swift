@@ -44,6 +44,29 @@ extension BatonTests {
       }
     }
 
+    @Test(
+      "Nothing outlives agent and guardian, whatever happened before",
+      arguments: zip(
+        ["baton-guardian", "baton-helper", "baton-helper", "baton-keeper"],
+        [SIGKILL, SIGKILL, SIGSTOP, SIGKILL]
+      )
+    )
+    func nothingIsLeft(name: String, signal: Int32) throws {
+      try DaemonPair.settled { pair in
+        let daemon: ChildProcess = try pair.process(of: pair.alpha)
+        let former: ProcessIdentity = try #require(try Self.process(name, of: pair))
+        former.signal(signal)
+        if signal == SIGKILL, name != "baton-keeper" {
+          try pair.wait(for: "another \(name)") { (try? Self.process(name, of: pair)).map { $0 != former } ?? false }
+        }
+        let both: [ProcessIdentity] = daemon.processes(.guardian) + daemon.processes(.agent)
+        // Stopped first, so that neither replaces the other.
+        for process in both { process.signal(SIGSTOP) }
+        for process in both { process.signal(SIGKILL) }
+        #expect(daemon.waitForEnd(atMost: .seconds(3)), "\(daemon.family.compactMap(\.name))")
+      }
+    }
+
     @Test("The prober has no rights")
     func rights() throws {
       try Self.settled { pair in

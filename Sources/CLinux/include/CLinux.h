@@ -165,8 +165,8 @@ int keep_capabilities(uint64_t capabilities);
 /// Becomes another user for good, with no more than these capabilities. -1 with errno set.
 int become_user(uid_t uid, gid_t gid, const gid_t *groups, size_t group_count, uint64_t capabilities);
 /// Has a child do the work of this process, and another one when that is killed, since nobody else could start one with the same
-/// rights. Returns in the child alone. Only while there is one thread.
-void keep_worker(void);
+/// rights. Returns in the child alone. Only while there is one thread. The child is continued when `lifeline` hangs up; -1 for none.
+void keep_worker(int lifeline);
 /// Gives up what a process needs to start programs, to look into others, and to open anything but internet and Unix sockets,
 /// for good and for all threads (seccomp(2)). -1 with errno set.
 int forbid_programs(void);
