@@ -296,8 +296,10 @@ extension World {
     }
     // The thread that works on this is stopped with its process; whoever resumes that goes on with it.
     if hosts[host].agent?.incarnation == next.incarnation, hosts[host].agent?.isStopped == true { return }
-    let lifetime =
-      hosts[host].agent?.node.addressLifetime ?? AddressLifetime(interval: plan.interval, isGated: true, addresses: 1)
+    let file: Plan = hosts[host].plan
+    let lifetime: AddressLifetime =
+      hosts[host].agent?.node.addressLifetime
+      ?? AddressLifetime(interval: file.interval, isGated: file.hasGate, addresses: file.groups * file.addresses)
     let late = hosts[host].luck.span(.zero...(.milliseconds(700)))
     let ends = now + (lifetime.valid + late).nanoseconds
     // What a dead agent asked for was under way before it died.

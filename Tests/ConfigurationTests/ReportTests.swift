@@ -75,7 +75,7 @@ func `a probe's failure has the effect that its weight allows`(
                   stop, handover, failed probe, return of a better node: handed over without waiting for silence
       Lease       a master that dies or hangs stops answering within 179 ms of its last heartbeat, and nobody takes
                   over before 181 ms: 2 ms to spare; a heartbeat may be 72 ms late
-                  with agent and guardian gone the kernel removes the addresses within 30.7 s
+                  with agent and guardian gone the kernel removes the addresses within 3.7 s
       Safety      available: in a split network each side with a live host answers, so there may be two masters
       Files       up to 136 open at once; the limit is LimitNOFILE= of the service
 

@@ -152,6 +152,23 @@ struct ManyGroupsTests {
     }
     #expect(refreshed == node.node.settings.groups[0].virtualAddresses)
   }
+
+  @Test("A reload that makes refreshes rarer gives what is held the longer lifetime at once")
+  func longerLifetime() throws {
+    func refreshed(afterReload change: (inout Plan) -> Void) throws -> Int {
+      var node = try LoneNode(settings { $0.addresses = 99 })
+      _ = node.handle(.start)
+      _ = node.run(for: .seconds(2))
+      var count: Int = 0
+      for case .refreshAddresses(let addresses) in node.handle(.reconfigure(try settings(change))) {
+        count += addresses.count
+      }
+      return count
+    }
+    #expect(try refreshed { $0.addresses = 100 } == 0)
+    #expect(try refreshed { $0.addresses = 101 } == 99)
+    #expect(try refreshed { ($0.addresses, $0.interval) = (99, .seconds(5)) } == 99)
+  }
 }
 
 extension Effect {

@@ -68,4 +68,17 @@ struct TimingTests {
       #expect(interval * (addresses / lifetime.atOnce) <= lifetime.refresh)
     }
   }
+
+  @Test("up to a hundred addresses expire as soon behind a gate as without one")
+  func bounds() {
+    let bounds: [[Duration]] = [true, false].map { isGated in
+      [1, 100, 101, 1_000, 10_000].map {
+        AddressLifetime(interval: .milliseconds(100), isGated: isGated, addresses: $0).latestEnd
+      }
+    }
+    let gated: [Int] = [3_700, 3_700, 30_700, 30_700, 300_700]
+    let ungated: [Int] = [3_700, 3_700, 3_700, 3_700, 30_700]
+    #expect(bounds[0] == gated.map { Duration.milliseconds($0) })
+    #expect(bounds[1] == ungated.map { Duration.milliseconds($0) })
+  }
 }

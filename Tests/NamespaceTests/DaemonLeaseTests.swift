@@ -182,6 +182,18 @@ extension BatonTests {
       }
     }
 
+    @Test("The address of a host whose daemon is gone does not outlast a firewall reload for long")
+    func flushWithoutDaemon() throws {
+      try DaemonPair.settled { pair in
+        try pair.end(pair.alpha, by: SIGKILL)
+        try pair.nft(pair.alpha, "flush", "ruleset")
+        // 3.7 s, and some room for a busy machine.
+        try pair.wait(for: "the kernel to remove the address", atMost: .seconds(5)) {
+          !pair.has(Self.address, pair.alpha)
+        }
+      }
+    }
+
     @Test("A second daemon on the same directory is refused, and touches nothing")
     func secondDaemon() throws {
       try DaemonPair.settled { pair in

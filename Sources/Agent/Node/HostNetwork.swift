@@ -147,6 +147,8 @@ final class HostNetwork {
   /// address are looked for before it answers, a carrier may come late, and link-local addresses come and go with IPv6.
   private func concernsOwnAddress(_ event: NetworkEvent, _ settings: Settings) -> Bool {
     switch event {
+    // Each refresh of a virtual address is reported, and that may be a link-local one.
+    case .addressAdded(let address) where address.isOurs: settings.node.boundAddresses.contains(address.address)
     case .addressAdded(let address), .addressRemoved(let address):
       settings.node.boundAddresses.contains(address.address)
         || address.address.isLinkLocal && view.interfaces.contains(address.interface)

@@ -161,7 +161,7 @@ extension Node {
     let result = assignment(at: turn.now)
     if result.groups != settings.groups {
       let former = settings.groups
-      adopt(result.groups, under: directory.fingerprint)
+      adopt(result.groups, under: directory.fingerprint, &turn)
       reconfigureGroups(from: former, Array(settings.nodes.indices), &turn)
       turn.changed.removeAll()
       updateAll(&turn) { _, _, outbox in outbox.isDirty = true }

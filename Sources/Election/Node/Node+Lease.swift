@@ -40,6 +40,14 @@ extension Node {
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }
 
+  /// Gives what is held the new lifetime at once, when new settings have made refreshes too rare for the former one. That comes
+  /// before any new addresses, which may keep the kernel busy for seconds.
+  func refreshAddresses(given former: AddressLifetime, _ turn: inout Turn) {
+    guard lease.isRunning, former.isTooShort(forPaceOf: addressLifetime) else { return }
+    let addresses: [VirtualAddress] = held.flatMap { $0.addresses }
+    if !addresses.isEmpty { turn.outbox.effects.append(.refreshAddresses(addresses)) }
+  }
+
   /// Lets go of everything: nothing may be answered for any more.
   mutating func leaseLost(_ loss: LeaseLoss, _ turn: inout Turn) {
     guard lease.isRunning else { return }

@@ -9,7 +9,7 @@ extension Node {
     if !agreement.peers.isEmpty || !new.hasSameGroups(as: file) { assumeAssignments(at: turn.now) }
     file = new
     let result = assignment(at: turn.now)
-    adopt(result.groups, under: fingerprint)
+    adopt(result.groups, under: fingerprint, &turn)
     reviewVoters()
     // Sessions and records go by a node's position, which may have changed.
     let formerPositions = new.nodes.map { node in old.nodes.firstIndex { $0.name == node.name } }

@@ -85,10 +85,12 @@ package struct Node: Hashable, Codable, Sendable {
   }
 
   /// Has these groups of the configuration in force from now on; sessions and groups are adapted by the caller.
-  mutating func adopt(_ groups: [GroupSettings], under fingerprint: UInt64) {
+  mutating func adopt(_ groups: [GroupSettings], under fingerprint: UInt64, _ turn: inout Turn) {
+    let lifetime: AddressLifetime = addressLifetime
     settings = file
     settings.groups = groups
     directory = Directory(settings, fingerprint: fingerprint)
+    refreshAddresses(given: lifetime, &turn)
   }
 
   /// Whether the agent is to end, and lets go of what it holds.
