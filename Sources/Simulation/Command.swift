@@ -40,6 +40,8 @@ package enum Command: Hashable, Sendable {
   case link(Int, interface: String, isUp: Bool)
   /// The host's own addresses are there and answer, or not yet: without them nobody hears it, and it hears nobody.
   case ownAddresses(Int, areThere: Bool)
+  /// Whether the host lacks the MAC addresses of the others, and so takes their answers for those of foreign owners.
+  case unknownMACs(Int, Bool)
   case kernel(Int, KernelFault)
   /// Somebody deletes a group's first address behind the agent's back.
   case deleteAddress(Int, group: Int)
@@ -178,6 +180,8 @@ package enum Command: Hashable, Sendable {
     case settled(best: Bool)
     /// Since the mark, nobody answered for a group for at most this long at a stretch.
     case outage(group: Int, atMost: Duration)
+    /// The last hook that could have moved something to its host, `master` or `before-promote`, ran on this one.
+    case hooked(group: Int, Int)
     /// No group has changed hands since the mark.
     case quiet
   }
@@ -189,7 +193,7 @@ package enum Command: Hashable, Sendable {
       .late(let host, _),
       .stall(let host, _, _), .trap(let host, _, _, _), .crashGuardian(let host), .pauseGuardian(let host, _),
       .powerOff(let host), .suspend(let host, _), .freeze(let host, _), .clock(let host, _), .link(let host, _, _),
-      .kernel(let host, _),
+      .kernel(let host, _), .unknownMACs(let host, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
       .handover(let host, _, _),
       .maintenance(let host, _, _),

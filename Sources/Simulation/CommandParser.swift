@@ -129,6 +129,7 @@ extension Command {
       guard let interface = words.take(), let isUp = words.isOn() else { return nil }
       return .link(host, interface: String(interface), isUp: isUp)
     case "addresses": return words.isOn().map { .ownAddresses(host, areThere: $0) }
+    case "unknown-macs": return words.isOn().map { .unknownMACs(host, $0) }
     case "kernel": return KernelFault(&words).map { .kernel(host, $0) }
     case "delete": return words.group().map { .deleteAddress(host, group: $0) }
     case "hooks": return Hooks(&words).map { .hooks(host, $0) }
@@ -251,6 +252,11 @@ extension Command.Expectation {
     if words.take("outage") {
       guard words.take("<="), let span = words.span() else { return nil }
       self = .outage(group: group, atMost: span)
+      return
+    }
+    if words.take("hooked") {
+      guard let host = words.host() else { return nil }
+      self = .hooked(group: group, host)
       return
     }
     guard words.take("on") else { return nil }

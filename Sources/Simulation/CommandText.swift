@@ -23,6 +23,7 @@ extension Command: CustomStringConvertible {
     case .link(let host, let interface, let isUp): "link \(name(host)) \(interface) \(isUp ? "up" : "down")"
     case .ownAddresses(let host, let areThere): "addresses \(name(host)) \(areThere ? "on" : "off")"
     case .kernel(let host, let fault): "kernel \(name(host)) \(fault)"
+    case .unknownMACs(let host, let isOn): "unknown-macs \(name(host)) \(isOn ? "on" : "off")"
     case .deleteAddress(let host, let group): "delete \(name(host)) \(Plan.groupName(group))"
     case .hooks(let host, .quick(let span)): "hooks \(name(host)) quick \(span.spelled)"
     case .hooks(let host, .refusing(let span)): "hooks \(name(host)) refuse \(span.spelled)"
@@ -99,6 +100,7 @@ extension Command.Expectation: CustomStringConvertible {
       "\(Plan.groupName(group)) on " + (hosts.isEmpty ? "nobody" : hosts.map { Plan.names[$0] }.joined(separator: " "))
     case .settled(let best): best ? "settled best" : "settled"
     case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"
+    case .hooked(let group, let host): "\(Plan.groupName(group)) hooked \(Plan.names[host])"
     case .quiet: "quiet"
     }
   }

@@ -122,6 +122,8 @@ final class Host {
   var linksDown: [String] = []
   /// Whether it has its own addresses.
   var hasAddresses = true
+  /// Whether it takes the others' answers for those of foreign owners.
+  var lacksMACs = false
   var agent: Agent?
   /// How many agents this host has had, and when the last was started.
   var incarnations = 0

@@ -72,6 +72,7 @@ extension World {
       guardianLooks(host)
     case .link(let host, let interface, let isUp): setLink(interface, isUp: isUp, on: host)
     case .ownAddresses(let host, let areThere): setOwnAddresses(areThere, host)
+    case .unknownMACs(let host, let isOn): hosts[host].lacksMACs = isOn
     case .kernel(let host, let fault): setFault(fault, host)
     case .deleteAddress(let host, let group): deleteAddress(of: group, on: host)
     case .hooks(let host, let hooks): hosts[host].hooks = hooks

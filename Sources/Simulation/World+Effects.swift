@@ -93,14 +93,14 @@ extension World {
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
     case .announce(let group, let addresses, _): checks.nodes.announced(group, addresses, host, self)
-    // Nobody outside the cluster has an address.
-    case .askForOwners: break
+    case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
+      if change.hook == .master { runMasterHook(group, host) }
     case .cancelHook(let group, _): note("\(name(of: group)): cancels the hook that it runs", of: host)
     case .runHook(let group, let operation, let hook, _):
       note("\(name(of: group)): runs \(hook.rawValue)", of: host)
-      runHook(group, operation, host)
+      runHook(hook, group, operation, host)
     case .journal(let event): journal(event, host)
     case .answer(let request, let answer):
       note("answers request \(request): \(words(answer))", of: host)
@@ -182,19 +182,6 @@ extension World {
   }
 
   /// A hook runs in a process of its own: its answer comes some time later, to the incarnation that asked, if at all.
-  private func runHook(_ group: WireID, _ operation: UInt64, _ host: Int) {
-    guard let incarnation = hosts[host].agent?.incarnation else { return }
-    let (span, refusal): (Duration, String?) =
-      switch hosts[host].hooks {
-      case .quick(let span): (min(hosts[host].luck.span(.zero...span), Plan.hookTimeout), nil)
-      case .refusing(let span): (min(hosts[host].luck.span(.zero...span), Plan.hookTimeout), "exited with status 1")
-      case .hanging: (Plan.hookTimeout, "stopped")
-      }
-    if hosts[host].hooks == .hanging(isTold: false) { return }
-    let answer = Input.hookFinished(group: group, operation: operation, refusal: refusal)
-    schedule(.input(answer, host: host, incarnation: incarnation), in: span)
-  }
-
   // MARK: The kernel
 
   /// Whether the agent first waits for a kernel that takes its time over a change of the gate.

@@ -49,6 +49,9 @@ extension World {
     case .outage(let group, let most):
       let outage = checks.promises.outage(of: group, self)
       return outage <= most ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
+    case .hooked(let group, let wanted):
+      let found: [Int] = checks.nodes.lastHooked[WireID(name: Plan.groupName(group))].map { [$0] } ?? []
+      return found == [wanted] ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
     case .quiet:
       let isQuiet = checks.promises.lastMove <= checks.promises.mark
       return isQuiet ? nil : ("Flapping", "\(expectation), but something changed")

@@ -106,6 +106,20 @@ extension World {
     reportReach(of: host)
   }
 
+  /// Nobody outside the cluster has an address, but a host may not know its peers' answers from a stranger's.
+  func askForOwners(of addresses: [VirtualAddress], _ group: WireID, _ host: Int) {
+    guard hosts[host].lacksMACs, let incarnation = hosts[host].agent?.incarnation else { return }
+    for address in addresses {
+      for owner in answering(address) where owner != host {
+        let claim = AddressClaim(address: address.address, owner: Plan.names[owner])
+        schedule(
+          .input(.addressClaimed(group: group, claim), host: host, incarnation: incarnation),
+          in: .milliseconds(1)
+        )
+      }
+    }
+  }
+
   /// An agent hears whether anything can reach it, before it hears which interface has lost its carrier.
   func reportReach(of host: Int) {
     let isReachable = hosts[host].isReachable

@@ -21,6 +21,8 @@ enum BlockType: UInt8, CaseIterable {
   case leaving = 7
   /// How many of the group's addresses the sender cannot serve.
   case lacking = 8
+  /// When `master` or `before-promote` last ended on the sender.
+  case hook = 9
 }
 
 extension ByteWriter {
@@ -54,6 +56,7 @@ extension ByteWriter {
         writer.writeBlock(BlockType.service.rawValue) { $0.write(masterSince.nanoseconds) }
       }
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
+      if let end = record.hookEndedAt { writer.writeBlock(BlockType.hook.rawValue) { $0.write(end.nanoseconds) } }
       if !record.addresses.isEmpty { writer.writeBlock(BlockType.addresses.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
     }
@@ -145,6 +148,9 @@ extension ByteReader {
     case .lacking:
       guard let lacking = read(UInt16.self) else { return false }
       record.lacking = lacking
+    case .hook:
+      guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return false }
+      record.hookEndedAt = Instant(nanoseconds: end)
     }
     return true
   }

@@ -31,10 +31,12 @@ struct AddressClaimTests {
   }
 
   /// Whether the node wants the addresses within so many times ten seconds.
-  private func takesAddresses(within spans: Int) -> Bool {
+  private func takesAddresses(within spans: Int, isAnswered: Bool = false) -> Bool {
     (0..<spans).contains { _ in
       stage.pass {
-        stage.host.take().contains { if case .addAddresses = $0 { true } else { false } }
+        let names: [String] = stage.host.take().map(\.name)
+        if isAnswered, names.contains("askForOwners") { handleClaim() }
+        return names.contains("addAddresses")
       }
     }
   }
@@ -65,7 +67,7 @@ struct AddressClaimTests {
     #expect(stage.host.effects.contains { $0.name == "askForOwners" } == (rule == .yield))
     #expect(stage.answerAddresses())
     handleClaim()
-    #expect(takesAddresses(within: 1) == (rule == .keep))
+    #expect(takesAddresses(within: 1, isAnswered: true) == (rule == .keep))
   }
 
   @Test func `it takes the group once nobody answers any more`() {
@@ -74,7 +76,18 @@ struct AddressClaimTests {
     #expect(stage.answerAddresses())
     handleClaim()
     #expect(stage.pass { stage.driver.status.groups[0].state == .fault })
-    #expect(takesAddresses(within: 7))
+    #expect(!takesAddresses(within: 7, isAnswered: true))
+    #expect(takesAddresses(within: 1))
+  }
+
+  @Test func `it takes the group when a reload says to keep it`() {
+    configure(.yield)
+    stage.driver.handle(.start)
+    #expect(stage.answerAddresses())
+    handleClaim()
+    #expect(!takesAddresses(within: 1, isAnswered: true))
+    configure(.keep)
+    #expect(stage.driver.status.groups[0].state != .fault)
   }
 
   @Test func `one that yields gives the group up, and leaves it alone for a while`() {

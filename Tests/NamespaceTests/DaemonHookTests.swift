@@ -202,6 +202,28 @@ extension BatonTests {
       }
     }
 
+    @Test("The master runs its hook again when that of the former master ends later than its own began")
+    func lastWord() throws {
+      try settled({ host in
+        let hook = try script(
+          "move",
+          """
+          for _ in $(seq 200); do [ -e \(host.directory)/go ] && break; sleep 0.1; done
+          echo "$BATON_FROM $BATON_TO" >> \(host.directory)/heard
+          """,
+          on: host
+        )
+        return "{ master: [\(hook)], timeout: 30s }"
+      }) { pair in
+        let (alpha, beta) = (pair.alpha, pair.beta)
+        try Files.write("", to: beta.directory + "/go")
+        #expect(try pair.baton(alpha, "handover", "web").status == 0)
+        try pair.wait(for: "beta's hook") { heard(beta) == ["backup master"] }
+        try Files.write("", to: alpha.directory + "/go")
+        try pair.wait(for: "beta's hook again") { heard(beta) == ["backup master", "master master"] }
+      }
+    }
+
     @Test("Programs end as they do, also where whoever started the daemon wanted to know nothing of that")
     func ignoredEnds() throws {
       try DaemonPair.inLab { pair in

@@ -158,6 +158,7 @@ func `an authentic datagram that makes no sense is malformed`(what: String, bloc
     record.findings = Findings(verdicts: record.verdicts, list: .none)
     if probes % 2 == 0 { record.handover = .none }
     if probes % 3 == 0 { record.masterSince = nil }
+    if probes % 5 == 0 { record.hookEndedAt = Instant(nanoseconds: 7) }
     heartbeat.groups.append(record)
     #expect(codec.encode(heartbeat).count == heartbeat.encodedSize, "\(probes) probes")
   }

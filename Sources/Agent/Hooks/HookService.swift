@@ -27,6 +27,8 @@ final class HookService: Sendable {
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
     var whenIdle: (@Sendable () -> Void)?
+    /// Gets to know the group whose `master` or `before-promote` has ended.
+    var whenEnded: (@Sendable (WireID) -> Void)?
   }
 
   private let eventLoop: any EventLoop
@@ -53,6 +55,12 @@ final class HookService: Sendable {
       state.value.groups = Dictionary((known + settings.groups).map { (WireID(name: $0.name), $0) }) { _, new in new }
       state.value.settings = settings
     }
+  }
+
+  /// Reports each end of a program of `master` or `before-promote`, on this service's loop. One that is stopped has ended only when
+  /// its process has.
+  func watchEnds(_ whenEnded: @escaping @Sendable (WireID) -> Void) {
+    eventLoop.execute { [state] in state.value.whenEnded = whenEnded }
   }
 
   // MARK: What the node wants
@@ -209,6 +217,7 @@ final class HookService: Sendable {
     guard let run = state.value.queues[name]?.running else { return }
     run.timer.cancel()
     state.value.queues[name]?.running = nil
+    if run.job.hook == .master || run.job.hook == .beforePromote { state.value.whenEnded?(WireID(name: name.group)) }
     if !run.isOverdue { finish(run.job, HookReport.Run(result, since: run.since)) }
     leaveLine(name)
     startNext(in: name)

@@ -120,6 +120,12 @@ final class HostEffects: EffectHandler {
     services.journal.note(route.event(news, driver.settings))
   }
 
+  /// Has the node told of the ends of hooks that may have moved something to this host.
+  func watchHooks(for driver: NodeDriver) {
+    let bound = driver.bound
+    services.hooks.watchEnds { group in bound.execute { $0.handle(.hookEnded(group: group)) } }
+  }
+
   private func runHook(
     _ hook: Hook,
     _ group: WireID,

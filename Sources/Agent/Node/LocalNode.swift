@@ -40,6 +40,7 @@ final class LocalNode: DrivenNode {
     host.transport.listen(driver)
     host.neighbours.take(links)
     host.neighbours.listen(for: driver)
+    host.watchHooks(for: driver)
     host.routers.listen(for: driver)
     host.network.configure(driver.settings)
     host.network.take(links: links, addresses: addresses, for: driver)

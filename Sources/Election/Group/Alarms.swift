@@ -14,9 +14,9 @@ package enum Alarm: Hashable, Codable, Sendable {
   // Before a promotion.
   case promotionHook, promotionPause
   // As master.
-  case announcement, repair, removalRetry, kernel, deafRival, successorPause
+  case announcement, repair, removalRetry, kernel, deafRival, successorPause, masterHook
   // In a fault.
-  case addressPause
+  case addressPause, foreignOwner
   // In a handover.
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
   // For an operator.

@@ -50,6 +50,19 @@ package struct CoolDown: Hashable, Codable, Sendable {
 }
 
 extension Group {
+  /// Has the kernel asked again without waiting, since what it refused for may have changed.
+  mutating func forgetKernelRefusal() {
+    if publicState == .fault, foreignOwner == nil { addressPause.end() }
+  }
+
+  /// Ends the pauses whose cause a new configuration may have removed.
+  mutating func endPauses(after old: GroupSettings, _ outbox: inout Outbox) {
+    if settings != old { forgetKernelRefusal() }
+    guard settings.hooks[.beforePromote] != old.hooks[.beforePromote] else { return }
+    permits.pause = CoolDown()
+    outbox.isDirty = true
+  }
+
   /// Whether this node still leaves the group alone after a refusal.
   mutating func wait(for alarm: Alarm, after refusal: CoolDown.Refusal, _ context: Context) -> Bool {
     let isHeldElsewhere = livePeers(context).contains { node in

@@ -69,6 +69,7 @@ extension Group {
       openGate(context, &outbox)
       enter(.holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.announcement))))
       outbox.isDirty = true
+      updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: context.now) }
       notifyHook(of: .master, &outbox)
       return
     }

@@ -23,9 +23,6 @@ package struct AddressClaim: Hashable, Sendable, CustomStringConvertible, Codabl
 }
 
 extension Group {
-  /// How long a node that has yielded leaves the group alone.
-  private static let claimPause: Duration = .seconds(60)
-
   /// How many other hosts are told apart.
   private static let mostClaims = 16
   /// For how long another host counts after it was heard. Each round of announcements asks again.
@@ -35,6 +32,7 @@ extension Group {
   mutating func addressClaimed(_ claim: AddressClaim, _ context: Context, _ outbox: inout Outbox) {
     guard settings.virtualAddresses.contains(where: { $0.address == claim.address }), !isEcho(context) else { return }
     guard case .holding(let holding) = phase else {
+      foreignOwner?.unanswered = 0
       if yields(context), publicState != .fault { earlyClaim = claim }
       return
     }
@@ -48,7 +46,7 @@ extension Group {
     report(claim, context, &outbox)
     guard yields(context) else { return }
     handover = nil
-    addressPause.refuse(because: claim.description, until: context.now + Self.claimPause)
+    pause(for: claim, context)
     release(next: .fault(.addressFailure(claim.description)), &outbox)
   }
 
@@ -96,7 +94,7 @@ extension Group {
     guard let claim = earlyClaim else { return false }
     earlyClaim = nil
     report(claim, context, &outbox)
-    addressPause.refuse(because: claim.description, until: context.now + Self.claimPause)
+    pause(for: claim, context)
     return true
   }
 

@@ -16,6 +16,7 @@ extension Group {
       resolveRequest(context, &outbox)
       if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
         settleSlot(context)
+        settleMasterHook(context, &outbox)
         router == nil ? noteTenure(context, &outbox) : noteRouterTenure(context, &outbox)
         return cancelUnneededHooks(&outbox)
       }
@@ -80,8 +81,11 @@ extension Group {
   ) -> Bool {
     if resolvePromotionHook(context, &outbox) { return true }
     refuseOffers(context, &outbox)
-    if let refusal = addressPause.refusal, !wait(for: .addressPause, after: refusal, context) {
+    if let refusal = addressPause.refusal,
+      !wait(for: .addressPause, after: refusal, context) || resolveForeignOwner(context, &outbox)
+    {
       addressPause.end()
+      foreignOwner = nil
     }
     guard let current = ineligibility(context), current.isFault else {
       switch former {
@@ -124,6 +128,7 @@ extension Group {
     }
     if publicState != .backup { permits.drop() }
     if publicState == .fault || publicState == .master { earlyClaim = nil }
+    if publicState == .initial { foreignOwner = nil }
     // A master notifies when the addresses are here.
     if publicState != .master { notifyHook(of: publicState, &outbox) }
   }

@@ -45,6 +45,7 @@ extension Group {
     cover(&outbox) { $0.setLink(interface, isUp: isUp, at: now) }
     // What could not be heard until now is no evidence.
     if isUp, !isMaster { router?.listen(at: now) }
+    if isUp { forgetKernelRefusal() }
     // Addresses that could not be removed answer again: the kernel is asked now.
     if isUp, case .releasing(let operation, let next, .some) = phase {
       enter(.releasing(operation: operation, next: next, retryAt: now))
@@ -75,6 +76,8 @@ extension Group {
     // An address that it could not serve may have been on that host, put there by hand.
     let canServeMore = former.map { record.lacking < $0.lacking } ?? false
     if isFirst || yieldsNow || canServeMore { updateMastership { $0.hasRival = true } }
+    if yieldsNow, router == nil { repeatMasterHook() }
+    peers[node].mayPromoteUnheard = false
     // Reckoned once, so that it stays the same whatever the heartbeats' delays are.
     if record.masterSince != former?.masterSince { peers[node].masterSince = masterSince ?? peers[node].masterSince }
     // What it refused for is over.
@@ -95,10 +98,17 @@ extension Group {
   }
 
   /// Forgets what a peer said that is not alive any more.
-  mutating func forget(_ node: Int) { peers[node].forget() }
+  mutating func forget(_ node: Int, after death: PeerStatus.Death?) {
+    let isSilent: Bool = if case .silence? = death { true } else { false }
+    noteLostPromotion(of: node, isSilent: isSilent)
+    peers[node].forget()
+  }
 
   /// Forgets what a peer said in an earlier incarnation.
   mutating func peerRestarted(_ node: Int) {
+    noteLostPromotion(of: node, isSilent: false)
+    if peers[node].mayPromoteUnheard { repeatMasterHook() }
+    peers[node].mayPromoteUnheard = false
     peers[node].forget()
     peers[node].spokenUnder = nil
     peers[node].hasRestarted = true

@@ -26,6 +26,7 @@ extension Group {
     )
     record.lacking = UInt16(clamping: coverage.gaps.count)
     record.votes = settings.safety == .quorum
+    if !isMaster { record.hookEndedAt = hooks.endedAt }
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false

@@ -8,7 +8,7 @@ import Vocabulary
 
 extension Group {
   /// The other live nodes that say that they are master.
-  private func rivals(_ context: Context) -> [Int] {
+  func rivals(_ context: Context) -> [Int] {
     peers.indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
   }
 
@@ -114,5 +114,6 @@ extension Group {
     outbox.isDirty = true
     // Somebody was master whom this node may never have heard say so, and neighbours may know that one's address.
     announceAnew(context)
+    repeatMasterHook()
   }
 }

@@ -34,6 +34,8 @@ extension Group {
     guard meaning == .rival, case .master(let mastership) = state, context.now - since >= Timing.echo else { return }
     // The neighbours have heard from it as well.
     announceAnew(context)
+    // It has given way when it advertises no more.
+    repeatMasterHook(from: context.now + advertisement.interval * 2)
     guard !mastership.hasRival else { return }
     updateMastership { $0.hasRival = true }
     outbox.journal(.rivalSeen(group: settings.name, node: name(of: source, context)))

@@ -60,6 +60,8 @@ package struct Group: Hashable, Codable, Sendable {
   var addressPause = CoolDown()
   /// A host outside the cluster that has said that it has one of the addresses, while no node had them.
   var earlyClaim: AddressClaim?
+  /// The host that the group is left to, while that is the cause of `addressPause`.
+  var foreignOwner: ForeignOwner?
   /// What this node stands with in the election; nil while something forbids it to hold the group.
   var candidacy: Candidacy?
   /// What a promotion waits for.

@@ -33,6 +33,8 @@ package struct Mastership: Hashable, Codable, Sendable {
   var waitsSince: Instant?
   /// Another node is master as well, or may have been: once none is, the addresses are announced anew.
   var hasRival = false
+  /// The last run of the `master` hook; nil until the addresses have been here.
+  var hookRun: MasterHookRun?
   /// What would forbid to hold the group, which stays here since no live node may hold it.
   package internal(set) var keptThough: Ineligibility?
 

@@ -111,6 +111,8 @@ struct HookLedger: Hashable, Codable, Sendable {
   var awaited: Set<UInt64> = []
   /// Whether the hook of the present state is new, or the addresses that it was notified of have changed.
   var isOutdated = false
+  /// When the program of `master` or `before-promote` last ended.
+  var endedAt: Instant?
 }
 
 extension GroupSettings {
@@ -150,11 +152,10 @@ extension Group {
     outbox.effects.append(.notifyHook(group: id, transition))
   }
 
-  /// Notifies that the group stays, where a hook was run to prepare for its going.
-  mutating func notifyIfPreparedInVain(_ outbox: inout Outbox) {
-    guard isMaster, handover?.hook != nil, settings.hooks[.master] != nil else { return }
-    let transition = Transition(from: .master, to: .master, term: terms.current, reason: reason)
-    outbox.effects.append(.notifyHook(group: id, transition))
+  /// Has the hook hear that the group stays, where another one may have prepared for its going, here or on the successor.
+  mutating func notifyIfPreparedInVain() {
+    guard let handover, handover.phase == .offer else { return }
+    if handover.hook != nil || settings.hooks[.beforePromote] != nil { repeatMasterHook() }
   }
 
   /// Notifies that the group is not configured any more.

@@ -26,6 +26,10 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   var joinedAt: Instant?
   /// When this node took back a vote that the other one still wanted; nil once that has reported since.
   var revokedAt: Instant?
+  /// When `master` or `before-promote` last ended there, by its own clock, as far as it has ever said so.
+  var hookEndedAt: Instant?
+  /// Whether it fell silent while this node was master, and has not spoken since: it may be running `before-promote`.
+  var mayPromoteUnheard = false
 
   /// Whether the node is known to know the group, and so reports on it if asked.
   func knowsGroup(_ status: PeerStatus) -> Bool {

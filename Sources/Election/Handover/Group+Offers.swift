@@ -53,7 +53,7 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    notifyIfPreparedInVain(&outbox)
+    notifyIfPreparedInVain()
     handover = nil
     // One that has died meanwhile is asked anew when it is heard again.
     if context.peers[successor].isAlive { peers[successor].refusedUntil = context.now + .seconds(10) }

@@ -34,6 +34,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   /// Since when the sender, or whoever handed the group to it, has been master, by the sender's clock. Only a master says so
   /// that gives way to one that has served longer; nil once it has found that the receiver has not.
   package var masterSince: Instant?
+  /// When the program of `master` or `before-promote` last ended on the sender, by its clock. A master does not say so.
+  package var hookEndedAt: Instant?
   /// The step of a handover that the sender is at.
   package var handover: HandoverPhase
   /// Whom that step addresses; nobody when there is none, or for a release that is withdrawn.

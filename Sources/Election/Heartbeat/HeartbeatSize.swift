@@ -43,6 +43,7 @@ extension GroupRecord {
   package var encodedSize: Int {
     var size = Self.leastSize
     if masterSince != nil { size += Self.blockSize + 8 }
+    if hookEndedAt != nil { size += Self.blockSize + 8 }
     if handover != .none { size += Self.blockSize + 6 }
     if verdicts != 0 { size += Self.blockSize + Self.size(ofVerdicts: verdicts) }
     if let findings { size += Self.blockSize + 4 + Self.size(ofVerdicts: findings.verdicts) }

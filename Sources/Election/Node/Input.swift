@@ -29,6 +29,8 @@ package enum Input: Hashable, Codable, Sendable {
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// A hook that was waited for has ended, or its time is up; why it refuses what it was run for, if it does.
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
+  /// The program of `master` or `before-promote` has ended, also one that was stopped or that nobody waits for.
+  case hookEnded(group: WireID)
   /// A lease could not be begun, renewed or used. Comes before any other input.
   case leaseLost(LeaseLoss)
   /// Addresses that this node holds have disappeared without its doing.

@@ -104,6 +104,10 @@ extension Node {
       if !groups[group].terms.isInReach(record.term) {
         groups[group].refuseTerm(of: &record, from: session.node, named: name(of: session), &turn.outbox)
       }
+      if let end = record.hookEndedAt {
+        let local: Instant = said - (Instant(nanoseconds: heartbeat.sentAt) - end)
+        groups[group].hear(hookEndedAt: end, local: local, on: session.node)
+      }
       let isNews = groups[group].hear(
         record,
         from: session.node,
@@ -134,7 +138,7 @@ extension Node {
       review(&turn)
     }
     updateAll(&turn) { group, _, _ in
-      if !status.isAlive { group.forget(node) }
+      if !status.isAlive { group.forget(node, after: status.death) }
     }
   }
 }

@@ -141,6 +141,7 @@ extension Group {
     // Who serves goes on, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { electorate = .incomplete }
     noteChange(from: old, &outbox)
+    endPauses(after: old, &outbox)
   }
 
   /// Goes on under another name. What was under way under the old one is not waited for: its end would be reported to a group
@@ -154,7 +155,7 @@ extension Group {
       (request, hooks.awaited) = (nil, [])
     } else {
       answer(.refused("the configuration has changed, and the group has another name"), &outbox)
-      notifyIfPreparedInVain(&outbox)
+      notifyIfPreparedInVain()
     }
     (handover, permits, arbiterVote) = (nil, Permits(), nil)
     cancelUnneededHooks(&outbox)
@@ -176,7 +177,7 @@ extension Group {
       if let position = position(peer) {
         handover?.peer = position
       } else {
-        notifyIfPreparedInVain(&outbox)
+        notifyIfPreparedInVain()
         handover = nil
       }
     }

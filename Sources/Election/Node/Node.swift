@@ -203,6 +203,7 @@ package struct Node: Hashable, Codable, Sendable {
       noteRemoval(of: id, operation: operation, at: turn.now)
     case .hookFinished(let id, let operation, let refusal):
       update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, $1, &$2) }
+    case .hookEnded(let id): update(id, &turn) { $0.hookEnded($1, &$2) }
     case .leaseLost(let loss): leaseLost(loss, &turn)
     case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, $1, &$2) }
     case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, $1, &$2) }

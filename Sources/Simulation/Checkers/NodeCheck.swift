@@ -13,6 +13,8 @@ final class NodeCheck {
   private var openQuestions: [[WireID: UInt64]]
   /// The hooks that each agent has asked for, and has neither heard of nor dismissed.
   private var asked: [[WireID: Set<UInt64>]]
+  /// The host on which `master` or `before-promote` ended last, or `before-promote` began.
+  private(set) var lastHooked: [WireID: Int] = [:]
   private var inputs = 0
 
   init(hosts: Int) {
@@ -42,6 +44,7 @@ final class NodeCheck {
     case .heartbeat(let heartbeat):
       world.checks.terms.hears(heartbeat, node, host)
       world.checks.wire.heard(heartbeat, node, host, world)
+    case .hookEnded(let group): lastHooked[Plan.id(of: group)] = host
     case .hookFinished(let group, let operation, let refusal):
       asked[host][group]?.remove(operation)
       if refusal == nil, openQuestions[host][group] == operation { openQuestions[host][group] = nil }
@@ -52,7 +55,7 @@ final class NodeCheck {
       case .announce(_, let addresses, _): announces(addresses, host, world)
       case .runHook(let group, let operation, let hook, _):
         asked[host][group, default: []].insert(operation)
-        if hook == .beforePromote { openQuestions[host][group] = operation }
+        if hook == .beforePromote { (openQuestions[host][group], lastHooked[Plan.id(of: group)]) = (operation, host) }
       case .cancelHook(let group, let operation): asked[host][group]?.remove(operation)
       case .journal(let event):
         world.checks.events.judge(event, of: host, world)

@@ -195,6 +195,7 @@ final class ReasonCheck {
       let since = min(state.startedAt, state.guardian?.began ?? state.startedAt)
       return world.checks.wire.stoppedAt[host] >= since ? nil : "nobody stopped it"
     case .addressFailure:
+      if state.lacksMACs { return nil }
       // An agent that is held up again and again finds that its kernel has kept it waiting.
       let isLate = state.isHeldUp || heldUpAt(host, world) >= world.now - patience(world).nanoseconds
       return world.checks.outages.hasRefused(host) || isLate ? nil : "its kernel has never refused anything"
