@@ -31,6 +31,7 @@ struct ConsistencyCheck {
     VirtualMACCheck(draft: draft, diagnostics: diagnostics).check()
     checkLease()
     VRRPCheck(draft: draft, diagnostics: diagnostics).check()
+    AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
     let nodes = draft.nodes.map { node in
@@ -206,7 +207,8 @@ struct ConsistencyCheck {
   private func checkInterfaces(of node: DraftNode) {
     guard !node.interfaces.isEmpty else { return }
     let renamed = Set(node.interfaces.map(\.name.value))
-    let others = Set(draft.groups.flatMap(\.virtualAddresses).map(\.value.interface)).subtracting(renamed)
+    let spoken: [String] = draft.groups.compactMap { $0.vrrp?.value.interface?.value }
+    let others = Set(draft.groups.flatMap(\.virtualAddresses).map(\.value.interface) + spoken).subtracting(renamed)
     var owners = Dictionary(uniqueKeysWithValues: others.map { ($0, $0) })
     for interface in node.interfaces {
       let other = owners.updateValue(interface.name.value, forKey: interface.own)

@@ -77,6 +77,8 @@ struct DraftGroup {
   var virtualAddresses: [Located<VirtualAddress>]
   /// Those whose interface may be without a carrier.
   var untracked: Set<VirtualAddress>
+  /// Those that VRRP's advertisements leave out.
+  var unadvertised: [Located<VirtualAddress>] = []
   /// What each address says of the route to its network, where it says something.
   var prefixRoutes: [VirtualAddress: Bool] = [:]
   var routes: [Located<VirtualRoute>] = []

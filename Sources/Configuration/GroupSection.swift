@@ -28,6 +28,7 @@ extension Reader where Value == DraftGroup {
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
         untracked: Set(addresses?.filter { !$0.isTracked }.map(\.address.value) ?? []),
+        unadvertised: addresses?.filter { !$0.isAdvertised }.map(\.address) ?? [],
         prefixRoutes: Dictionary(
           addresses?.compactMap { address in address.hasPrefixRoute.map { (address.address.value, $0) } } ?? [],
           uniquingKeysWith: { $1 }
@@ -118,6 +119,8 @@ private struct DraftAddress {
   var isTracked = true
   /// Whether its network is reached through its interface; nil when the file does not say so.
   var hasPrefixRoute: Bool?
+  /// Whether VRRP's advertisements name it.
+  var isAdvertised: Bool = true
 }
 
 extension Reader where Value == [DraftAddress] {
@@ -140,6 +143,7 @@ extension Reader where Value == DraftAddress {
       let own = map.optional("interface", .interface)
       let isTracked = map.optional("track", .bool) ?? true
       let hasPrefixRoute = map.optional("prefix-route", .bool)
+      let isAdvertised: Bool = map.optional("advertise", .bool) ?? true
       let text = Reader<Written>.scalar("a virtual address", example: "192.0.2.10/24", Written.init)
       let written = map.required("address", text.located, example: "address: 192.0.2.10/24")
       guard let written else { return nil }
@@ -156,7 +160,9 @@ extension Reader where Value == DraftAddress {
       }
       return written.value.on(own ?? interface, Located(value: map.subject, position: written.position))
         .map { Located(value: $0, position: map.position) }
-        .map { DraftAddress(address: $0, isTracked: isTracked, hasPrefixRoute: hasPrefixRoute) }
+        .map {
+          DraftAddress(address: $0, isTracked: isTracked, hasPrefixRoute: hasPrefixRoute, isAdvertised: isAdvertised)
+        }
     }
     let short = Reader<Written>.scalar("a virtual address", Written.init)
     return Reader { node, subject in

@@ -26,6 +26,7 @@ struct HostAdvice {
       for route in group.routes where route.value.device.map({ check($0, at: route.position) }) ?? true {
         adviseOnRouter(of: route, in: group)
       }
+      if let interface = group.vrrp?.value.interface { _ = check(interface.value, at: interface.position) }
       if let announcement = group.announcement {
         for interface in announcement.value.interfaces { _ = check(interface, at: announcement.position) }
       }

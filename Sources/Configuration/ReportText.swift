@@ -184,7 +184,9 @@ extension ConfigurationReport.Group {
 extension RouterSettings {
   /// What VRRP makes of a group.
   fileprivate var lines: [String] {
-    let others = peers.isEmpty ? "all routers of the link" : "\(peers.map { "\($0)" }.joined(separator: ", "))"
+    let all: String = multicastGroup.map { "all routers in \($0)" } ?? "all routers of the link"
+    let place: String = interface.map { " on \($0)" } ?? ""
+    let others: String = (peers.isEmpty ? all : peers.map { "\($0)" }.joined(separator: ", ")) + place
     return [
       "  elects    by VRRP version \(version.rawValue) as virtual router \(number), among \(others)",
       "            no answer for \((interval * 2).readable) to \((interval * 4).readable) when the master's host dies, "

@@ -16,6 +16,9 @@ extension DraftGroup {
     router.password = vrrp?.value.password.map { Password($0.value) }
     router.peers = vrrp?.value.peers ?? []
     router.checksum = vrrp?.value.checksum ?? router.checksum
+    router.interface = vrrp?.value.interface?.value
+    router.multicastGroup = vrrp?.value.multicastGroup?.value
+    router.unadvertised = unadvertised.map(\.value.address)
     return router
   }
 }
@@ -46,11 +49,12 @@ struct VRRPCheck {
         if group.virtualRouter == nil { reportMissingNumber(group) }
         continue
       }
-      let place = RouterPlace(interface: first.interface, family: first.address.family, number: number.value)
+      let interface: String = router.interface ?? first.interface
+      let place = RouterPlace(interface: interface, family: first.address.family, number: number.value)
       if let other = owners.updateValue(group.name.value, forKey: place) {
         diagnostics.error(
           at: number.position,
-          "virtual router \(number.value) on \(first.interface) is also that of group \(quoted(other))",
+          "virtual router \(number.value) on \(interface) is also that of group \(quoted(other))",
           "give each group a number of its own"
         )
       }
@@ -128,12 +132,14 @@ struct VRRPCheck {
   /// An advertisement has to fit into one packet.
   private func checkCount(_ group: DraftGroup, _ family: IPAddress.Family) {
     let most = family == .v4 ? 255 : 88
-    let count = group.virtualAddresses.count { $0.value.address.family == family }
+    let count =
+      group.virtualAddresses.count { $0.value.address.family == family }
+      - group.unadvertised.count { $0.value.address.family == family }
     guard count > most else { return }
     diagnostics.error(
       at: group.name.position,
       "an advertisement has room for \(most) addresses, and the group has \(count)",
-      "make two groups of it, each with its own `virtual-router`"
+      "write `advertise: false` for some, or make two groups of it, each with its own `virtual-router`"
     )
   }
 }

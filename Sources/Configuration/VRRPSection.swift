@@ -19,6 +19,8 @@ struct DraftVRRP {
   var password: Located<String>?
   var peers: [IPAddress] = []
   var checksum: ChecksumRule?
+  var interface: Located<String>?
+  var multicastGroup: Located<IPAddress>?
 }
 
 extension Reader where Value == ElectionProtocol {
@@ -45,10 +47,10 @@ extension Reader where Value == DraftVRRP {
         }
         return version
       }
-      let checksum = Reader<ChecksumRule>.scalar("`pseudo-header` or `message`") { (text) throws(UnreadableText) in
+      let checksum = Reader<ChecksumRule>.scalar("a kind of checksum") { (text) throws(UnreadableText) in
         guard let rule = ChecksumRule(rawValue: text) else {
           throw UnreadableText(
-            "expected `pseudo-header` or `message`, found \(quoted(text))",
+            "expected `pseudo-header`, `message` or `multicast-header`, found \(quoted(text))",
             "keepalived and FRR want a `pseudo-header`, most routers of other makers the `message` alone"
           )
         }
@@ -65,7 +67,9 @@ extension Reader where Value == DraftVRRP {
           "peers",
           .list(of: address, "address", plural: "addresses", count: 1...64, complete: true)
         ) ?? [],
-        checksum: map.optional("checksum", checksum)
+        checksum: map.optional("checksum", checksum),
+        interface: map.located("interface", .interface),
+        multicastGroup: map.located("multicast-group", address)
       )
     }
   }

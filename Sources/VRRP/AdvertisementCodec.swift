@@ -42,7 +42,8 @@ extension Advertisement {
     for address in addresses { message += address.bytes }
     if version == .v2 { message += password?.bytes ?? Array(repeating: 0, count: Password.length) }
     let isPlain = version == .v2 || source.family == .v4 && rule == .message
-    let checksum = Checksum.of(message, between: isPlain ? nil : (source, destination))
+    let covered: IPAddress = source.family == .v4 && rule == .multicastHeader ? Self.group(of: .v4) : destination
+    let checksum = Checksum.of(message, between: isPlain ? nil : (source, covered))
     (message[6], message[7]) = (UInt8(checksum >> 8), UInt8(truncatingIfNeeded: checksum))
     return message
   }

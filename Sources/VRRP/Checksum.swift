@@ -10,6 +10,8 @@ package enum ChecksumRule: String, Hashable, Codable, Sendable, CaseIterable {
   case pseudoHeader = "pseudo-header"
   /// The message alone, as RFC 9568 and most routers want it.
   case message
+  /// The message and a pseudo-header with 224.0.0.18 whatever the destination is, as keepalived up to 1.3.6 wants it.
+  case multicastHeader = "multicast-header"
 }
 
 /// The internet checksum (RFC 1071) of some bytes.

@@ -14,6 +14,12 @@ package struct RouterSettings: Hashable, Codable, Sendable {
   /// The other routers, where they are told one by one and not as a group.
   package var peers: [IPAddress] = []
   package var checksum = ChecksumRule.pseudoHeader
+  /// Where advertisements are sent and heard; nil for the interface of the first address.
+  package var interface: String?
+  /// Where they are sent to without `peers`; nil for the group of the standard.
+  package var multicastGroup: IPAddress?
+  /// Addresses that move along, and that advertisements leave out.
+  package var unadvertised: [IPAddress] = []
 
   package init(number: UInt8) { self.number = number }
 
@@ -41,6 +47,20 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     guard version == .v2 else { return nil }
     guard advertisement.password == password else { return .password }
     return advertisement.interval == interval ? nil : .interval(advertisement.interval)
+  }
+
+  /// Which of a host's addresses on the interface it sends from.
+  ///
+  /// - Parameters:
+  ///   - addresses: Those of the router's family that do not move.
+  ///   - preferred: Those that the host has as a node.
+  package func source(among addresses: [IPAddress], preferred: [IPAddress]) -> IPAddress? {
+    // The other routers send to the address by which `peers` knows this one, and may take no other for its sender.
+    let listed: [IPAddress] = addresses.filter(peers.contains)
+    let isLinkLocal: Bool = peers.allSatisfy(\.isLinkLocal)
+    let usable: [IPAddress] =
+      listed.isEmpty ? addresses.filter { $0.family == .v4 || $0.isLinkLocal == isLinkLocal } : listed
+    return usable.first(where: preferred.contains) ?? usable.first
   }
 
   /// The times of this version that an interval may have.

@@ -19,6 +19,8 @@ final class RouterSocket {
     let own: IPAddress
     /// Whether the routers are told one by one.
     let isUnicast: Bool
+    /// The multicast group of the routers, unless they are.
+    let group: IPAddress
   }
 
   /// What came in, without its IP header.
@@ -81,8 +83,10 @@ final class RouterSocket {
     setSocketOption(socket, level: level, IP_MULTICAST_LOOP, to: 0)
     // Bound to an address, it would not hear what is sent to the group.
     if place.isUnicast { return try SocketName(place.own).use(socket, bind) }
+    // Else it hears every group that another socket has joined, where a stranger may have the same number.
+    setSocketOption(socket, level: level, IP_MULTICAST_ALL, to: 0)
     var request = ip_mreqn()
-    request.imr_multiaddr.s_addr = UInt32(truncatingIfNeeded: Advertisement.group(of: .v4).number).bigEndian
+    request.imr_multiaddr.s_addr = UInt32(truncatingIfNeeded: place.group.number).bigEndian
     request.imr_address.s_addr = UInt32(truncatingIfNeeded: place.own.number).bigEndian
     request.imr_ifindex = place.index
     let size = socklen_t(MemoryLayout<ip_mreqn>.size)
@@ -98,9 +102,10 @@ final class RouterSocket {
     setSocketOption(socket, level: level, IPV6_MULTICAST_IF, to: place.index)
     try SocketName(place.own, interface: place.index).use(socket, bind)
     guard !place.isUnicast else { return }
+    setSocketOption(socket, level: level, IPV6_MULTICAST_ALL, to: 0)
     hopLimitFilter.attach(to: socket)
     var request = ipv6_mreq()
-    withUnsafeMutableBytes(of: &request.ipv6mr_multiaddr) { $0.copyBytes(from: Advertisement.group(of: .v6).bytes) }
+    withUnsafeMutableBytes(of: &request.ipv6mr_multiaddr) { $0.copyBytes(from: place.group.bytes) }
     request.ipv6mr_interface = UInt32(place.index)
     guard setsockopt(socket, level, IPV6_JOIN_GROUP, &request, socklen_t(MemoryLayout<ipv6_mreq>.size)) == 0 else {
       throw .current
@@ -174,7 +179,7 @@ extension RouterSocket.Place {
   /// What was read, without its IP header; nil unless it came from this link.
   fileprivate func packet(in bytes: [UInt8], from sender: UnsafePointer<sockaddr>) -> RouterSocket.Packet? {
     guard own.family == .v6 else { return packetV4(bytes) }
-    let destination = isUnicast ? own : Advertisement.group(of: .v6)
+    let destination = isUnicast ? own : group
     return IPAddress(sender).map { RouterSocket.Packet(message: bytes, source: $0, destination: destination) }
   }
 

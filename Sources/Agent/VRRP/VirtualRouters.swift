@@ -24,7 +24,7 @@ final class VirtualRouters {
     var destinations: [IPAddress] {
       guard let place else { return [] }
       let others = settings.peers.filter { $0 != place.own }
-      return others.isEmpty ? [Advertisement.group(of: place.own.family)] : others
+      return others.isEmpty ? [place.group] : others
     }
   }
 
@@ -58,7 +58,7 @@ final class VirtualRouters {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
     virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
-    let names = Set(settings.groups.compactMap { $0.virtualAddresses.first?.interface })
+    let names = Set(settings.groups.compactMap(\.vrrpInterface))
     indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
     // A group that is gone stays for now: it may still have to say that this host stops.
     for group in settings.groups {
@@ -117,21 +117,26 @@ final class VirtualRouters {
     }
   }
 
-  /// The interface of the first address, and the host's own address there: the one that it has as a node, else the first one that
-  /// does not move.
+  /// The interface of a group's advertisements, and the host's own address there.
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
     _ settings: Settings,
     _ here: [InterfaceAddress]
   ) -> RouterSocket.Place? {
-    guard let first = group.virtualAddresses.first else { return nil }
-    let (family, isUnicast) = (first.address.family, !router.peers.isEmpty)
-    let candidates = here.filter { $0.interface == first.interface && $0.address.family == family }.map(\.address)
-      .filter { family == .v4 || isUnicast != $0.isLinkLocal }
-    let own = candidates.first(where: settings.node.boundAddresses.contains) ?? candidates.first
-    guard let own, let index = indices[first.interface], index != 0 else { return nil }
-    return RouterSocket.Place(interface: first.interface, index: Int32(index), own: own, isUnicast: isUnicast)
+    guard let family = group.virtualAddresses.first?.address.family, let interface = group.vrrpInterface else {
+      return nil
+    }
+    let candidates = here.filter { $0.interface == interface && $0.address.family == family }.map(\.address)
+    let own = router.source(among: candidates, preferred: settings.node.boundAddresses)
+    guard let own, let index = indices[interface], index != 0 else { return nil }
+    return RouterSocket.Place(
+      interface: interface,
+      index: Int32(index),
+      own: own,
+      isUnicast: !router.peers.isEmpty,
+      group: router.multicastGroup ?? Advertisement.group(of: family)
+    )
   }
 
   private func open(_ place: RouterSocket.Place) -> RouterSocket? {

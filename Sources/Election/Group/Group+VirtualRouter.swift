@@ -113,13 +113,13 @@ extension Group {
   }
 
   private func advertise(_ priority: Int, _ outbox: inout Outbox) {
-    guard let router = router?.settings, let family = settings.virtualAddresses.first?.address.family else { return }
+    guard let router = router?.settings else { return }
     let advertisement = Advertisement(
       version: router.version,
       router: router.number,
       priority: UInt8(clamping: priority),
       interval: router.interval,
-      addresses: settings.virtualAddresses.map(\.address).filter { $0.family == family },
+      addresses: settings.advertisedAddresses,
       password: router.password
     )
     outbox.effects.append(.advertise(group: id, advertisement))

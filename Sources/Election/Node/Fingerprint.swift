@@ -58,7 +58,15 @@ extension RouterSettings {
   /// One text for each of its settings.
   fileprivate var canonical: [String] {
     let password = password.map { "\($0.bytes)" } ?? ""
-    return ["\(number)", "\(version)", DurationText.format(interval), password, "\(peers)", checksum.rawValue]
+    // Settings that 0.1.0 lacks count only where they are used, so that its files keep their fingerprints.
+    let later: [String?] = [
+      interface.map { "interface \($0)" }, multicastGroup.map { "multicast-group \($0)" },
+      unadvertised.isEmpty ? nil : "unadvertised \(unadvertised)",
+    ]
+    let first: [String] = [
+      "\(number)", "\(version)", DurationText.format(interval), password, "\(peers)", checksum.rawValue,
+    ]
+    return first + later.compactMap(\.self)
   }
 }
 

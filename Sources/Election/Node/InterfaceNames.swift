@@ -2,6 +2,7 @@
 // says what its host calls them.
 
 import Health
+import VRRP
 import Vocabulary
 
 extension NodeSettings {
@@ -19,6 +20,7 @@ extension GroupSettings {
     group.routes = routes.map { $0.renamingInterface(name) }
     group.rules = rules.map { $0.renamingInterface(name) }
     group.announcement.interfaces = announcement.interfaces.map(name)
+    group.vrrp?.interface = vrrp?.interface.map(name)
     group.probes = probes.map { $0.renamingInterface(name) }
     for (index, service) in services.enumerated() {
       for (position, server) in service.servers.enumerated() {

@@ -1,0 +1,15 @@
+// Where a group speaks VRRP, and which addresses it names there.
+
+import VRRP
+import Vocabulary
+
+extension GroupSettings {
+  /// The interface of its advertisements; nil without VRRP.
+  package var vrrpInterface: String? { vrrp.flatMap { $0.interface ?? virtualAddresses.first?.interface } }
+
+  /// The addresses in its advertisements: those of the first one's family, unless they are left out.
+  package var advertisedAddresses: [IPAddress] {
+    guard let vrrp, let family = virtualAddresses.first?.address.family else { return [] }
+    return virtualAddresses.map(\.address).filter { $0.family == family && !vrrp.unadvertised.contains($0) }
+  }
+}
