@@ -19,7 +19,8 @@ struct ClusterBuilder {
     cluster.carrierDelay = files.compactMap(\.carrierDelay).max()
     cluster.isRealtime = files.contains(where: \.isRealtime)
     if !options.keepsVRRP { cluster.interval = interval(files.flatMap(\.instances)) }
-    for bundle in options.keepsVRRP ? Bundle.apart(on: hosts) : Bundle.all(on: hosts) {
+    if options.keepsVRRP { refuseSyncGroups(files) }
+    for bundle in Bundle.all(on: hosts, isApart: options.keepsVRRP) {
       var group = GroupBuilder(bundle: bundle, hosts: hosts)
       group.build(shim: options.shim)
       if options.keepsVRRP { group.keepVRRP() }
@@ -37,6 +38,22 @@ struct ClusterBuilder {
   private func interval(_ instances: [Instance]) -> Duration? {
     let chosen = instances.map(\.advertInterval).filter { $0 != .seconds(1) }
     return chosen.min().map { min(max($0, .milliseconds(5)), .seconds(60)) }
+  }
+
+  /// A group speaks as one virtual router. As several groups, the members would end up on different hosts.
+  private mutating func refuseSyncGroups(_ files: [HostFile]) {
+    for file in files {
+      for group in file.syncGroups where file.instances.count(where: { group.members.contains($0.name) }) > 1 {
+        findings.append(
+          Finding(
+            .mistake,
+            at: group.place,
+            "the sync group \(quoted(group.name)) moves several virtual routers together, which Baton cannot do by VRRP",
+            advice: Advertising.Obstacle.allAtOnce + "; its members, checks and scripts become one group then"
+          )
+        )
+      }
+    }
   }
 
   /// Where hosts call the group's interface differently.

@@ -56,6 +56,7 @@ struct ClusterFile: Hashable {
     /// Nil for that of the group.
     var interface: String?
     var isTracked = true
+    var isAdvertised: Bool = true
   }
 
   struct Priority: Hashable {

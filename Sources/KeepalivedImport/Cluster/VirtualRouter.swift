@@ -63,20 +63,19 @@ struct Bundle {
     return !others.isEmpty && others.allSatisfy(\.keepsOthersMaster) ? "because of `nopreempt`" : nil
   }
 
-  /// Each router by itself, as VRRP moves it.
-  static func apart(on hosts: [Host]) -> [Bundle] { VirtualRouter.all(on: hosts).map { Bundle(routers: [$0]) } }
-
-  static func all(on hosts: [Host]) -> [Bundle] {
-    var bundles = apart(on: hosts)
+  /// - Parameter isApart: Whether each router stays by itself, as VRRP moves it. Only a sync group of one counts then.
+  static func all(on hosts: [Host], isApart: Bool) -> [Bundle] {
+    var bundles = VirtualRouter.all(on: hosts).map { Bundle(routers: [$0]) }
     for (number, host) in hosts.enumerated() {
       for group in host.file?.syncGroups ?? [] {
         let members = bundles.indices.filter { index in
           bundles[index].instances(on: number).contains { group.members.contains($0.name) }
         }
+        if isApart, members.count > 1 { continue }
         merge(members, in: &bundles, by: number, group)
       }
     }
-    mergeTwins(in: &bundles)
+    if !isApart { mergeTwins(in: &bundles) }
     return bundles
   }
 

@@ -48,7 +48,6 @@ extension HostFile {
       case "router_id", "lvs_id": routerID = statement.value
       case "script_user": scriptUser = statement.value
       case "enable_script_security": isStrictAboutPrograms = true
-      case "vrrp_version", "version": version = statement.value.flatMap { Int($0) }
       case "default_interface": defaultInterface = statement.value
       case "lvs_sync_daemon": syncInterface = statement.value
       case "vrrp_startup_delay", "vrrp_delay_after_boot":
@@ -60,7 +59,7 @@ extension HostFile {
       case "max_auto_priority": isRealtime = isRealtime || (Int(statement.value ?? "99") ?? 0) > 0
       case "vrrp_priority": isRealtime = isRealtime || (Int(statement.value ?? "") ?? 0) < 0
       case "vrrp_rt_priority", "vrrp_no_swap": isRealtime = true
-      default: break
+      default: packets.read(statement, in: .globalDefinitions)
       }
     }
     outer.add(reader.findings)

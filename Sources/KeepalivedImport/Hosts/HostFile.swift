@@ -14,8 +14,8 @@ struct HostFile {
   var isStrictAboutPrograms = false
   var defaultInterface: String?
   var isRealtime = false
-  /// The version of VRRP where an instance names none.
-  var version: Int?
+  /// What holds for the advertisements of an instance that does not say it.
+  var packets: PacketWords = PacketWords()
   var startupDelay: Duration?
   var carrierDelay: Duration?
   var announcement = Announcement()
@@ -51,8 +51,7 @@ struct Instance {
   var routerNumber: Int?
   var priority = 100
   var advertInterval: Duration = .seconds(1)
-  var version: Int?
-  var password: String?
+  var packets: PacketWords = PacketWords()
   var addresses: [Address] = []
   var routes: [VirtualRoute] = []
   var rules: [VirtualRule] = []
@@ -82,6 +81,8 @@ struct Instance {
     var prefixLength: Int?
     var interface: String?
     var isTracked = true
+    /// Whether keepalived names it in its advertisements.
+    var isAdvertised: Bool = true
     let place: Place
   }
 

@@ -7,13 +7,13 @@ extension Instance {
     self.init(name: block.value ?? "", place: block.place)
     var reader = BlockReader(.instance)
     reader.read(block.body) { reader, statement in
+      packets.read(statement, in: .instance)
       switch statement.name {
       case "state": startsAsMaster = statement.value?.uppercased() == "MASTER"
       case "interface": interface = statement.value
       case "virtual_router_id": routerNumber = reader.number(statement, in: 1...255)
       case "priority": priority = reader.number(statement, in: 1...255) ?? priority
       case "advert_int": advertInterval = reader.seconds(statement) ?? advertInterval
-      case "version", "vrrp_version": version = statement.value.flatMap { Int($0) }
       case "nopreempt": saysNoPreempt = true
       case "preempt": saysNoPreempt = false
       case "preempt_delay": preemptDelay = reader.seconds(statement)
@@ -23,7 +23,7 @@ extension Instance {
       case "dont_track_primary": isTracked = false
       case "lvs_sync_daemon_interface": syncInterface = statement.value
       case "virtual_ipaddress", "virtual_ipaddress_excluded":
-        addresses += statement.body.flatMap { Address.all(in: $0, &reader) }
+        readAddresses(statement, &reader)
       case "virtual_routes": routes += statement.body.compactMap { RoutingLine.route($0, &reader) }
       case "virtual_rules": rules += statement.body.compactMap { RoutingLine.rule($0, &reader) }
       case "use_vmac": readVirtualMAC(statement, &reader)
@@ -37,6 +37,16 @@ extension Instance {
     }
     outer.add(reader.findings)
     noteOddities(&outer)
+  }
+
+  private mutating func readAddresses(_ block: Statement, _ reader: inout BlockReader) {
+    for line in block.body {
+      for (position, found) in Address.all(in: line, &reader).enumerated() {
+        var address: Address = found
+        address.isAdvertised = position == 0 && block.name == "virtual_ipaddress"
+        addresses.append(address)
+      }
+    }
   }
 
   private mutating func readPeers(_ block: Statement, _ reader: inout BlockReader) {
@@ -67,9 +77,8 @@ extension Instance {
   private mutating func readAuthentication(_ block: Statement, _ outer: inout BlockReader) {
     var reader = BlockReader(.authentication)
     reader.read(block.body) { reader, statement in
-      guard statement.name == "auth_pass", let password = statement.value else { return }
-      self.password = password
-      guard password.utf8.count > 8 else { return }
+      packets.read(statement, in: .authentication)
+      guard statement.name == "auth_pass", let password = statement.value, password.utf8.count > 8 else { return }
       reader.add(.warning, statement, "only the first 8 bytes of the password ever counted; Baton's key is made anew")
     }
     outer.add(reader.findings)

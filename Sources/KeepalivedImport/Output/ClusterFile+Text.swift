@@ -90,7 +90,9 @@ extension ClusterFile.Group {
 extension ClusterFile.Address {
   fileprivate var value: Value {
     let text = "\(address)/\(prefixLength)" + (interface.map { " on " + $0 } ?? "")
-    return isTracked ? .text(text) : .mapping([Setting("address", .text(text)), Setting("track", .text("false"))])
+    let keys: [String] = (isTracked ? [] : ["track"]) + (isAdvertised ? [] : ["advertise"])
+    guard !keys.isEmpty else { return .text(text) }
+    return .mapping([Setting("address", .text(text))] + keys.map { Setting($0, .text("false")) })
   }
 }
 

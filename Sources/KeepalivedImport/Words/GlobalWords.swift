@@ -6,6 +6,8 @@ extension KnownWords {
     advice: "put them into the network's own configuration (netplan, ifupdown, NetworkManager)"
   )
 
+  static let packets: Fate = .dropped("it is about VRRP's packets, which Baton does not send")
+
   static let mail = Fate.lost("Baton sends no mail; `hooks` can, and so can alerts on `baton metrics`")
 
   /// The example of the distributions has all of this, and no `smtp_alert`.
@@ -69,7 +71,7 @@ extension KnownWords {
     (.dropped("an interface may come and go at any time"), ["dynamic_interfaces"]),
     (.dropped("Baton closes the addresses of a backup by a gate of its own"), filters),
     (
-      .dropped("it is about VRRP's packets, which Baton does not send"),
+      packets,
       [
         "vrrp_version", "version", "vrrp_strict", "vrrp_skip_check_adv_addr", "vrrp_check_unicast_src",
         "vrrp_mcast_group4",

@@ -27,7 +27,7 @@ extension KnownWords {
       ]
     ),
     (
-      .dropped("it is about VRRP's packets, which Baton does not send"),
+      packets,
       [
         "version", "vrrp_version", "native_ipv6", "skip_check_adv_addr", "strict_mode", "check_unicast_src",
         "unicast_ttl",
