@@ -32,6 +32,8 @@ package struct Release: Hashable, Codable, Sendable {
 
 /// What a node hears of its claims.
 package enum ArbiterNews: Hashable, Codable, Sendable {
+  /// What follows comes from this store; and whether no endpoint is known to belong to another one.
+  case store(StoreIdentity, isUnanimous: Bool)
   /// All that was granted under this lease counts for so long, from when that was asked for; no longer at all when that is zero.
   case lease(UInt64, since: Instant, for: Duration)
   /// The node has the arbiter's vote, and is to be master in this term or a later one.

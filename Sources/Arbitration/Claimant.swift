@@ -97,6 +97,13 @@ package struct Claimant: Hashable, Sendable {
     for (group, news) in told where news.claim != claims[group]?.number { told[group] = nil }
   }
 
+  /// Forgets all that the store has said, and what it was asked: another one has taken its place.
+  package mutating func startOver() {
+    var fresh = Claimant(identity)
+    (fresh.claims, fresh.lastNumber) = (claims, lastNumber)
+    self = fresh
+  }
+
   /// Takes what came of a request.
   package mutating func take(_ answer: StoreAnswer, to number: UInt64, at now: Instant) {
     guard let task = underWay.removeValue(forKey: number) else { return }
@@ -320,7 +327,7 @@ extension ArbiterNews {
   /// The number of the claim that it is about.
   fileprivate var claim: UInt64? {
     switch self {
-    case .lease: nil
+    case .store, .lease: nil
     case .granted(_, let claim, _, _), .withheld(_, let claim, _): claim
     }
   }

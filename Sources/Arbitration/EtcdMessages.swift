@@ -46,7 +46,8 @@ extension StoreRequest {
       for case (let field, .number(let value)) in fields where field == 2 || field == 3 {
         if field == 2 { id = value } else { seconds = value }
       }
-      return id == 0 ? nil : .lease(id, for: .seconds(Int64(clamping: min(seconds, 1 << 31))))
+      // For a lease that is over etcd says 0, and its gRPC proxy says -1.
+      return id == 0 ? nil : .lease(id, for: .seconds(min(max(Int64(bitPattern: seconds), 0), 1 << 31)))
     case .read(_, ifWritable: false): return .entries(Self.entries(inRange: fields))
     case .read: return .entries(Self.entries(inOperations: fields))
     case .change:
@@ -83,6 +84,16 @@ extension StoreRequest {
       for case (3, .number(let revision)) in ProtobufMessage.fields(of: header) ?? [] {
         return Int64(bitPattern: revision)
       }
+    }
+    return nil
+  }
+}
+
+extension StoreAnswer {
+  /// The cluster id in the header of any answer; nil when it has none.
+  package static func etcdCluster(in content: ArraySlice<UInt8>) -> UInt64? {
+    for case (1, .bytes(let header)) in ProtobufMessage.fields(of: content) ?? [] {
+      for case (1, .number(let cluster)) in ProtobufMessage.fields(of: header) ?? [] { return cluster }
     }
     return nil
   }

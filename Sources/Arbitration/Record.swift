@@ -2,6 +2,7 @@
 //
 //     PREFIX/web/master   alpha 5f3c9a0b1d2e3f40 12 7     node, incarnation, number and term of its claim; goes with its lease
 //     PREFIX/web/term     7                               the highest term that was ever claimed; stays
+//     PREFIX/.id          9be04c7d21a6f358                tells this store from others; stays
 //     PREFIX/@alpha       5f3c9a0b1d2e3f40 alpha beta     the agent of a node, and the nodes that it counts; goes with its lease
 
 /// Who has the arbiter's vote for a group.

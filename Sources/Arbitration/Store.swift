@@ -14,6 +14,8 @@ package enum StoreRequest: Hashable, Sendable {
 }
 
 extension StoreRequest {
+  package var isRenewal: Bool { if case .renew = self { true } else { false } }
+
   /// Whether a store that refuses to be written refuses it.
   package var triesToWrite: Bool {
     switch self {

@@ -7,7 +7,7 @@ import Probes
 import Vocabulary
 
 enum EtcdAnswers {
-  /// The first byte chooses the portions in which the answers to two calls arrive. Promises that each call ends exactly
+  /// The first byte chooses the portions in which the answers to three calls arrive. Promises that each call ends exactly
   /// once, that the portions make no difference to the messages that come back, and that a fault fits into a line.
   static func feed(stream bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     guard let first = bytes.first else { return false }
@@ -23,10 +23,12 @@ enum EtcdAnswers {
     portion: Int
   ) throws(BrokenPromise) -> [ArraySlice<UInt8>?] {
     let connection = EtcdConnection(to: Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 2379), nil)
-    let requests: [StoreRequest] = [.begin(.seconds(2)), .read(prefix: prefix)]
+    let requests: [StoreRequest] = [.begin(.seconds(2)), .read(prefix: prefix), .renew(lease: 1)]
     var results: [[Result<ArraySlice<UInt8>, EtcdFault>]] = requests.map { _ in [] }
     for (index, request) in requests.enumerated() {
-      connection.call(request.etcdMethod, request.etcdMessage.frame) { results[index].append($0) }
+      connection.call(request.etcdMethod, request.etcdMessage.frame, isStream: request.isRenewal) {
+        results[index].append($0)
+      }
     }
     let channel = try EmbeddedChannel.connected(connection.configure)
     channel.receive(stream, portion: portion)
@@ -56,6 +58,7 @@ enum EtcdAnswers {
         let order = open.removeFirst()
         let call = ProtobufMessage.fields(of: order.request.etcdMessage.bytes[...])
         try promise(call != nil, "\(order.request) is written as no message")
+        _ = StoreAnswer.etcdCluster(in: rest.prefix(length))
         claimant.take(order.request.etcdAnswer(rest.prefix(length)) ?? .failed, to: order.number, at: now)
       }
       rest = rest.dropFirst(length)
@@ -65,6 +68,7 @@ enum EtcdAnswers {
       try promise(open.count <= 64, "\(open.count) calls are open")
       for item in news {
         switch item {
+        case .store: break
         case .lease(let id, let since, let span):
           try promise(id != 0 && since <= now && span >= .zero, "\(item) is no lease")
           leases.insert(id)

@@ -142,6 +142,7 @@ package func text(of event: Event) -> String {
   case .reconfigured: "the configuration changed"
   case .configurationsDisagree(let disagreement, let node):
     "\(disagreement.group): \(node) has \(disagreement.addresses) in another group"
+  case .arbiterDisputed(let dispute): dispute?.description ?? "the arbiter counts again"
   case .defect(let text): "defect: \(text)"
   }
 }

@@ -5,7 +5,7 @@ import Vocabulary
 
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
 enum BlockType: UInt8, CaseIterable {
-  /// What the sender reports on one group. In a heartbeat, as often as needed; all others are in a group.
+  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` are in a group.
   case group = 1
   /// The phase of a handover.
   case handover = 2
@@ -23,6 +23,8 @@ enum BlockType: UInt8, CaseIterable {
   case lacking = 8
   /// When `master` or `before-promote` last ended on the sender.
   case hook = 9
+  /// The etcd cluster whose votes the sender counts. In a heartbeat.
+  case arbiter = 10
 }
 
 extension ByteWriter {
@@ -122,6 +124,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
+    case .arbiter: break
     case .handover:
       guard let peer = read(UInt32.self), let phase = read(UInt8.self).flatMap(HandoverPhase.init(rawValue:)),
         let cause = read(UInt8.self), phase != .none

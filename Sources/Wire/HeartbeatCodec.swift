@@ -75,6 +75,11 @@ package struct HeartbeatCodec: Sendable {
     writer.write(heartbeat.version.patch)
     writer.write(heartbeat.loss)
     for record in heartbeat.groups { writer.write(record) }
+    guard let arbiter = heartbeat.arbiter else { return }
+    writer.writeBlock(BlockType.arbiter.rawValue) { value in
+      value.write(arbiter.cluster)
+      value.write(arbiter.mark)
+    }
   }
 
   // MARK: Decoding
@@ -151,6 +156,10 @@ package struct HeartbeatCodec: Sendable {
     heartbeat.groups.reserveCapacity(reader.remaining / GroupRecord.leastSize)
     while !reader.isAtEnd {
       guard var block = reader.readBlock() else { return nil }
+      if block.type == BlockType.arbiter.rawValue {
+        guard let cluster = block.value.read(UInt64.self), let mark = block.value.read(UInt64.self) else { return nil }
+        heartbeat.arbiter = StoreIdentity(cluster: cluster, mark: mark)
+      }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }
       heartbeat.groups.append(record)

@@ -75,7 +75,8 @@ private func event(after event: Event) -> Event? {
   case .late: .stoodStill(.seconds(1), seenBy: "beta")
   case .stoodStill: .leaseLost(.expired)
   case .leaseLost: .damped(losses: 2, for: .seconds(1))
-  case .damped: .reconfigured
+  case .damped: .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1)))
+  case .arbiterDisputed: .reconfigured
   case .reconfigured:
     .configurationsDisagree(Disagreement(group: "web", node: 1, address: IPAddress(v4: 0xc000_020a)), node: "beta")
   case .configurationsDisagree: .defect("web does not settle")
@@ -90,6 +91,7 @@ private let otherLevels: [Event] = [
   .probeSeen(group: "web", probe: "http", by: "beta", verdict: .timeout),
   .linkChanged(interface: "eth0", isUp: false),
   .addressBarred(group: "web", virtual, nil),
+  .arbiterDisputed(nil),
 ]
 
 private let hostEvents: [HostEvent] = [
@@ -131,6 +133,8 @@ private let hostEvents: [HostEvent] = [
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .withHost)),
   .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
   .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: nil)),
+  .strayEndpoints("the etcd endpoints are of different clusters"),
+  .strayEndpoints(nil),
   .clockSet(by: .seconds(1)),
   .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
 ]

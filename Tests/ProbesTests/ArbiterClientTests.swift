@@ -40,7 +40,18 @@ extension ProbeTests {
 
       /// The first news that is about a claim.
       func answer() async -> ArbiterNews? {
-        await news.first { if case .lease = $0 { false } else { true } }
+        await news.first { item in
+          switch item {
+          case .store, .lease: false
+          case .granted, .withheld: true
+          }
+        }
+      }
+
+      /// The next cluster that it names.
+      func store() async -> StoreIdentity? {
+        for await case .store(let store, _) in news { return store }
+        return nil
       }
 
       /// The first trouble with this in its words.
@@ -84,6 +95,52 @@ extension ProbeTests {
       // The first trouble is the one that is made here.
       kill(server.pid, SIGSTOP)
       #expect(await alpha.states.first { $0.fault != nil }?.fault == "no answer within 500 ms")
+    }
+
+    @Test(.timeLimit(.minutes(1))) func `two clusters with the same cluster id are told apart`() async throws {
+      let one = try await RealServer.etcd()
+      let other = try await RealServer.etcd()
+      let alpha = Client(EtcdSettings(endpoints: [one.endpoint, other.endpoint]))
+      let warning = await alpha.states.first { $0.strayEndpoints != nil }?.strayEndpoints
+      #expect(warning?.contains("different clusters") == true)
+      let first = await Client(EtcdSettings(endpoints: [one.endpoint]), node: "beta", incarnation: 2).store()
+      let second = await Client(EtcdSettings(endpoints: [other.endpoint]), node: "beta", incarnation: 2).store()
+      #expect(first?.cluster == second?.cluster && first != second)
+    }
+
+    @Test(.timeLimit(.minutes(1))) func `an etcd that was rebuilt is named before it grants anything`() async throws {
+      let server = try await RealServer.etcd()
+      let alpha = Client(EtcdSettings(endpoints: [server.endpoint]))
+      let old = await alpha.store()
+      alpha.claim(1)
+      #expect(await alpha.answer() != nil)
+      server.end(by: SIGKILL)
+      try #require(run(["rm", "-r", server.directory["data"]]) == 0)
+      try server.launch()
+      let new = await alpha.store()
+      #expect(new != nil && new != old)
+      guard case .granted? = await alpha.answer() else { return #expect(Bool(false), "not granted") }
+    }
+
+    @Test(.timeLimit(.minutes(1))) func `a lease is kept alive through the gRPC proxy`() async throws {
+      let server = try await RealServer.etcd()
+      let proxy = try await RealServer { directory, endpoint in
+        [
+          "etcd", "grpc-proxy", "start", "--endpoints", "\(server.endpoint)", "--listen-addr", "\(endpoint)",
+          "--data-dir", directory["data"],
+        ]
+      }
+      try proxy.launch()
+      try await proxy.isReady(for: tcpProbe(proxy.endpoint))
+      let alpha = Client(EtcdSettings(endpoints: [proxy.endpoint]))
+      var leases: [UInt64] = []
+      for await case .lease(let id, _, let span) in alpha.news {
+        #expect(span > .zero)
+        leases.append(id)
+        if leases.count == 7 { break }
+      }
+      #expect(Set(leases).count == 1)
+      withExtendedLifetime((server, proxy, alpha)) {}
     }
 
     @Test(.timeLimit(.minutes(2))) func `certificates and rights are told apart`() async throws {

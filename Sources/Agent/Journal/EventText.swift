@@ -35,6 +35,7 @@ extension Event {
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
     case .probeWeighs: .info
+    case .arbiterDisputed(let dispute): dispute == nil ? .info : .warning
     case .linkChanged(_, let isUp): isUp ? .info : .warning
     case .addressBarred(_, _, let bar): bar == nil ? .info : .warning
     }
@@ -51,6 +52,7 @@ extension Event {
       .probeSeen(let group, _, _, _), .probeWeighs(let group, _, _), .termRefused(let group, _, _):
       group
     case .configurationsDisagree(let disagreement, _): disagreement.group
+    case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
       .stoodStill, .leaseLost, .damped, .reconfigured, .defect:
       nil
@@ -76,6 +78,7 @@ extension Event {
     case .late, .stoodStill: "late"
     case .leaseLost: "lease"
     case .damped: "lapse"
+    case .arbiterDisputed: "arbiter"
     case .reconfigured, .configurationsDisagree: "configuration"
     case .defect: "defect"
     }
@@ -131,6 +134,7 @@ extension Event {
     case .damped(let losses, let time):
       "the lease was lost \(losses) times in a row: no group is asked for before the agent has been in time for "
         + time.readable
+    case .arbiterDisputed(let dispute): dispute?.description ?? "etcd's vote counts again"
     case .reconfigured: "a new configuration is in force"
     case .configurationsDisagree(let disagreement, let node):
       "\(disagreement.group): \(node) has \(disagreement.addresses) in a group of another name; until the configurations "
@@ -189,6 +193,7 @@ extension Event {
     case .leaseLost(.refused(let cause)): ["cause": cause]
     case .damped(let losses, let time):
       ["times": "\(losses)", "provingMilliseconds": "\(time.nanoseconds / 1_000_000)"]
+    case .arbiterDisputed(let dispute): dispute.map { ["node": $0.node] } ?? [:]
     case .reconfigured: [:]
     case .configurationsDisagree(let disagreement, let node):
       ["node": node, "address": "\(disagreement.address)", "count": "\(disagreement.count)"]

@@ -30,6 +30,8 @@ enum HostEvent: Sendable {
   case service(ServiceEvent)
   /// The arbiter outside of the cluster does not answer, or does again.
   case arbiter(ArbiterState)
+  /// Some of the arbiter's endpoints belong to another cluster, or none does any more.
+  case strayEndpoints(String?)
   /// A probe could not ask, because this host had run out of something.
   case shortage(String)
 
@@ -59,6 +61,7 @@ enum HostEvent: Sendable {
     case .ownAddress(_, nil), .heartbeats(_, _, .ended): .info
     case .arbiter(let arbiter): arbiter.fault == nil ? .info : .warning
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
+    case .strayEndpoints(nil): .info
     case .recorded, .routing(.accepted): .info
     case .service(let event): event.level
     default: .warning
@@ -69,6 +72,7 @@ enum HostEvent: Sendable {
     switch self {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
     case .service(let event): event.name.group
+    case .strayEndpoints: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
       nil
@@ -89,7 +93,7 @@ enum HostEvent: Sendable {
     case .ownAddress, .heartbeats: "path"
     case .routing: "routes"
     case .service(let event): event.kind
-    case .arbiter: "arbiter"
+    case .arbiter, .strayEndpoints: "arbiter"
     case .shortage: "shortage"
     case .started: "start"
     case .clockSet: "clock"
@@ -118,6 +122,7 @@ enum HostEvent: Sendable {
     case .service(let event): event.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
+    case .strayEndpoints(let text): text ?? "the etcd endpoints are of one cluster again"
     case .shortage(let cause):
       "a probe could not ask its service, of which nothing is known now: \(cause)"
         + (cause.hasPrefix("EMFILE") ? "; raise LimitNOFILE= of the service" : "")
@@ -151,6 +156,7 @@ enum HostEvent: Sendable {
     case .service(let event): event.fields
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }
+    case .strayEndpoints(let text): text.map { ["cause": $0] } ?? [:]
     case .shortage(let cause): ["cause": cause]
     case .started(let version, nil): ["version": version]
     case .started(let version, let former?):

@@ -76,6 +76,7 @@ final class ArbiterService: Sendable {
       return state.arbiter
     }
     if (former?.fault == nil) != (new.fault == nil) { note(.arbiter(new)) }
+    if former?.strayEndpoints != new.strayEndpoints { note(.strayEndpoints(new.strayEndpoints)) }
   }
 }
 

@@ -68,7 +68,7 @@ extension Snapshot {
       answer: .notAsked,
       endpoint: arbiter?.endpoint,
       latencyMicroseconds: arbiter?.latency.map { $0.nanoseconds / 1000 },
-      problem: arbiter?.fault
+      problem: arbiter?.fault ?? node.arbiterDispute?.description
     )
     switch answer {
     case .notAsked: break
@@ -85,6 +85,11 @@ extension Snapshot {
   private func missingVotes(_ missing: [String], with loss: ArbiterLoss) -> [String] {
     let words = missing.isEmpty ? nil : abstention(of: missing)
     guard let fault = arbiter?.fault else {
+      if let dispute = node.arbiterDispute {
+        return [
+          words.map { "no majority: \($0), and \(dispute)" } ?? "if a node fails now, nobody may answer: \(dispute)"
+        ]
+      }
       return words.map { ["\($0), and the arbiter decides; if that fails as well, nobody may answer"] } ?? slowArbiter
     }
     let span = arbiter?.failsSince.map { node.time - $0 } ?? .zero
@@ -92,6 +97,8 @@ extension Snapshot {
     if let words { return ["no majority: \(words), and \(problem)"] }
     return [loss == .drop ? "no majority: \(problem)" : "if a node fails now, nobody may answer: \(problem)"]
   }
+
+  private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
 
   /// That the arbiter is about to fail, or too slow: a master whose peer has died must have its word before its mandate is over.
   private var slowArbiter: [String] {
@@ -136,7 +143,7 @@ extension Snapshot {
     }
     let count = settings.nodes.count
     let missing = silent + unaware
-    if let loss = settings.arbiter?.onLoss { return missingVotes(missing, with: loss) }
+    if let loss = settings.arbiter?.onLoss { return missingVotes(missing, with: loss) + strayEndpoints }
     guard !missing.isEmpty else { return [] }
     let words = abstention(of: missing)
     let (rest, spare) = (count - missing.count, count - missing.count - settings.majority)

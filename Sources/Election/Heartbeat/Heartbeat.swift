@@ -41,6 +41,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var fingerprint: UInt64
   /// What the sender says about its groups; those not listed are unchanged.
   package var groups: [GroupRecord]
+  /// The etcd cluster whose votes the sender counts; nil when it names none.
+  package var arbiter: StoreIdentity?
 
   package init(
     cluster: UInt64,

@@ -12,9 +12,13 @@ extension Heartbeat {
   package static let safeSize = 576 - 28
   /// The bytes of a heartbeat without records: the header and the MAC.
   package static let emptySize = 100 + 32
+  /// The bytes of the block that names the arbiter.
+  static let arbiterSize: Int = 3 + 16
 
   /// The bytes of its datagram.
-  package var encodedSize: Int { groups.reduce(Self.emptySize) { $0 + $1.encodedSize } }
+  package var encodedSize: Int {
+    groups.reduce(Self.emptySize + (arbiter == nil ? 0 : Self.arbiterSize)) { $0 + $1.encodedSize }
+  }
 
   /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of nothing. A record
   /// that is too long by itself goes alone.

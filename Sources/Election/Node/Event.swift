@@ -65,6 +65,8 @@ package enum Event: Hashable, Sendable {
   case damped(losses: Int, for: Duration)
   /// Another node's configuration has addresses of a group in a group of another name.
   case configurationsDisagree(Disagreement, node: String)
+  /// Another node may be using another etcd cluster, or none may any more.
+  case arbiterDisputed(ArbiterDispute?)
   /// A new configuration is in force.
   case reconfigured
   /// Something happened that must not: a defect of Baton.

@@ -93,7 +93,7 @@ extension Node {
       guard sessions[index].isAlive else { return }
       let fitting = groups.indices.prefix(Heartbeat.longest / GroupRecord.leastSize)
       let records = records(on: fitting, to: index, at: turn.now)
-      guard let part = Heartbeat.parts(of: records).first else { return }
+      guard let part = Heartbeat.parts(of: records, upTo: Heartbeat.longest - arbiterSize).first else { return }
       let nonce = generator.nonce()
       let failure = sessions[index].paths[path].challengeFailure
       sessions[index].paths[path].size.ask(nonce, failure: failure, at: turn.now)
@@ -111,7 +111,7 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard !schedule.isMute else { return }
-    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit)
+    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - arbiterSize)
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
       // One answer will do for all parts.
@@ -134,10 +134,14 @@ extension Node {
     if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
     if census.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
+    heartbeat.arbiter = arbiterStore?.identity
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
+
+  /// The bytes that naming the arbiter takes from each heartbeat.
+  private var arbiterSize: Int { arbiterStore == nil ? 0 : Heartbeat.arbiterSize }
 
   /// What every heartbeat of this node says.
   var blankHeartbeat: Heartbeat {

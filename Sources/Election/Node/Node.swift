@@ -53,6 +53,9 @@ package struct Node: Hashable, Codable, Sendable {
   var polling = Polling()
   var arbiterLease: ArbiterLease?
   var claims: [Claim] = []
+  var arbiterStore: ArbiterStore?
+  /// What the journal was told last.
+  var notedDispute: ArbiterDispute?
   /// Whether the agent is to end.
   var departure = Departure.none
   /// Heartbeats that were authentic and yet not for us, or not fresh.
@@ -167,6 +170,7 @@ package struct Node: Hashable, Codable, Sendable {
     speakOnceClean(at: now)
     speakWhileReading(&turn, using: &generator)
     if !lease.isRunning { lengthenLease(&turn, using: &generator) }
+    settleDispute(&turn)
     reportChanges(&turn)
     settleLease(&turn)
     agreeOnVoters(&turn)

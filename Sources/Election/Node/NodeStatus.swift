@@ -24,6 +24,8 @@ package struct NodeStatus: Sendable {
   package let groups: [GroupStatus]
   /// What the nodes' configurations disagree about.
   package let disagreements: [Disagreement]
+  /// Why the arbiter's vote does not stand in for a node's; nil when it does.
+  package let arbiterDispute: ArbiterDispute?
 
   /// The session with a node, by its position; nil for this one.
   package func session(with node: Int) -> PeerSession? { sessions.first { $0.node == node } }
@@ -77,7 +79,8 @@ extension Node {
       rejected: rejected,
       sessions: sessions,
       groups: groups.map { $0.status(context) },
-      disagreements: agreement.disagreements
+      disagreements: agreement.disagreements,
+      arbiterDispute: arbiterDispute
     )
   }
 

@@ -95,7 +95,7 @@ extension Group {
     case .withheld(_, let claim, let holder) where arbiterVote?.claim == claim:
       arbiterVote?.lease = nil
       arbiterVote?.holder = holder
-    case .lease, .granted, .withheld: break
+    case .store, .lease, .granted, .withheld: break
     }
   }
 }
@@ -104,6 +104,7 @@ extension Node {
   /// Takes what the arbiter has said.
   mutating func arbiterAnswered(_ news: ArbiterNews, _ turn: inout Turn) {
     switch news {
+    case .store(let identity, let isUnanimous): useArbiter(identity, isUnanimous: isUnanimous, at: turn.now)
     case .lease(let id, let since, let span):
       // A group that found too little of it left waits for this, and for nothing else.
       let wasAway = arbiterLease.map { $0.ends <= turn.now + Group.arbiterMargin } ?? true

@@ -43,6 +43,8 @@ package struct Ballot: Hashable, Sendable {
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?
+  /// Whether there is one, even if it has no vote now.
+  let hasArbiter: Bool
 }
 
 /// A promise: of all that may want a group, this node has it.

@@ -35,8 +35,9 @@ extension Node {
       answered: answered,
       leaseEnds: leaseEnds,
       mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
-      arbiterVotes: settings.arbiterVotes,
-      arbiterLease: arbiterLease
+      arbiterVotes: arbiterVotes,
+      arbiterLease: arbiterLease,
+      hasArbiter: settings.arbiter != nil
     )
   }
 
@@ -74,8 +75,8 @@ extension Node {
   func grantedByNodes(_ group: Group) -> Instant? { grantedByNodes(group.support(of: settings.here), hearers) }
 
   /// It counts from when the last voter that is needed heard this node.
-  private func grantedByNodes(_ support: Support, _ hearers: [Hearer]) -> Instant? {
-    var missing = settings.majority - (support.nodes.contains(settings.here) ? 1 : 0)
+  private func grantedByNodes(_ support: Support, _ hearers: [Hearer], needed: Int? = nil) -> Instant? {
+    var missing = (needed ?? settings.majority) - (support.nodes.contains(settings.here) ? 1 : 0)
     for hearer in hearers where support.nodes.contains(hearer.node) {
       missing -= 1
       if missing == 0 { return hearer.heardUs + timing.heldLease }
@@ -86,6 +87,9 @@ extension Node {
   /// Until when the arbiter and one node let this one have a group; nil when they do not.
   private func arbitratedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
     guard let end = support.arbitratedUntil(arbiterLease) else { return nil }
+    guard arbiterDispute == nil else {
+      return grantedByNodes(support, hearers, needed: settings.nodes.count).map { min($0, end) }
+    }
     if support.nodes.contains(settings.here) { return end }
     // One that has just begun has no vote of its own.
     let other = hearers.first { support.nodes.contains($0.node) }

@@ -59,7 +59,7 @@ extension Group {
       others: peers.indices.filter { $0 != context.here }.map { node in
         .init(node: node, answer: answer(of: node, ballot, context))
       },
-      arbiter: ballot.arbiterVotes > 0 ? arbiterAnswer(ballot.arbiterLease, context) : nil
+      arbiter: ballot.hasArbiter ? arbiterAnswer(ballot.arbiterLease, context) : nil
     )
   }
 

@@ -8,6 +8,8 @@ package struct PeerReport: Hashable, Codable, Sendable {
   package let version: Version
   /// The fingerprint of its configuration.
   package let fingerprint: UInt64
+  /// The etcd cluster whose votes it counts; nil when it names none.
+  let arbiter: StoreIdentity?
   /// Since when the peer has said that it does not hear us; nil while it does.
   package let deafSince: Instant?
   /// When it said all this, in nanoseconds of its own clock.
@@ -19,6 +21,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
     flags = hearsUs ? heartbeat.flags : heartbeat.flags.subtracting(.hearsReceiver)
     version = heartbeat.version
     fingerprint = heartbeat.fingerprint
+    arbiter = heartbeat.arbiter
     deafSince = hearsUs ? nil : former?.deafSince ?? now
     writtenAt = heartbeat.sentAt
   }

@@ -19,6 +19,8 @@ package struct ArbiterState: Codable, Hashable, Sendable {
   package var failsSince: Instant?
   /// What is not wrong yet, and will be.
   package var warning: String?
+  /// Which endpoints belong to another cluster than the one that is asked; nil when none does.
+  package var strayEndpoints: String?
 
   package init(endpoint: String, latency: Duration? = nil, fault: String? = nil) {
     (self.endpoint, self.latency, self.fault) = (endpoint, latency, fault)
@@ -41,6 +43,7 @@ final class ArbiterThread: Sendable {
     loop.execute { [client] in
       client.value = ArbiterClient(identity, settings, on: loop, report: report, state: state)
       client.value?.goOn()
+      client.value?.surveyEndpoints()
     }
   }
 
@@ -62,7 +65,14 @@ final class ArbiterClient {
   private let loop: any EventLoop
   private let report: ([ArbiterNews]) -> Void
   private let reportState: (ArbiterState) -> Void
-  private var connection: EtcdConnection?
+  private let prefix: String
+  private var session: EtcdSession?
+  private var renewedAt: Instant?
+  private var survey: EndpointSurvey
+  /// The sessions by which the endpoints are surveyed, by their positions.
+  private var surveyors: [Int: EtcdSession] = [:]
+  private var surveyTimer: Scheduled<Void>?
+  private var toldStore: ArbiterNews?
   private var member = 0
   private var state: ArbiterState
   private var reportedAt: Instant?
@@ -77,12 +87,18 @@ final class ArbiterClient {
     state reportState: @escaping (ArbiterState) -> Void
   ) {
     claimant = Claimant(identity)
+    prefix = identity.prefix
+    survey = EndpointSurvey(span: settings.span)
     (self.settings, self.loop, self.report, self.reportState) = (settings, loop, report, reportState)
     state = ArbiterState(endpoint: "\(settings.endpoints[0])")
   }
 
   /// How long an answer may take: there is time for another member then before a lease is over.
   private var patience: TimeAmount { TimeAmount(settings.span / 4) }
+  /// How long etcd's gRPC proxy may hold a renewal: it passes them on twice a second.
+  private static let proxyDelay: Duration = .milliseconds(600)
+  /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a turn.
+  private static let renewalGap: Duration = .milliseconds(50)
 
   func claim(_ claims: [Claim]) {
     claimant.claim(claims)
@@ -92,7 +108,9 @@ final class ArbiterClient {
   func stop() {
     isStopped = true
     timer?.cancel()
-    connection?.close(because: EtcdFault(text: "given up"))
+    surveyTimer?.cancel()
+    session?.close(because: EtcdFault(text: "given up"))
+    for surveyor in surveyors.values { surveyor.close(because: EtcdFault(text: "given up")) }
   }
 
   /// Asks what is to be asked now.
@@ -108,49 +126,136 @@ final class ArbiterClient {
   }
 
   private func ask(_ order: Claimant.Order) {
-    let connection = usableConnection
-    let start = BootClock.now
-    var isAnswered = false
-    let end = loop.assumeIsolated().scheduleTask(in: patience) { [weak self] in
-      // Whatever else was asked on this connection is as lost.
-      guard let self, !isAnswered, !isStopped else { return }
-      fail(connection, EtcdFault(text: "no answer within \(Duration(patience).readable)"))
+    guard order.request.isRenewal, let renewedAt, BootClock.now - renewedAt < Self.renewalGap else {
+      return send(order)
     }
-    connection.call(order.request.etcdMethod, order.request.etcdMessage.frame) { [weak self] result in
-      isAnswered = true
-      end.cancel()
+    loop.assumeIsolated().scheduleTask(in: TimeAmount(Self.renewalGap)) { [weak self] in self?.send(order) }
+  }
+
+  private func send(_ order: Claimant.Order) {
+    guard !isStopped else { return }
+    let session: EtcdSession = usableSession
+    let start: Instant = BootClock.now
+    let timers: [Scheduled<Void>] = limitTime(of: order.request, on: session)
+    session.ask(order.request) { [weak self] result in
+      for timer in timers { timer.cancel() }
       guard let self, !isStopped else { return }
-      let now = BootClock.now
-      switch result.flatMap({ content in
-        order.request.etcdAnswer(content).map { .success($0) } ?? .failure(EtcdFault(text: "an answer that is none"))
-      }) {
+      let now: Instant = BootClock.now
+      switch result {
       case .success(let answer):
-        state.warning = connection.warning
-        // A lease is renewed also by an etcd that refuses all else.
-        note(latency: now - start, fault: order.request.triesToWrite ? nil : state.fault)
+        if session === self.session, let store = session.store { survey.note(store, at: member, now: now) }
+        if order.request.isRenewal { renewedAt = now }
+        state.warning = session.warning
+        // A lease is renewed also by an etcd that refuses all else, and no takeover waits for that.
+        note(
+          latency: order.request.isRenewal ? nil : now - start,
+          fault: order.request.triesToWrite ? nil : state.fault
+        )
         claimant.take(answer, to: order.number, at: now)
       case .failure(let fault):
         note(latency: nil, fault: fault.text)
         claimant.take(.failed, to: order.number, at: now)
         // Another member may be better.
-        if !fault.isRefusal { fail(connection, fault) }
+        if !fault.isRefusal { fail(session, fault) }
       }
       goOn()
     }
   }
 
-  private var usableConnection: EtcdConnection {
-    if let connection, connection.isUsable { return connection }
-    let new = EtcdConnection(to: settings.endpoints[member], settings.tls)
-    connection = new
-    new.open(on: loop, timeout: patience)
+  /// Gives a session up, with all that was asked of it, unless the timers are cancelled by an answer. A renewal gets more time from an
+  /// endpoint that answers something else meanwhile.
+  private func limitTime(of request: StoreRequest, on session: EtcdSession) -> [Scheduled<Void>] {
+    var isAlive: Bool = false
+    let fault = EtcdFault(text: "no answer within \(Duration(patience).readable)")
+    let end: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: patience) { [weak self] in
+      if !isAlive { self?.fail(session, fault) }
+    }
+    guard request.isRenewal else { return [end] }
+    let check: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: TimeAmount(settings.span / 8)) {
+      session.identify { result in
+        if case .success = result { isAlive = true }
+      }
+    }
+    let longest: Duration = settings.span / 4 + Self.proxyDelay
+    let last: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: TimeAmount(longest)) { [weak self] in
+      self?.fail(session, EtcdFault(text: "the lease was not renewed within \(longest.readable)"))
+    }
+    return [end, check, last]
+  }
+
+  private var usableSession: EtcdSession {
+    if let session, session.isUsable { return session }
+    let new: EtcdSession = connect(to: member)
+    session = new
+    new.begin { [weak self] store in self?.objection(to: store) }
     return new
   }
 
+  private func connect(to index: Int) -> EtcdSession {
+    EtcdSession(to: settings.endpoints[index], settings.tls, prefix: prefix, on: loop, timeout: patience)
+  }
+
+  // MARK: Which cluster
+
+  /// Why the member that is asked may not be; nil when it may.
+  private func objection(to store: StoreIdentity) -> EtcdFault? {
+    let former: StoreIdentity? = survey.chosen
+    let isAdmitted: Bool = survey.admit(store, at: member, now: BootClock.now)
+    if former != nil, survey.chosen != former { claimant.startOver() }
+    tellSurvey()
+    return isAdmitted ? nil : EtcdFault(text: "\(settings.endpoints[member]) belongs to another etcd cluster")
+  }
+
+  /// Asks every endpoint which cluster it belongs to, now and again: a stray one would else be found only when it is needed.
+  func surveyEndpoints() {
+    guard !isStopped else { return }
+    for index in settings.endpoints.indices {
+      let surveyor: EtcdSession = surveyors[index].flatMap { $0.isUsable ? $0 : nil } ?? connect(to: index)
+      surveyors[index] = surveyor
+      let end: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: .seconds(2)) {
+        surveyor.close(because: EtcdFault(text: "no answer"))
+      }
+      surveyor.identify { [weak self] result in
+        end.cancel()
+        if case .success(let store) = result { self?.found(store, at: index) }
+      }
+    }
+    surveyTimer = loop.assumeIsolated().scheduleTask(in: .seconds(3)) { [weak self] in self?.surveyEndpoints() }
+  }
+
+  private func found(_ store: StoreIdentity, at index: Int) {
+    guard !isStopped else { return }
+    survey.note(store, at: index, now: BootClock.now)
+    if index == member, let session, let known = session.store, known != store {
+      fail(session, EtcdFault(text: "the endpoint answers for another etcd cluster than before"))
+    }
+    tellSurvey()
+  }
+
+  /// Tells the node and people what has changed about the clusters behind the endpoints.
+  private func tellSurvey() {
+    guard let chosen = survey.chosen else { return }
+    let news: ArbiterNews = .store(chosen, isUnanimous: survey.isUnanimous)
+    if news != toldStore { report([news]) }
+    toldStore = news
+    let strays: [String] = survey.found.filter { $0.value != chosen }
+      .map { "\(settings.endpoints[$0.key]) last answered for \($0.value)" }.sorted()
+    let text: String? =
+      strays.isEmpty
+      ? nil
+      : "the etcd endpoints are of different clusters: this host uses \(chosen), but \(strays.joined(separator: " and ")); "
+        + "list members of one cluster only, and reload"
+    guard text != state.strayEndpoints else { return }
+    state.strayEndpoints = text
+    reportState(state)
+  }
+
+  // MARK: Trouble
+
   /// Gives a connection up, and goes to the next member.
-  private func fail(_ failed: EtcdConnection, _ fault: EtcdFault) {
-    guard failed === connection else { return }
-    connection = nil
+  private func fail(_ failed: EtcdSession, _ fault: EtcdFault) {
+    guard failed === session, !isStopped else { return }
+    session = nil
     member = (member + 1) % settings.endpoints.count
     note(latency: nil, fault: fault.text)
     state.endpoint = "\(settings.endpoints[member])"

@@ -30,6 +30,7 @@ package final class EtcdConnection: ChannelInboundHandler {
 
   private struct Call {
     let completion: Completion
+    let isStream: Bool
     var answer: [UInt8] = []
     var fault: EtcdFault?
   }
@@ -39,11 +40,13 @@ package final class EtcdConnection: ChannelInboundHandler {
   private var tls: TLSLayer?
   private var channel: (any Channel)?
   private var isReady = false
-  private var isOver = false
+  /// Why it is over; nil while it is not.
+  private var ending: EtcdFault?
+  private var isOver: Bool { ending != nil }
   private var lastStream = -1
   private var calls: [Int: Call] = [:]
   /// What is to be called as soon as there is a connection.
-  private var waiting: [(method: String, message: [UInt8], completion: Completion)] = []
+  private var waiting: [(method: String, message: [UInt8], isStream: Bool, completion: Completion)] = []
   private var lastError: (any Error)?
 
   package init(to endpoint: Endpoint, _ settings: TLSSettings?) {
@@ -77,16 +80,19 @@ package final class EtcdConnection: ChannelInboundHandler {
   }
 
   /// Calls a method; `completion` gets the message that comes back.
-  package func call(_ method: String, _ message: [UInt8], _ completion: @escaping Completion) {
-    guard !isOver else { return completion(.failure(EtcdFault(text: "the connection is over"))) }
-    guard let channel, isReady else { return waiting.append((method, message, completion)) }
+  ///
+  /// - Parameter isStream: Whether the method takes any number of messages. This side then stays open until the answer is there: etcd's
+  ///   gRPC proxy drops what it has not answered when the client closes.
+  package func call(_ method: String, _ message: [UInt8], isStream: Bool = false, _ completion: @escaping Completion) {
+    if let ending { return completion(.failure(ending)) }
+    guard let channel, isReady else { return waiting.append((method, message, isStream, completion)) }
     lastStream += 2
-    calls[lastStream] = Call(completion: completion)
+    calls[lastStream] = Call(completion: completion, isStream: isStream)
     let id = HTTP2StreamID(lastStream)
     let headers = HPACKHeaders.grpc(method, at: settings?.serverName ?? "\(target)", overTLS: tls != nil)
     let head = HTTP2Frame(streamID: id, payload: .headers(.init(headers: headers)))
     channel.pipeline.syncOperations.write(NIOAny(head), promise: nil)
-    let data = HTTP2Frame.FramePayload.Data(data: .byteBuffer(ByteBuffer(bytes: message)), endStream: true)
+    let data = HTTP2Frame.FramePayload.Data(data: .byteBuffer(ByteBuffer(bytes: message)), endStream: !isStream)
     channel.pipeline.syncOperations.writeAndFlush(NIOAny(HTTP2Frame(streamID: id, payload: .data(data))), promise: nil)
   }
 
@@ -116,7 +122,7 @@ package final class EtcdConnection: ChannelInboundHandler {
     isReady = true
     let calls = waiting
     waiting = []
-    for (method, message, completion) in calls { call(method, message, completion) }
+    for (method, message, isStream, completion) in calls { call(method, message, isStream: isStream, completion) }
   }
 
   package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -134,6 +140,7 @@ package final class EtcdConnection: ChannelInboundHandler {
         end(because: EtcdFault(text: "an answer without end"))
       }
       if data.endStream { finish(stream, .failure(EtcdFault(text: "an answer without a status"))) }
+      finishIfAnswered(stream, context)
     case .rstStream(let code): finish(stream, .failure(EtcdFault(text: "the server broke a call off: \(code)")))
     case .goAway: end(because: EtcdFault(text: "the server goes away"))
     case .priority, .settings, .pushPromise, .ping, .windowUpdate, .alternativeService, .origin: break
@@ -159,6 +166,19 @@ package final class EtcdConnection: ChannelInboundHandler {
     }
   }
 
+  /// Ends a stream whose answer is whole. Its status says nothing of that answer: the proxy calls every end a cancellation.
+  private func finishIfAnswered(_ stream: Int, _ context: ChannelHandlerContext) {
+    guard let call = calls[stream], call.isStream, call.fault == nil,
+      let content = try? ProtobufMessage.content(ofFrame: call.answer)
+    else { return }
+    let end = HTTP2Frame.FramePayload.Data(data: .byteBuffer(ByteBuffer()), endStream: true)
+    context.writeAndFlush(
+      wrapOutboundOut(HTTP2Frame(streamID: HTTP2StreamID(stream), payload: .data(end))),
+      promise: nil
+    )
+    finish(stream, .success(content))
+  }
+
   private func finish(_ stream: Int, _ result: Result<ArraySlice<UInt8>, EtcdFault>) {
     calls.removeValue(forKey: stream)?.completion(result)
   }
@@ -172,10 +192,10 @@ package final class EtcdConnection: ChannelInboundHandler {
 
   private func end(because error: any Error) {
     guard !isOver else { return }
-    isOver = true
+    let fault = fault(of: error)
+    ending = fault
     channel?.close(promise: nil)
     channel = nil
-    let fault = fault(of: error)
     let open = waiting.map(\.completion) + calls.values.map(\.completion)
     (waiting, calls) = ([], [:])
     for completion in open { completion(.failure(fault)) }

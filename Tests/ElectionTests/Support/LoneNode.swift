@@ -47,7 +47,7 @@ struct LoneNode {
   /// Hears a heartbeat of the second node, which answers the one that the node sends next.
   ///
   /// - Parameter fingerprint: That of its configuration, if it has another one.
-  mutating func hear(_ groups: [GroupRecord] = [], under fingerprint: UInt64? = nil) {
+  mutating func hear(_ groups: [GroupRecord] = [], under fingerprint: UInt64? = nil, arbiter: StoreIdentity? = nil) {
     let said = run(for: node.settings.interval)
     guard case .send(let heartbeat, _)? = said.last(where: \.isSending) else {
       Issue.record("the node sent no heartbeat that could be answered")
@@ -62,6 +62,7 @@ struct LoneNode {
     (answer.echo, answer.echoAge) = (heartbeat.sentAt, 0)
     (answer.flags, answer.groups) = (.hearsReceiver, groups)
     answer.fingerprint = fingerprint ?? answer.fingerprint
+    answer.arbiter = arbiter
     _ = handle(.heartbeat(answer))
   }
 }
