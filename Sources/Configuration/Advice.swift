@@ -23,6 +23,7 @@ struct Advice {
       let ranking = values.ranking(of: settings.nodes)
       adviseOnRanking(group, values, ranking)
       adviseOnWeights(group, values, ranking)
+      adviseOnVRRP(group)
       if let delay = group.preemptDelay, !group.preempt {
         diagnostics.warning(
           at: delay.position,

@@ -176,6 +176,9 @@ extension ConfigurationReport.Group {
       let text = command.arguments.joined(separator: " ")
       lines.append("  hook      \(hook.rawValue): \(text) as \(command.user), within \(command.timeout.readable)")
       if hook.isAwaited { lines.append("            \(hook.consequence)") }
+      if hook == .beforeRelease, settings.vrrp != nil {
+        lines.append("            nor does a router that preempts this host: VRRP does not ask first")
+      }
     }
     return lines
   }

@@ -110,11 +110,14 @@ package final class Announcer: Sendable {
     }
   }
 
-  private func send(_ frame: [UInt8], to target: Target) throws(Errno) {
+  private func send(_ frame: [UInt8], to target: Target) throws(Errno) { try transmit(frame, on: target.index) }
+
+  /// Sends an Ethernet frame on the interface with this index.
+  package func transmit(_ frame: [UInt8], on index: Int32) throws(Errno) {
     var address = sockaddr_ll()
     address.sll_family = UInt16(AF_PACKET)
     address.sll_protocol = (UInt16(frame[12]) << 8 | UInt16(frame[13])).bigEndian
-    address.sll_ifindex = target.index
+    address.sll_ifindex = index
     address.sll_halen = 6
     let sent = withUnsafeBytes(of: &address) {
       sendto(

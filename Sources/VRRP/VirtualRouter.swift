@@ -47,6 +47,8 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
 
   package var settings: RouterSettings
   package private(set) var state = State.idle
+  /// Whether any router has been heard since this one last began to listen.
+  package private(set) var hasHeard: Bool = false
 
   package init(_ settings: RouterSettings) { self.settings = settings }
 
@@ -54,6 +56,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
 
   /// Begins to listen, or begins anew: what was not heard until now is no evidence.
   package mutating func listen(at now: Instant) {
+    hasHeard = false
     var former: Backup?
     if case .backup(let backup) = state { former = backup }
     state = .backup(
@@ -110,6 +113,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     preempts: Bool,
     at now: Instant
   ) -> Meaning? {
+    hasHeard = true
     let (other, this) = (Int(advertisement.priority), priority)
     let followed = Backup(master: source, silentSince: now, interval: advertisement.interval)
     switch state {

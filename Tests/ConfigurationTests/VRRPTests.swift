@@ -69,6 +69,22 @@ private func `what does not go together is named`(lines: [String], message: Stri
   #expect(complaints(text).contains { $0.hasPrefix(message) }, "\(complaints(text))")
 }
 
+@Test(arguments: [
+  ("carrier-delay: 5s", "preempt: true", "tcp: 127.0.0.1:80", "other routers do not wait for `carrier-delay`"),
+  ("", "preempt: false", "tcp: 127.0.0.1:80, weight: -60", "with VRRP and `preempt: false`"),
+  ("", "preempt: true", "tcp: 127.0.0.1:80, peers: both", "`peers` has no effect"),
+])
+private func `what VRRP cannot honour is a warning`(top: String, line: String, probe: String, message: String) throws {
+  let text: String = "\(top)\n" + file("protocol: vrrp", "virtual-router: 1", line, "probes: { web: { \(probe) } }")
+  #expect(try parse(text).warnings.contains { $0.message.hasPrefix(message) }, "\(complaints(text))")
+}
+
+@Test func `a quorum for the whole cluster is said not to hold with VRRP`() throws {
+  let nodes: String = "{ alpha: { address: 192.0.2.11 }, b: { address: 192.0.2.12 }, c: { address: 192.0.2.13 } }"
+  let text: String = "safety: quorum\n" + file("protocol: vrrp", "virtual-router: 1", nodes: nodes)
+  #expect(try parse(text).warnings.contains { $0.message.hasPrefix("`safety: quorum` does not hold") })
+}
+
 @Test func `keys of VRRP without it are refused`() {
   let nodes = "{ alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 } }"
   for (line, key) in [("virtual-router: 51", "virtual-router"), ("vrrp: { version: 3 }", "vrrp")] {

@@ -36,6 +36,9 @@ struct VirtualRouterTests {
       switch effect {
       case .addAddresses: "add"
       case .removeAddresses: "remove"
+      case .runHook(_, _, let hook, _): hook.rawValue
+      case .cancelHook: "cancel"
+      case .notifyHook(_, let transition): "notify \(transition.to)"
       case .advertise(_, let advertisement): "say \(advertisement.priority)"
       default: nil
       }
@@ -197,6 +200,93 @@ struct VirtualRouterTests {
     _ = node.handle(.link(interface: "eth0", isUp: true))
     #expect(deeds(node.run(for: .milliseconds(3500))) == [])
     #expect(follow(200, for: 5, &node) == [])
+  }
+
+  @Test("A host that cannot speak VRRP is in fault, and listens anew when it can")
+  func unavailable() {
+    var node: LoneNode = started()
+    _ = node.run(for: .seconds(4))
+    #expect(deeds(node.handle(.routerFaults([Self.group: "no address"]))) == ["remove", "say 0"])
+    #expect(deeds(node.run(for: .seconds(60))) == [])
+    #expect(node.node.groups[0].reason == .ineligible(.vrrpUnavailable("no address")))
+    _ = node.handle(.routerFaults([:]))
+    #expect(deeds(node.run(for: .milliseconds(3500))) == [])
+    #expect(deeds(node.run(for: .milliseconds(200))) == ["add", "say 100"])
+  }
+
+  @Test("Without VRRP's link it serves nothing; without another one, only what no better router does")
+  func twoLinks() {
+    let second = VirtualAddress(address: IPAddress(v4: 0x0a01_0064), prefixLength: 24, interface: "eth1")
+    var node: LoneNode = started(Self.settings { $0.virtualAddresses.append(second) })
+    _ = node.run(for: .seconds(4))
+    #expect(deeds(node.handle(.link(interface: "eth1", isUp: false))) == ["remove", "say 0"])
+    #expect(follow(50, for: 10, &node) == [])
+    #expect(deeds(node.run(for: .seconds(4))).prefix(2) == ["add", "say 2"])
+    _ = node.handle(.link(interface: "eth1", isUp: true))
+    #expect(deeds(node.run(for: .seconds(1))) == ["say 100"])
+    _ = node.handle(.link(interface: "eth0", isUp: false))
+    #expect(deeds(node.run(for: .seconds(10))) == [])
+    #expect(state(node) == .fault)
+  }
+
+  @Test("An interface that is there for VRRP alone is tracked as well")
+  func ownInterface() {
+    var node: LoneNode = started(Self.settings { $0.vrrp?.interface = "eth1" })
+    _ = node.run(for: .seconds(4))
+    #expect(deeds(node.handle(.link(interface: "eth1", isUp: false))).first == "remove")
+    #expect(node.node.groups[0].reason == .ineligible(.linkDown(interface: "eth1")))
+  }
+
+  @Test("The startup delay holds for a lone node, also after a link's return, until a router is heard")
+  func startupDelay() {
+    var settings: Settings = Self.settings()
+    settings.startupDelay = .seconds(20)
+    var node: LoneNode = started(settings)
+    #expect(deeds(node.run(for: .milliseconds(23_500))) == [])
+    #expect(deeds(node.run(for: .milliseconds(200))) == ["add", "say 100"])
+    _ = hear(200, &node)
+    _ = node.handle(.link(interface: "eth0", isUp: false))
+    _ = node.handle(.link(interface: "eth0", isUp: true))
+    #expect(deeds(node.run(for: .seconds(10))) == [])
+    #expect(state(node) == .initial)
+    _ = hear(200, &node)
+    #expect(state(node) == .backup)
+  }
+
+  /// A master whose `before-release` may take 5 s.
+  private func masterWithHooks() -> LoneNode {
+    let command = HookCommand(arguments: ["/bin/true"], user: "nobody", timeout: .seconds(5))
+    var node: LoneNode = started(Self.settings { $0.hooks = [.beforeRelease: command, .master: command] })
+    _ = node.run(for: .seconds(4))
+    return node
+  }
+
+  @Test(
+    "A planned release waits for its hook, and the master advertises as before meanwhile",
+    arguments: [
+      Input.leave, .maintenance(on: true, until: nil), .handover(request: 1, group: WireID(name: "web"), to: nil),
+    ]
+  )
+  func beforeRelease(cause: Input) {
+    var node: LoneNode = masterWithHooks()
+    let effects: [Effect] = node.handle(cause)
+    #expect(deeds(effects) == ["before-release"])
+    #expect(deeds(node.run(for: .seconds(4))) == ["say 100", "say 100", "say 100", "say 100"])
+    for case .runHook(let group, let operation, _, _) in effects {
+      #expect(
+        deeds(node.handle(.hookFinished(group: group, operation: operation, refusal: nil))) == ["remove", "say 0"]
+      )
+    }
+  }
+
+  @Test("The hook is not waited for beyond its timeout, its reason, or a better master")
+  func beforeReleaseEnds() {
+    var node: LoneNode = masterWithHooks()
+    _ = node.handle(.maintenance(on: true, until: nil))
+    var (stays, outranked): (LoneNode, LoneNode) = (node, node)
+    #expect(deeds(stays.handle(.maintenance(on: false, until: nil))) == ["notify master", "cancel"])
+    #expect(hear(200, &outranked) == ["remove", "cancel"])
+    #expect(deeds(node.run(for: .milliseconds(5100))).suffix(3) == ["remove", "cancel", "say 0"])
   }
 
   @Test("A group that a reload removes is let go, and the others hear that this host stops")

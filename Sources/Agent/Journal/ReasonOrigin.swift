@@ -53,7 +53,7 @@ extension Ineligibility {
     switch self {
     case .notParticipating, .leaving, .maintenance: .people
     case .probePending, .probeFailing, .addressFailure, .selfDoubt, .promotionRefused: .software
-    case .ownAddressLost, .linkDown, .linkFading: .environment
+    case .ownAddressLost, .vrrpUnavailable, .linkDown, .linkFading: .environment
     case .addressBarred, .heldElsewhere: .unknown
     }
   }

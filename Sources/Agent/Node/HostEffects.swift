@@ -44,7 +44,7 @@ final class HostEffects: EffectHandler {
     self.didLeave = didLeave
     events = EventBatch { services.journal.note($0) }
     neighbours = Neighbours(kernel, services.journal)
-    routers = VirtualRouters(services.journal)
+    routers = VirtualRouters(kernel, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
   }
 

@@ -35,7 +35,7 @@ struct HostView: Sendable {
   mutating func configure(_ settings: Settings) {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
-    interfaces = Set(all.map(\.interface))
+    interfaces = Set(settings.groups.flatMap(\.watchedInterfaces))
     own = [:]
     for address in foreign.values { add(address) }
   }

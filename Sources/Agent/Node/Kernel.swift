@@ -286,6 +286,16 @@ final class Kernel: Sendable {
 
   // MARK: On the calling thread
 
+  /// Sends a frame that must not wait for the kernel's thread; why it did not leave this host, if it did not.
+  func transmit(_ frame: [UInt8], on index: Int32) -> Errno? {
+    do throws(Errno) {
+      try announcer.transmit(frame, on: index)
+      return nil
+    } catch {
+      return error
+    }
+  }
+
   /// The same before the end, and the services.
   func finish() {
     services.withLock { services in

@@ -93,6 +93,7 @@ final class LocalNode: DrivenNode {
       ownAddresses: host.network.own.faults,
       sending: host.sending.faults,
       missingRouting: host.network.missingRouting,
+      routerWarnings: host.routers.warnings,
       isRealtime: isRealtime,
       gate: host.lease.state,
       guardian: host.guardian.isAlive ? host.guardian.pid : nil,

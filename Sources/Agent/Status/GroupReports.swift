@@ -10,6 +10,7 @@ extension Snapshot {
   /// Reports on a group.
   func report(group: GroupStatus, _ probeChanges: [ProbeName: Timestamp]) -> GroupReport {
     let name = group.settings.name
+    let ofRouters: [String] = routerWarnings[WireID(name: name)] ?? []
     return GroupReport(
       name: name,
       state: GroupReport.State(group.state),
@@ -35,7 +36,7 @@ extension Snapshot {
       warnings: missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
         + group.claims.map { "address conflict: \($0)" }
         + RealServerCheck.problems(of: group.settings, in: settings, quiet: quietAddresses)
-        .map { "\($0): \(RealServerCheck.suggestion)" },
+        .map { "\($0): \(RealServerCheck.suggestion)" } + ofRouters,
       probes: group.health.probes.map { probe in
         report(probe, since: probeChanges[ProbeName(group: name, probe: probe.specification.name)])
       },

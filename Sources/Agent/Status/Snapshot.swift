@@ -22,6 +22,8 @@ struct Snapshot: Sendable {
   let sending: [SendingFaults.Route: SendingFaults.Fault]
   /// The routes and rules that should be here and are not.
   var missingRouting: [RoutingEntry: Errno] = [:]
+  /// What is wrong with the advertisements that groups have heard of late.
+  var routerWarnings: [WireID: [String]] = [:]
   let isRealtime: Bool
   let gate: HostLease.Gate
   /// The process that watches this one; nil while there is none.

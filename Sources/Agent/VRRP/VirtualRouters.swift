@@ -17,8 +17,24 @@ final class VirtualRouters {
     let place: RouterSocket.Place?
     /// What was advertised last.
     var latest: Advertisement?
-    /// What was refused and reported: each sender and cause once.
-    var reported: Set<String> = []
+    var warnings: RouterWarnings = RouterWarnings()
+    /// Why there is no place.
+    var lack: String = ""
+    /// The addresses that it advertises, and all of the group.
+    var advertised: Set<IPAddress> = []
+    var held: Set<IPAddress> = []
+    /// The group's virtual MAC addresses.
+    var virtualMAC: VirtualMAC?
+    var virtualInterfaces: [VirtualInterface] = []
+    /// When an advertisement last left this host, and why none does any more.
+    var sentAt: Instant?
+    var sendFailure: Errno?
+
+    /// The virtual MAC address that advertisements leave from. Unicast needs the kernel's routes and neighbours, and has none.
+    var origin: VirtualInterface? {
+      guard let place, !place.isUnicast, let address = virtualMAC?.address(for: place.own.family) else { return nil }
+      return virtualInterfaces.first { $0.parent == place.interface && $0.hardwareAddress == address }
+    }
 
     /// Whom it tells.
     var destinations: [IPAddress] {
@@ -34,10 +50,13 @@ final class VirtualRouters {
     var groups: [UInt8: [WireID]] = [:]
   }
 
+  private let kernel: Kernel
   private let journal: JournalService
   private var links: [RouterSocket.Place: Link] = [:]
-  /// Where no socket could be opened, which has been said; and the next attempt.
-  private var failed: Set<RouterSocket.Place> = []
+  /// Where no socket could be opened, and why, which has been said; and the next attempt.
+  private var failed: [RouterSocket.Place: String] = [:]
+  /// The faults that the node knows of.
+  private var toldFaults: [WireID: String] = [:]
   private var retry: Scheduled<Void>?
   private var routers: [WireID: Router] = [:]
   /// All virtual addresses, and the groups' interfaces; 0 for one that is missing.
@@ -45,7 +64,10 @@ final class VirtualRouters {
   private var indices: [String: UInt32] = [:]
   private var driver: NIOLoopBound<NodeDriver>?
 
-  init(_ journal: JournalService) { self.journal = journal }
+  init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
+
+  /// What is wrong with the advertisements that each group has heard of late.
+  var warnings: [WireID: [String]] { routers.mapValues { $0.warnings.current(at: BootClock.now) } }
 
   /// Begins to listen for a node.
   func listen(for driver: NodeDriver) {
@@ -58,7 +80,7 @@ final class VirtualRouters {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
     virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
-    let names = Set(settings.groups.compactMap(\.vrrpInterface))
+    let names: Set<String> = Set(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
     indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
     // A group that is gone stays for now: it may still have to say that this host stops.
     for group in settings.groups {
@@ -71,8 +93,21 @@ final class VirtualRouters {
       if routers[id]?.settings != router || routers[id]?.place != place {
         routers[id] = Router(settings: router, place: place)
       }
+      describe(group, as: id)
     }
     settleLinks()
+  }
+
+  /// Takes what may change while a router goes on.
+  private func describe(_ group: GroupSettings, as id: WireID) {
+    guard let first = group.virtualAddresses.first, let interface = group.vrrpInterface else { return }
+    let isLinkLocal: Bool = group.vrrp?.peers.allSatisfy(\.isLinkLocal) ?? true
+    let kind: String = first.address.family == .v4 ? "IPv4" : isLinkLocal ? "link-local IPv6" : "global IPv6"
+    routers[id]?.held = Set(group.virtualAddresses.map(\.address))
+    routers[id]?.advertised = Set(group.advertisedAddresses)
+    routers[id]?.virtualMAC = group.virtualMAC
+    routers[id]?.virtualInterfaces = group.virtualAddresses.compactMap(group.virtualInterface).uniqued()
+    routers[id]?.lack = "\(interface) has no \(kind) address of this host's own to send from; give it one"
   }
 
   /// Closes what belongs to groups that are gone.
@@ -94,12 +129,51 @@ final class VirtualRouters {
     for (id, router) in routers {
       if let place = router.place { links[place]?.groups[router.settings.number, default: []].append(id) }
     }
-    failed = places.subtracting(links.keys)
-    retry.take()?.cancel()
-    guard !failed.isEmpty, let eventLoop = driver?.eventLoop else { return }
-    // No event says when a shortage is over.
+    failed = failed.filter { places.contains($0.key) && links[$0.key] == nil }
+    // Whoever sets addresses anew takes them away for a moment.
+    reviewFaults(in: routers.values.map(\.settings.interval).reduce(Node.renumberingTime) { min($0, $1) })
+  }
+
+  // MARK: Faults
+
+  /// Why this host cannot speak VRRP for groups.
+  private var faults: [WireID: String] {
+    routers.compactMapValues { (router: Router) -> String? in
+      guard let place = router.place else { return router.lack }
+      if let cause = failed[place] { return cause }
+      return router.sendFailure.map {
+        "send on \(place.interface): \($0); check the routes, and that the firewall lets IP protocol 112 out"
+      }
+    }
+  }
+
+  /// Tells the node of the faults that there are after a delay, and sees to it that their end is noticed: no event says when a
+  /// shortage is over, or a firewall has changed.
+  private func reviewFaults(in delay: Duration) {
+    guard let eventLoop = driver?.eventLoop else { return }
     let bound = NIOLoopBound(self, eventLoop: eventLoop)
-    retry = eventLoop.scheduleTask(in: .milliseconds(250)) { bound.value.settleLinks() }
+    if faults != toldFaults { eventLoop.scheduleTask(in: TimeAmount(delay)) { bound.value.tellFaults() } }
+    guard retry == nil, !failed.isEmpty || routers.values.contains(where: { $0.sendFailure != nil }) else { return }
+    retry = eventLoop.scheduleTask(in: .milliseconds(250)) { bound.value.tryAgain() }
+  }
+
+  private func tellFaults() {
+    let current: [WireID: String] = faults
+    guard current != toldFaults else { return }
+    toldFaults = current
+    driver?.value.handle(.routerFaults(current))
+  }
+
+  private func tryAgain() {
+    retry = nil
+    for (group, router) in routers where router.sendFailure != nil {
+      guard var trial = router.latest else { continue }
+      // No virtual router has this number, so nobody acts on it. Only a master may try from a virtual MAC address.
+      trial.router = 0
+      let failure: Errno? = router.origin == nil ? transmit(trial, of: router, group, from: nil) : nil
+      routers[group]?.sendFailure = failure
+    }
+    settleLinks()
   }
 
   /// Looks for interfaces and own addresses that have changed. That takes too long to do it for each virtual address that moves.
@@ -145,10 +219,12 @@ final class VirtualRouters {
       let socket = try RouterSocket(place)
       let bound = NIOLoopBound(self, eventLoop: driver.eventLoop)
       socket.listen(on: driver.eventLoop) { packet in bound.value.take(packet, at: place) }
-      if failed.contains(place) { journal.inform("the socket for VRRP on \(place.interface) is open now") }
+      if failed[place] != nil { journal.inform("the socket for VRRP on \(place.interface) is open now") }
       return socket
     } catch {
-      if !failed.contains(place) { journal.warn("\(error); no other router is heard there") }
+      if failed.updateValue("\(error)", forKey: place) == nil {
+        journal.warn("\(error); no other router is heard there")
+      }
       return nil
     }
   }
@@ -172,6 +248,7 @@ final class VirtualRouters {
       if let mismatch = router.settings.mismatch(of: advertisement, from: packet.source) {
         return report("\(mismatch)", of: packet.source, group)
       }
+      guard isOwn(advertisement, from: packet.source, router, group) else { return }
       driver?.value.handle(
         .advertisement(group: group, advertisement, from: packet.source, to: place.own)
       )
@@ -180,30 +257,91 @@ final class VirtualRouters {
     }
   }
 
-  private func report(_ cause: String, of source: IPAddress, _ group: WireID) {
-    guard let router = routers[group], router.reported.count < Self.mostReports,
-      routers[group]?.reported.insert("\(source) \(cause)").inserted ?? false
-    else { return }
-    let name = driver?.value.settings(of: group)?.name ?? "\(group)"
-    journal.warn(
-      "\(name): an advertisement of virtual router \(router.settings.number) from \(source) is ignored: \(cause)"
-    )
+  /// Whether an advertisement is about this virtual router, and not about somebody else's with the same number.
+  private func isOwn(_ advertisement: Advertisement, from source: IPAddress, _ router: Router, _ group: WireID) -> Bool
+  {
+    switch AddressComparison(of: advertisement.addresses, advertised: router.advertised, held: router.held) {
+    case .same: return true
+    case .overlapping:
+      let advice: String = "give all routers the same addresses, since some ignore a list that differs"
+      warn("\(source) advertises other addresses for virtual router \(router.settings.number); \(advice)", group)
+      return true
+    case .disjoint:
+      let advice: String = "if it is somebody else's virtual router, choose another `virtual-router`"
+      report("it names none of the group's addresses; \(advice)", of: source, group)
+      return false
+    }
   }
 
-  private static let mostReports = 16
+  private func report(_ cause: String, of source: IPAddress, _ group: WireID) {
+    guard let number = routers[group]?.settings.number else { return }
+    warn("an advertisement of virtual router \(number) from \(source) is ignored: \(cause)", group)
+  }
+
+  private func warn(_ text: String, _ group: WireID) {
+    guard let interval = routers[group]?.settings.interval,
+      routers[group]?.warnings.note(text, every: interval, at: BootClock.now) ?? false
+    else { return }
+    let name = driver?.value.settings(of: group)?.name ?? "\(group)"
+    journal.warn("\(name): \(text)")
+  }
 
   // MARK: Sending
 
   /// Sends an advertisement to the other routers.
   func send(_ advertisement: Advertisement, for group: WireID) {
-    guard let router = routers[group], let place = router.place, let socket = links[place]?.socket else { return }
+    guard let router = routers[group], let place = router.place, links[place] != nil else { return }
     routers[group]?.latest = advertisement
-    for destination in router.destinations {
-      let message = advertisement.encode(from: place.own, to: destination, router.settings.checksum)
-      if let cause = socket.send(message, to: destination) {
-        report("it cannot be sent: \(cause)", of: place.own, group)
-      }
+    let origin: VirtualInterface? = router.origin
+    let failure: Errno? = transmit(advertisement, of: router, group, from: origin?.hardwareAddress)
+    // Switches have to learn the other virtual MAC addresses as well, should a second master have drawn them away.
+    for interface in router.virtualInterfaces
+    where interface != origin && advertisement.priority != Advertisement.stopping {
+      guard let index = indices[interface.parent] else { continue }
+      _ = kernel.transmit(VirtualMACFrame.beacon(from: interface.hardwareAddress), on: Int32(index))
     }
+    let now: Instant = BootClock.now
+    guard let failure else {
+      routers[group]?.sentAt = now
+      return
+    }
+    // One may be lost. After the second there is an interval left to let go before another router takes over.
+    if let last = router.sentAt, now - last < router.settings.interval * 3 / 2 { return }
+    routers[group]?.sendFailure = failure
+    reviewFaults(in: .zero)
+  }
+
+  /// Why a message has left for none of the other routers; nil when it has.
+  ///
+  /// - Parameter virtualMAC: Where it leaves from, in place of the interface's own MAC address.
+  private func transmit(
+    _ advertisement: Advertisement,
+    of router: Router,
+    _ group: WireID,
+    from virtualMAC: HardwareAddress?
+  ) -> Errno? {
+    guard let place = router.place, let socket = links[place]?.socket else { return router.sendFailure }
+    var failures: [(destination: IPAddress, cause: Errno)] = []
+    for destination in router.destinations {
+      let message: [UInt8] = advertisement.encode(from: place.own, to: destination, router.settings.checksum)
+      let cause: Errno?
+      if let virtualMAC {
+        let frame: [UInt8] = VirtualMACFrame.multicast(
+          message,
+          ipProtocol: Advertisement.ipProtocol,
+          from: place.own,
+          at: virtualMAC,
+          to: destination
+        )
+        cause = kernel.transmit(frame, on: place.index)
+      } else {
+        cause = socket.send(message, to: destination)
+      }
+      if let cause { failures.append((destination, cause)) }
+    }
+    if failures.count == router.destinations.count { return failures.first?.cause }
+    for failure in failures { warn("no advertisement can be sent to \(failure.destination): \(failure.cause)", group) }
+    return nil
   }
 
   /// What the guardian is to send should this agent die: that the host stops to be master of what it holds.

@@ -68,6 +68,7 @@ extension Group {
     let isHeldElsewhere = livePeers(context).contains { node in
       peers[node].record.map { $0.isEligible || $0.state == .master } ?? true
     }
-    return wait(for: alarm, until: isHeldElsewhere ? refusal.until : refusal.soonest, context)
+    let hasRouter: Bool = router?.master(at: context.now) != nil
+    return wait(for: alarm, until: isHeldElsewhere || hasRouter ? refusal.until : refusal.soonest, context)
   }
 }

@@ -9,6 +9,8 @@ struct Hindrances: Hashable, Codable, Sendable {
   var downLinks: Set<String> = []
   /// What bars this host from addresses.
   var bars: [VirtualAddress: Bar] = [:]
+  /// Why this host cannot speak VRRP for groups.
+  var routerFaults: [WireID: String] = [:]
 }
 
 /// What keeps this host from serving addresses of a group.
@@ -35,7 +37,7 @@ struct Coverage: Hashable, Codable, Sendable {
 
   /// Finds the gaps anew, after anything has changed.
   mutating func review(_ settings: GroupSettings) {
-    if !down.isEmpty { down.formIntersection(settings.virtualAddresses.map(\.interface)) }
+    if !down.isEmpty { down.formIntersection(settings.watchedInterfaces) }
     gaps = [:]
     guard !down.isEmpty || !bars.isEmpty else { return }
     for address in settings.virtualAddresses {
@@ -78,10 +80,12 @@ extension Group {
   mutating func survey(_ hindrances: Hindrances, _ outbox: inout Outbox) {
     cover(&outbox) { $0.setLinks(down: hindrances.downLinks) }
     _ = setBars(hindrances.bars, &outbox)
+    routerFault = settings.vrrp == nil ? nil : hindrances.routerFaults[id]
   }
 
   /// Why this host can serve nothing of the group; nil when it can serve some of it.
   func shortage(_ context: Context) -> Ineligibility? {
+    if let lost = lostRouterLink { return .linkDown(interface: lost) }
     guard !coverage.gaps.isEmpty else { return nil }
     if let lost = lostWay(context) { return .linkDown(interface: lost) }
     guard coverage.gaps.count == settings.virtualAddresses.count else { return nil }

@@ -133,7 +133,7 @@ extension Group {
       return
     }
     guard case .holding(let holding) = phase, holding.repairs.missing.isSuperset(of: servable),
-      bestSuccessor(context) != nil
+      mayHaveSuccessor(context)
     else { return updateHolding { $0.repairs.refuse(at: context.now) } }
     addressPause.refuse(because: failure, at: context.now)
     handover = nil

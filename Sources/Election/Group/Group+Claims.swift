@@ -64,8 +64,10 @@ extension Group {
   }
 
   /// Whether this node gives way to another host that has an address. Without an own address it cannot hear the others, and whoever
-  /// answers may be one of them.
-  func yields(_ context: Context) -> Bool { settings.onConflict == .yield || context.reachSince == nil }
+  /// answers may be one of them. With VRRP, advertisements alone decide.
+  func yields(_ context: Context) -> Bool {
+    settings.vrrp == nil && (settings.onConflict == .yield || context.reachSince == nil)
+  }
 
   private func report(_ claim: AddressClaim, _ context: Context, _ outbox: inout Outbox) {
     outbox.journal(.addressClaimed(group: settings.name, claim, yields: yields(context)))

@@ -52,6 +52,7 @@ extension Group {
       }
       return false
     }
+    if awaitsRouters(context) { return false }
     let until = max(until, context.listeningEnds(since: since))
     let others = peers.indices.filter { $0 != context.here && settings.priorities[$0] != nil }
     let allHeard = others.allSatisfy { context.peers[$0].isAlive && peers[$0].record != nil }
@@ -91,7 +92,7 @@ extension Group {
       switch former {
       // What was not heard while the link was down is no evidence: the node listens like one that starts. So does one that has
       // left the addresses to another host, to hear whether that still has them.
-      case .ownAddressLost, .linkDown,
+      case .ownAddressLost, .linkDown, .vrrpUnavailable,
         .addressFailure where yields(context):
         let listening = State.initial(until: context.now + context.listeningTime, cleaning: nil)
         become(listening, because: .recovered(from: former), context, &outbox)

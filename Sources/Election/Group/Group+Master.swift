@@ -90,7 +90,7 @@ extension Group {
       guard let successor = equalSuccessor(context) else { return false }
       return offer(to: successor, cause: .maintenance, context, &outbox)
     case .ownAddressLost?, .linkDown?, .linkFading?, .addressBarred?, .addressFailure?, .selfDoubt?, .promotionRefused?,
-      nil:
+      .vrrpUnavailable?, nil:
       return considerRequests(context, &outbox)
     }
   }

@@ -30,7 +30,7 @@ extension Group {
     // With VRRP, the old master is still one for a moment after each preemption.
     if router == nil, isContested || !rivals(context).isEmpty { return repeatMasterHook() }
     guard case .master(let mastership) = state, let dueAt = mastership.hookRun?.dueAt, handover?.phase != .offer,
-      !wait(for: .masterHook, until: dueAt, context)
+      releaseHook == nil, !wait(for: .masterHook, until: dueAt, context)
     else { return }
     updateMastership { $0.hookRun = MasterHookRun(at: context.now) }
     let transition = Transition(from: .master, to: .master, term: terms.current, reason: reason)

@@ -13,7 +13,7 @@ extension Group {
     let since = isDraining ? context.now : mastership.waitsSince ?? context.now
     updateMastership { $0.waitsSince = since }
     guard !wait(for: .kernel, until: since + context.kernelPatience, context), !mayAnswerBehindTheKernel(context),
-      bestSuccessor(context) != nil
+      mayHaveSuccessor(context)
     else { return false }
     let cause = "the kernel has not changed the addresses within \(context.kernelPatience.readable)"
     outbox.journal(.addressesFailed(group: settings.name, cause))
@@ -22,6 +22,7 @@ extension Group {
     terms.letGo()
     outbox.effects.append(.closeGate(settings.virtualAddresses))
     let removal = remove(settings.virtualAddresses, &outbox)
+    stopRouter(context, &outbox)
     let listening = State.initial(until: context.now + context.listeningTime, cleaning: removal)
     become(listening, because: .ineligible(.addressFailure(cause)), context, &outbox)
     return true

@@ -8,9 +8,13 @@ import VRRP
 import Vocabulary
 
 extension Group {
-  /// What this host advertises. In maintenance it serves only if nobody else does.
+  /// What this host advertises. In maintenance, or without some of the addresses, it serves only if no better router does. A master
+  /// that is about to give up for that keeps its priority, so that nobody takes the group while `before-release` runs.
   private func routerPriority(_ context: Context) -> Int {
-    context.isInMaintenance ? 1 : max(health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
+    let priority: Int = max(health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
+    if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
+    if context.isInMaintenance { return 1 }
+    return coverage.gaps.isEmpty ? priority : min(priority, 2)
   }
 
   /// Takes what another router advertises.
@@ -84,7 +88,8 @@ extension Group {
       return false
     }
     router?.becomeMaster(at: context.now)
-    if ineligibility == .maintenance { updateMastership { $0.keptThough = .maintenance } }
+    let handicap: Ineligibility? = ineligibility ?? coverage.reasons(settings).first
+    updateMastership { $0.keptThough = handicap }
     return true
   }
 
@@ -125,29 +130,48 @@ extension Group {
     outbox.effects.append(.advertise(group: id, advertisement))
   }
 
-  /// Lets go of the group when something forbids to hold it. Whether it does.
+  /// Lets go of the group when something forbids to hold it, or an operator asks. Whether it does.
   mutating func considerGivingUp(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .master(let mastership) = state else { return false }
+    guard case .master(let mastership) = state, case .holding(let holding) = mastership.phase else { return false }
     if let rival = betterNode(context) {
       router?.listen(at: context.now)
       release(next: .backup(.yielded(node: context.names[rival]), hasYielded: true), &outbox)
       return true
     }
+    let gap: Ineligibility? = coverage.reasons(settings).first
     switch ineligibility(context) {
-    case nil:
-      if mastership.keptThough != nil { updateMastership { $0.keptThough = nil } }
-      return false
-    case .linkFading?, .selfDoubt?, .promotionRefused?: return false
-    case .maintenance?:
-      // Nobody else took it.
-      guard mastership.keptThough != .maintenance else { return false }
-      release(next: .backup(.givenUp(.maintenance), hasYielded: false), &outbox)
     case .heldElsewhere(let node)?:
       release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)
-    case let ineligibility?: release(next: .fault(ineligibility), &outbox)
+      return true
+    case let fault? where fault.isFault:
+      guard fault.isImmediate || prepareRelease(because: .givenUp(fault.cause), context, &outbox) else { return false }
+      release(next: .fault(fault), &outbox)
+      return true
+    // It stays where nobody else took it.
+    case .maintenance? where mastership.keptThough != .maintenance: return giveUp(for: .maintenance, context, &outbox)
+    case nil where mastership.keptThough != nil && mastership.keptThough != gap:
+      updateMastership { $0.keptThough = gap }
+    default: break
     }
+    if holding.isReleaseRequested { return giveUp(for: .operator, context, &outbox) }
+    if gap != nil, mastership.keptThough == nil { return giveUp(for: .coverage, context, &outbox) }
+    if holding.releaseHook != nil {
+      notifyIfPreparedInVain()
+      forgetPlannedRelease()
+    }
+    return false
+  }
+
+  /// Lets go and becomes a backup once `before-release` has run. Whether it lets go now.
+  private mutating func giveUp(for cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    guard prepareRelease(because: .givenUp(cause), context, &outbox) else { return false }
+    release(next: .backup(.givenUp(cause), hasYielded: false), &outbox)
+    if cause == .operator { past.isPreemptionHeld = true }
     return true
   }
+
+  /// Goes on holding the group.
+  mutating func forgetPlannedRelease() { updateHolding { ($0.isReleaseRequested, $0.releaseHook) = (false, nil) } }
 
   /// A node that is master as well, and the better one. It may elect without VRRP.
   private func betterNode(_ context: Context) -> Int? {
@@ -173,8 +197,7 @@ extension Group {
     }
     let patience = (settings.vrrp?.interval ?? .zero) * 5 + Self.requestTime + settings.hookPatience
     self.request = OperatorRequest(id: request, target: context.here, deadline: context.now + patience)
-    release(next: .backup(.givenUp(.operator), hasYielded: false), &outbox)
-    past.isPreemptionHeld = true
+    updateHolding { $0.isReleaseRequested = true }
     evaluate(context, &outbox)
   }
 
@@ -197,6 +220,7 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
+    if case .holding(let holding) = phase, holding.isReleaseRequested { return }
     if !isMaster, let master = router.master(at: context.now) {
       answer(.done(master: name(of: master, context)), &outbox)
     } else if isHolding || !wait(for: .request, until: request.deadline, context) {
@@ -235,10 +259,14 @@ extension Group {
   }
 
   /// Follows a configuration with another protocol, or other settings of it. Whoever serves goes on.
-  mutating func changeProtocol(_ context: Context) {
+  mutating func changeProtocol(_ context: Context, _ outbox: inout Outbox) {
     let former = router
     router = settings.vrrp.map { VirtualRouter($0) }
     if needsLease { router?.becomeMaster(at: context.now) }
-    if former == nil || router == nil { (handover, request) = (nil, nil) }
+    guard former == nil || router == nil else { return }
+    answer(.refused("the configuration has changed, and the group has another protocol"), &outbox)
+    notifyIfPreparedInVain()
+    forgetPlannedRelease()
+    handover = nil
   }
 }

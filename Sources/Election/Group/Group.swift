@@ -34,6 +34,8 @@ package struct Group: Hashable, Codable, Sendable {
   package internal(set) var since: Instant
   /// What VRRP says, where that elects the master.
   package internal(set) var router: VirtualRouter?
+  /// Why this host cannot send or receive advertisements; nil when it can.
+  var routerFault: String?
   /// The terms that are known.
   package internal(set) var terms: Terms
   /// What the other nodes have said, by their position in `Settings.nodes`.
@@ -156,6 +158,7 @@ package struct Group: Hashable, Codable, Sendable {
     if settings.priorities[context.here] == nil { return .notParticipating }
     if context.isCutOff, settings.priorities.count(where: { $0 != nil }) > 1 { return .ownAddressLost }
     if let shortage = shortage(context) { return shortage }
+    if let routerFault { return .vrrpUnavailable(routerFault) }
     if let refusal = addressPause.refusal { return .addressFailure(refusal.cause) }
     if let fault = health.fault {
       return fault.outcome.map { .probeFailing(name: fault.name, outcome: $0) } ?? .probePending(name: fault.name)

@@ -56,6 +56,9 @@ package struct Mastership: Hashable, Codable, Sendable {
     var repairs = Repairs()
     /// Other hosts that have an address of the group, and when they last said so.
     var claims: [AddressClaim: Instant] = [:]
+    /// With VRRP: whether an operator has asked to give the group up, and the hook that a planned release waits for.
+    var isReleaseRequested: Bool = false
+    var releaseHook: AwaitedHook?
   }
 
   /// Addresses that are missing while the group is held.

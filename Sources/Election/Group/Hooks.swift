@@ -154,28 +154,38 @@ extension Group {
 
   /// Has the hook hear that the group stays, where another one may have prepared for its going, here or on the successor.
   mutating func notifyIfPreparedInVain() {
-    guard let handover, handover.phase == .offer else { return }
-    if handover.hook != nil || settings.hooks[.beforePromote] != nil { repeatMasterHook() }
+    if releaseHook != nil || handover?.phase == .offer && settings.hooks[.beforePromote] != nil { repeatMasterHook() }
   }
 
   /// Notifies that the group is not configured any more.
   mutating func notifyGone(_ outbox: inout Outbox) {
     (permits.hook, handover) = (nil, nil)
+    forgetPlannedRelease()
     cancelUnneededHooks(&outbox)
     reason = .ineligible(.notParticipating)
     notifyHook(of: .fault, &outbox)
   }
 
-  /// Runs the hook before a release, once the successor is ready. Whether it has ended, or was waited for in vain.
-  mutating func prepareRelease(_ offer: Handover, _ context: Context, _ outbox: inout Outbox) -> Bool {
+  /// The hook that a planned release waits for, whoever elects the successor.
+  var releaseHook: AwaitedHook? {
+    if let hook = handover?.hook { return hook }
+    if case .holding(let holding) = phase { return holding.releaseHook }
+    return nil
+  }
+
+  /// Runs the hook before a planned release. Whether it has ended, or was waited for in vain.
+  mutating func prepareRelease(because reason: Reason, _ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let command = settings.hooks[.beforeRelease] else { return true }
-    if let hook = offer.hook {
+    if let hook = releaseHook {
       return hook.hasEnded || !wait(for: .releaseHook, until: hook.until, context)
     }
     let hook = AwaitedHook(operation: nextOperation(), until: context.now + command.timeout)
-    handover?.hook = hook
-    handover?.deadline = hook.until + Context.phaseDeadline
-    let reason = Reason.handedOverTo(node: context.names[offer.peer], cause: offer.cause)
+    if router == nil {
+      handover?.hook = hook
+      handover?.deadline = hook.until + Context.phaseDeadline
+    } else {
+      updateHolding { $0.releaseHook = hook }
+    }
     let transition = Transition(from: .master, to: .backup, term: terms.current, reason: reason)
     run(.beforeRelease, hook.operation, transition, &outbox)
     _ = wait(for: .releaseHook, until: hook.until, context)
@@ -196,7 +206,10 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     hooks.awaited.remove(operation)
-    if handover?.hook?.operation == operation { handover?.hook?.hasEnded = true }
+    if releaseHook?.operation == operation {
+      handover?.hook?.hasEnded = true
+      updateHolding { $0.releaseHook?.hasEnded = true }
+    }
     promotionHookFinished(operation: operation, refusal: refusal, context, &outbox)
   }
 
@@ -206,7 +219,7 @@ extension Group {
     guard !hooks.awaited.isEmpty else { return }
     var needed: Set<UInt64> = []
     if case .awaited(let operation, _)? = permits.hook { needed.insert(operation) }
-    if let hook = handover?.hook, !hook.hasEnded { needed.insert(hook.operation) }
+    if let hook = releaseHook, !hook.hasEnded { needed.insert(hook.operation) }
     for operation in hooks.awaited.subtracting(needed).sorted() {
       outbox.effects.append(.cancelHook(group: id, operation: operation))
     }

@@ -11,6 +11,8 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case leaving
   /// The host has lost its own addresses, so that the others do not hear it any more.
   case ownAddressLost
+  /// This host cannot send or receive the advertisements of a VRRP group, for this cause.
+  case vrrpUnavailable(String)
   /// An interface of the group's addresses has no carrier or is missing.
   case linkDown(interface: String)
   /// The same, and the carrier may be back in a moment: a master goes on, and nobody begins.
@@ -35,7 +37,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// Whether the addresses must go at once, because they cannot answer anyway.
   var isImmediate: Bool {
     switch self {
-    case .ownAddressLost, .linkDown, .addressBarred, .addressFailure: true
+    case .ownAddressLost, .vrrpUnavailable, .linkDown, .addressBarred, .addressFailure: true
     case .leaving, .notParticipating, .linkFading, .probePending, .probeFailing, .heldElsewhere, .maintenance,
       .selfDoubt, .promotionRefused:
       false
@@ -47,7 +49,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .probePending, .probeFailing: true
     case .leaving, .notParticipating, .ownAddressLost, .linkDown, .linkFading, .addressBarred, .addressFailure,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused:
+      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable:
       false
     }
   }
@@ -59,7 +61,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .maintenance: .maintenance
     case .notParticipating: .operator
     case .ownAddressLost, .linkDown, .linkFading, .addressBarred, .probePending, .probeFailing, .addressFailure,
-      .heldElsewhere, .selfDoubt, .promotionRefused:
+      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable:
       .probe
     }
   }
@@ -69,7 +71,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .linkFading, .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused: false
     case .notParticipating, .leaving, .ownAddressLost, .linkDown, .addressBarred, .probePending, .probeFailing,
-      .addressFailure:
+      .addressFailure, .vrrpUnavailable:
       true
     }
   }
@@ -81,6 +83,7 @@ extension Ineligibility: CustomStringConvertible {
     case .notParticipating: "the configuration gives this node no priority"
     case .leaving: "the agent is shutting down"
     case .ownAddressLost: "this host has lost its own address"
+    case .vrrpUnavailable(let cause): "VRRP is unavailable: \(cause)"
     case .linkDown(let interface): "interface \(interface) has no carrier"
     case .linkFading(let interface): "interface \(interface) has no carrier at the moment"
     case .addressBarred(let address, let bar): "\(address) \(bar)"

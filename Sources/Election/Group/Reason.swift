@@ -143,6 +143,7 @@ extension Reason: CustomStringConvertible {
       case .heldElsewhere: 30
       case .linkFading: 35
       case .ownAddressLost: 36
+      case .vrrpUnavailable: 37
       }
     }
   }
@@ -183,6 +184,7 @@ extension Reason: CustomStringConvertible {
     case 34: "given up"
     case 35: "link fading"
     case 36: "own address lost"
+    case 37: "VRRP unavailable"
     default: nil
     }
   }

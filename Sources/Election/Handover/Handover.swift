@@ -111,7 +111,8 @@ extension Group {
     case .offer:
       guard isHolding else { return false }
       if answer == .ready {
-        guard prepareRelease(handover, context, &outbox) else { break }
+        let reason: Reason = .handedOverTo(node: context.names[handover.peer], cause: handover.cause)
+        guard prepareRelease(because: reason, context, &outbox) else { break }
         release(next: .handOver(to: handover.peer, cause: handover.cause), &outbox)
         return true
       }

@@ -16,6 +16,8 @@ package enum Input: Hashable, Codable, Sendable {
   /// A router, of the cluster or not, has advertised that it is master of a group by VRRP. It was sent `to` this host from
   /// where this one would send.
   case advertisement(group: WireID, Advertisement, from: IPAddress, to: IPAddress)
+  /// All groups for which this host cannot send or receive advertisements, and why, whenever that has changed.
+  case routerFaults([WireID: String])
   /// A probe came to a result: of the service here, or of the one on another node.
   case probe(group: WireID, name: String, of: String? = nil, result: ProbeResult)
   /// An interface has a carrier, or has not.

@@ -27,8 +27,15 @@ extension Node {
     updateAll(&turn)
   }
 
+  /// Takes for which groups this host cannot speak VRRP.
+  mutating func setRouterFaults(_ faults: [WireID: String], _ turn: inout Turn) {
+    hindrances.routerFaults = faults
+    let changed: [Int] = groups.indices.filter { groups[$0].routerFault != faults[groups[$0].id] }
+    update(changed, &turn) { group, context, _ in group.setRouterFault(faults[group.id], at: context.now) }
+  }
+
   /// How long a host may be without addresses while somebody sets them anew.
-  private static let renumberingTime: Duration = .milliseconds(50)
+  package static let renumberingTime: Duration = .milliseconds(50)
 
   /// Takes for lost what has not come back in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
@@ -49,7 +56,7 @@ extension Node {
   }
 
   private func groups(on interface: String) -> [Int] {
-    groups.indices.filter { settings.groups[$0].virtualAddresses.contains { $0.interface == interface } }
+    groups.indices.filter { settings.groups[$0].watchedInterfaces.contains(interface) }
   }
 
   private mutating func change(_ interface: String, of concerned: [Int], isUp: Bool, _ turn: inout Turn) {

@@ -137,7 +137,7 @@ extension Group {
       changeAddresses(from: old, staying, &outbox)
     }
     if old.announcement != new.announcement { announceAnew(context) }
-    if old.vrrp != new.vrrp { changeProtocol(context) }
+    if old.vrrp != new.vrrp { changeProtocol(context, &outbox) }
     // Who serves goes on, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { electorate = .incomplete }
     noteChange(from: old, &outbox)
@@ -158,6 +158,7 @@ extension Group {
       notifyIfPreparedInVain()
     }
     (handover, permits, arbiterVote) = (nil, Permits(), nil)
+    forgetPlannedRelease()
     cancelUnneededHooks(&outbox)
     // What the others say of a group with other addresses is about another group.
     if settings.virtualAddresses != new.virtualAddresses {

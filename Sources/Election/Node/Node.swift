@@ -189,6 +189,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .heartbeat(let heartbeat): receive(heartbeat, &turn, using: &generator)
     case .advertisement(let id, let advertisement, let source, let own):
       update(id, &turn) { $0.hear(advertisement, from: source, to: own, $1, &$2) }
+    case .routerFaults(let faults): setRouterFaults(faults, &turn)
     case .probe(let id, let name, let node, let result):
       guard let index = index(of: id),
         groups[index].record(result, ofProbe: name, on: node, at: turn.now, &turn.outbox)

@@ -126,7 +126,7 @@ extension Group {
   var isMoving: Bool {
     switch phase {
     case .acquiring, .releasing: true
-    case .holding: handover != nil || slot != nil
+    case .holding(let holding): handover != nil || slot != nil || holding.releaseHook != nil
     case nil: handover?.phase == .release
     }
   }
