@@ -187,3 +187,15 @@ func `an authentic datagram that makes no sense is malformed`(what: String, bloc
   }
   #expect(Heartbeat.parts(of: eightProbes).count == 1)
 }
+
+@Test func `the arbiter is a block of the heartbeat`() throws {
+  let signer = try codec((7, secret))
+  var heartbeat = example(groups: 0)
+  heartbeat.arbiter = StoreIdentity(cluster: 1, mark: 2)
+  let datagram = signer.encode(heartbeat)
+  let value: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2]
+  #expect(Array(datagram.dropLast(KeyRing.macSize).dropFirst(headerSize)) == block(10, value))
+  #expect(datagram.count == heartbeat.encodedSize)
+  #expect(try signer.decode(datagram) == heartbeat)
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(10, [1, 2, 3])) }
+}
