@@ -70,6 +70,27 @@ struct VirtualRouterTests {
 
   private func state(_ node: LoneNode) -> GroupState { node.node.groups[0].publicState }
 
+  @Test("A master runs its hook again, once, when a second master advertises no more")
+  func hookAfterRival() {
+    let hook = HookCommand(arguments: ["/bin/hook"], user: "root", timeout: .seconds(1))
+    var node: LoneNode = started(Self.settings { $0.hooks[.master] = hook })
+    #expect(deeds(node.run(for: .seconds(5))).contains("notify master"))
+    #expect(!follow(50, for: 3, &node).contains("notify master"))
+    #expect(deeds(node.run(for: .seconds(5))).filter { $0 == "notify master" }.count == 1)
+  }
+
+  @Test("The pause after a refusal of before-promote ends when a reload removes the hook")
+  func pauseOfRemovedHook() throws {
+    let hook = HookCommand(arguments: ["/bin/hook"], user: "root", timeout: .seconds(60))
+    var node: LoneNode = started(Self.settings { $0.hooks[.beforePromote] = hook })
+    for case .runHook(let group, let operation, _, _) in node.run(for: .seconds(5)) {
+      _ = node.handle(.hookFinished(group: group, operation: operation, refusal: "no"))
+    }
+    try #require(node.node.groups[0].sparedUntil != nil)
+    _ = node.handle(.reconfigure(Self.settings()))
+    #expect(state(node) == .master)
+  }
+
   @Test("Alone, it takes the addresses after three intervals and its skew, and advertises once in each")
   func alone() {
     var node = started()
