@@ -21,7 +21,8 @@ struct NodeTests {
   func order() throws {
     var node = try master(settings())
     node.hear()
-    let effects = kinds(node.run(for: .milliseconds(100)))
+    // A refresh of the addresses goes with some heartbeats only.
+    let effects = kinds(node.run(for: .milliseconds(100))).filter { $0 != "refreshAddresses" }
     let expected = ["allowAddresses", "obituary", "beat", "limit", "send", "renewLease", "beat"]
     #expect(Array(effects.prefix(expected.count)) == expected)
   }
