@@ -59,10 +59,12 @@ extension BatonTests {
         if signal == SIGKILL, name != "baton-keeper" {
           try pair.wait(for: "another \(name)") { (try? Self.process(name, of: pair)).map { $0 != former } ?? false }
         }
-        let both: [ProcessIdentity] = daemon.processes(.guardian) + daemon.processes(.agent)
-        // Stopped first, so that neither replaces the other.
+        let both: [ProcessIdentity] = daemon.family.filter(
+          (daemon.processes(.guardian) + daemon.processes(.agent)).contains
+        )
+        // Stopped first, so that neither replaces the other. The parent dies last, since its end lets a stopped child go on.
         for process in both { process.signal(SIGSTOP) }
-        for process in both { process.signal(SIGKILL) }
+        for process in both.reversed() { process.signal(SIGKILL) }
         #expect(daemon.waitForEnd(atMost: .seconds(3)), "\(daemon.family.compactMap(\.name))")
       }
     }
