@@ -5,7 +5,8 @@ import Testing
 
 @testable import System
 
-@Suite("Exclusive names")
+// One at a time: the child that one test starts has the other's socket until it runs its program.
+@Suite("Exclusive names", .serialized)
 struct ExclusiveNameTests {
   @Test func `a name is taken once, says by whom, and is free again afterwards`() throws {
     let name = "baton-test-\(getpid())-\(UInt64.random(in: 0 ... .max))"
