@@ -70,7 +70,10 @@ struct HostAddresses: ~Copyable, Sendable {
     if !coming.isEmpty { settleServices() }
     routes.lifetime = lifetime
     if routes.isUnsettled { settleRoutes() } else { installRoutes() }
-    if !routing.isIdle { routing.install(with: addresses, over: &socket) { [held = self.held] in held[$0] != nil } }
+    if !routing.isIdle {
+      let isRefresh = addresses.allSatisfy { held[$0] != nil }
+      routing.install(with: addresses, isRefresh: isRefresh, over: &socket) { [held = self.held] in held[$0] != nil }
+    }
     return outcomes
   }
 
@@ -204,7 +207,7 @@ struct HostAddresses: ~Copyable, Sendable {
   mutating func reviewRoutes() {
     reviewInterfaces()
     settleRoutes()
-    if !routing.isIdle { routing.install(over: &socket) { [held] in held[$0] != nil } }
+    if !routing.isIdle { routing.review(over: &socket) { [held] in held[$0] != nil } }
   }
 
   /// Has the interfaces for virtual MAC addresses as they should be. An address that went with one is missed by the node.

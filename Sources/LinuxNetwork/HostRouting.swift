@@ -1,5 +1,5 @@
 // Routes and rules that come and go with addresses. They are there while one of their group's addresses is: added after the
-// addresses and removed before them, in reverse order. Several groups may have the same one.
+// addresses and removed before them. Several groups may have the same one.
 //
 // What the host has by itself stays as it is. The kernel keeps one route for each destination, table and metric, so Baton's
 // has to stay away then, and that is reported.
@@ -65,6 +65,9 @@ struct HostRouting: Sendable {
   /// What happened since somebody asked.
   var news: [RoutingNews] = []
 
+  /// When a refresh may compare everything with the kernel's tables again.
+  private var nextComparison: Instant = Instant(nanoseconds: .min)
+
   /// Whether there is nothing to do, now or later.
   var isIdle: Bool { groups.isEmpty }
 
@@ -91,34 +94,89 @@ struct HostRouting: Sendable {
     let former = groups.flatMap(\.entries)
     groups = new
     withdraw(former, over: &socket, while: isHeld)
-    install(over: &socket, while: isHeld)
+    review(over: &socket, while: isHeld)
   }
 
-  /// Adds what is missing, also where it was there and somebody has removed it.
+  /// Compares everything with the kernel's tables, and puts right what is missing, changed or out of order.
+  mutating func review(over socket: inout NetlinkSocket, while isHeld: (VirtualAddress) -> Bool) {
+    let begun: Instant = BootClock.now
+    let entries: [RoutingEntry] = wanted(groups, isHeld)
+    install(entries.compactMap(\.asRoute), isCompared: true, over: &socket)
+    install(entries.compactMap(\.asRule), over: &socket)
+    // A router's table takes long to read. Refreshes spend a fiftieth of the time on that at most.
+    nextComparison = BootClock.now + (BootClock.now - begun) * 50
+  }
+
+  /// Adds what goes with addresses that were just added or refreshed.
   ///
-  /// - Parameter addresses: Only what goes with these; everything when nil.
+  /// - Parameter isRefresh: Whether all of them were held before, so that no takeover waits for this.
   mutating func install(
-    with addresses: [VirtualAddress]? = nil,
+    with addresses: [VirtualAddress],
+    isRefresh: Bool,
     over socket: inout NetlinkSocket,
     while isHeld: (VirtualAddress) -> Bool
   ) {
-    let concerned = addresses.map(Set.init)
-    let missing = wanted(
-      concerned.map { concerned in groups.filter { $0.addresses.contains(where: concerned.contains) } } ?? groups,
-      isHeld
-    )
-    guard !missing.isEmpty else { return }
-    var outcomes = Self.add(missing, over: &socket)
-    // What an earlier incarnation has left there, or another process of Baton's, may go.
-    let taken = missing.indices.filter { outcomes[$0]?.code == EEXIST && !installed.contains(missing[$0]) }
+    if isRefresh, BootClock.now >= nextComparison { return review(over: &socket, while: isHeld) }
+    let concerned: Set<VirtualAddress> = Set(addresses)
+    let entries: [RoutingEntry] = wanted(groups.filter { $0.addresses.contains(where: concerned.contains) }, isHeld)
+    install(entries.compactMap(\.asRoute), isCompared: false, over: &socket)
+    // A new rule may belong before those of other groups.
+    if entries.contains(where: { $0.asRule != nil && !installed.contains($0) }) {
+      install(wanted(groups, isHeld).compactMap(\.asRule), over: &socket)
+    }
+  }
+
+  private mutating func install(_ rules: [VirtualRule], over socket: inout NetlinkSocket) {
+    guard !rules.isEmpty else { return }
+    for (rule, outcome) in zip(rules, HostRules.install(rules, over: &socket)) {
+      let entry: RoutingEntry = .rule(rule)
+      // A list that cannot be read now says nothing against a rule.
+      if outcome?.code == EAGAIN, installed.contains(entry) { continue }
+      if outcome?.code == EEXIST { installed.insert(entry) }
+      note(entry, outcome)
+    }
+  }
+
+  private mutating func install(_ routes: [VirtualRoute], isCompared: Bool, over socket: inout NetlinkSocket) {
+    guard !routes.isEmpty else { return }
+    var outcomes: [Errno?] = Self.add(routes, over: &socket)
+    if isCompared { compare(routes, &outcomes, over: &socket) }
+    // What an earlier incarnation has left there, or another process of Baton's, may go. Another group's route stays.
+    var taken: [Int] = routes.indices.filter { outcomes[$0]?.code == EEXIST && !installed.contains(.route(routes[$0])) }
     if !taken.isEmpty {
-      let left = Self.remove(taken.map { missing[$0] }, over: &socket)
-      let free = zip(taken, left).filter { $0.1 == nil }.map(\.0)
-      for (number, outcome) in zip(free, Self.add(free.map { missing[$0] }, over: &socket)) {
+      let added: [VirtualRoute] = routes.indices.filter { outcomes[$0] == nil }.map { routes[$0] }
+      let own: Set<VirtualRoute.Place> = Set((installed.compactMap(\.asRoute) + added).map(\.place))
+      taken.removeAll { own.contains(routes[$0].place) }
+      let left: [Errno?] = Self.delete(taken.map { routes[$0] }, over: &socket)
+      let free: [Int] = zip(taken, left).filter { $0.1 == nil }.map(\.0)
+      for (number, outcome) in zip(free, Self.add(free.map { routes[$0] }, over: &socket)) {
         outcomes[number] = outcome
       }
     }
-    for (entry, outcome) in zip(missing, outcomes) { note(entry, outcome) }
+    for (route, outcome) in zip(routes, outcomes) { note(.route(route), outcome) }
+  }
+
+  /// Checks that the routes which were in their own way are still what was added. One that was changed is put back. One that was
+  /// replaced by a route without Baton's tag counts as missing.
+  private mutating func compare(_ routes: [VirtualRoute], _ outcomes: inout [Errno?], over socket: inout NetlinkSocket)
+  {
+    let believed: [Int] = routes.indices.filter {
+      outcomes[$0]?.code == EEXIST && installed.contains(.route(routes[$0]))
+    }
+    let query: InterfaceQuery = InterfaceQuery(socket: socket.descriptor)
+    for (family, numbers) in Dictionary(grouping: believed, by: { routes[$0].family }) {
+      guard let listed = try? InstalledRoute.tagged(family, over: &socket) else { continue }
+      let places: [VirtualRoute.Place: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)
+      for number in numbers {
+        let route: VirtualRoute = routes[number]
+        guard let found = places[route.place] else {
+          installed.remove(.route(route))
+          continue
+        }
+        if found.contains(where: { $0.matches(route, query) }) { continue }
+        outcomes[number] = Self.add([route], isReplacing: true, over: &socket)[0]
+      }
+    }
   }
 
   private mutating func note(_ entry: RoutingEntry, _ outcome: Errno?) {
@@ -141,8 +199,7 @@ struct HostRouting: Sendable {
     switch entry {
     case .route:
       "this host has another route to the same destination, which is left alone; give Baton's a `metric` of its own"
-    case .rule: "this host has the rule by itself, and it is left alone"
-    case .interface, .service, .sync: "this host has it by itself"
+    case .rule, .interface, .service, .sync: "this host has it by itself"
     }
   }
 
@@ -168,19 +225,31 @@ struct HostRouting: Sendable {
 
   // MARK: Requests
 
-  private static func add(_ entries: [RoutingEntry], over socket: inout NetlinkSocket) -> [Errno?] {
-    guard !entries.isEmpty else { return [] }
+  private static func add(
+    _ routes: [VirtualRoute],
+    isReplacing: Bool = false,
+    over socket: inout NetlinkSocket
+  ) -> [Errno?] {
     let query = InterfaceQuery(socket: socket.descriptor)
-    return socket.perform(count: entries.count) { number throws(Errno) in
-      try RoutingRequest(entry: entries[number]).add(query)
+    return socket.perform(count: routes.count) { number throws(Errno) in
+      try RoutingRequest(route: routes[number]).add(query, isReplacing: isReplacing)
     }
   }
 
-  /// Removes those that have Baton's tag. Interfaces are none of them.
+  private static func delete(_ routes: [VirtualRoute], over socket: inout NetlinkSocket) -> [Errno?] {
+    socket.perform(count: routes.count) { number throws(Errno) in try RoutingRequest(route: routes[number]).delete() }
+  }
+
+  /// Removes those rules and then those routes that have Baton's tag. Interfaces are none of them.
   static func remove(_ entries: [RoutingEntry], over socket: inout NetlinkSocket) -> [Errno?] {
-    guard !entries.isEmpty else { return [] }
-    return socket.perform(count: entries.count) { number throws(Errno) in
-      try RoutingRequest(entry: entries[number]).delete()
+    var rules: ArraySlice<Errno?> = HostRules.remove(entries.compactMap(\.asRule), over: &socket)[...]
+    var routes: ArraySlice<Errno?> = delete(entries.compactMap(\.asRoute), over: &socket)[...]
+    return entries.map { (entry: RoutingEntry) -> Errno? in
+      switch entry {
+      case .rule: rules.removeFirst()
+      case .route: routes.removeFirst()
+      case .interface, .service, .sync: Errno(code: EOPNOTSUPP)
+      }
     }
   }
 
@@ -188,4 +257,9 @@ struct HostRouting: Sendable {
   static func isAbsence(_ cause: Errno) -> Bool {
     [ESRCH, ENOENT, ENODEV, EAFNOSUPPORT, EOPNOTSUPP].contains(cause.code)
   }
+}
+
+extension RoutingEntry {
+  fileprivate var asRoute: VirtualRoute? { if case .route(let route) = self { route } else { nil } }
+  fileprivate var asRule: VirtualRule? { if case .rule(let rule) = self { rule } else { nil } }
 }

@@ -63,6 +63,10 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
     package let destination: IPNetwork
     package let table: UInt32
     package let metric: UInt32
+
+    package init(destination: IPNetwork, table: UInt32, metric: UInt32) {
+      (self.destination, self.table, self.metric) = (destination, table, metric)
+    }
   }
 
   package var place: Place {

@@ -47,6 +47,24 @@ extension BatonTests {
       }
     }
 
+    @Test("A route through an interface without a virtual address follows that interface")
+    func otherInterface() throws {
+      var plan = DaemonPlan()
+      plan.routes = ["10.90.0.0/16 dev side0"]
+      try DaemonPair.settled(plan) { pair in
+        let alpha = pair.alpha
+        _ = try pair.ip(alpha.namespace, "link", "add", "side0", "type", "veth", "peer", "name", "side1")
+        _ = try pair.ip(alpha.namespace, "link", "set", "side1", "up")
+        for state in ["up", "down", "up"] {
+          _ = try pair.ip(alpha.namespace, "link", "set", "side0", state)
+          try pair.wait(for: "route and status to follow `\(state)`") {
+            let isThere = (try? routing(pair, alpha))?.count == 1
+            return isThere == (state == "up") && pair.group(on: alpha)?.warnings.isEmpty == isThere
+          }
+        }
+      }
+    }
+
     @Test("They are where the addresses are, through handovers, deaths and an orderly end")
     func moves() throws {
       try DaemonPair.settled(Self.plan) { pair in

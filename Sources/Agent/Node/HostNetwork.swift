@@ -17,6 +17,8 @@ final class HostNetwork {
   /// The kernel's answers that the node has not got yet.
   private let answers = Pile<Answer>()
   private var reading = Reading.none
+  /// Whether a group has routes. They may lead through any interface, and the kernel drops them with it without an event.
+  private var hasRoutes = false
   /// The interfaces that have the node's own addresses, those of them where one answers, and what the node was told.
   private var reach = Reach()
   private let kernel: Kernel
@@ -42,6 +44,7 @@ final class HostNetwork {
   /// Learns which addresses and interfaces the node cares for. The tables are to be read after that.
   func configure(_ settings: Settings) {
     view.configure(settings)
+    hasRoutes = settings.ownGroups.contains { !$0.routes.isEmpty }
     kernel.configure(settings.routingPlan)
   }
 
@@ -115,7 +118,7 @@ final class HostNetwork {
       switch event {
       case .link(let link):
         view.take(link)
-        mayNeedRoutes = mayNeedRoutes || link.mark != nil
+        mayNeedRoutes = mayNeedRoutes || hasRoutes || link.mark != nil
         // A group that loses an address asks whether anybody hears this node still. What has just come up may not answer yet.
         if !link.isUp { reportReach(to: driver) }
         for name in link.names where view.interfaces.contains(name) {
@@ -124,15 +127,16 @@ final class HostNetwork {
         }
       case .linkRemoved(let name):
         view.forgetLink(name)
+        mayNeedRoutes = mayNeedRoutes || hasRoutes
         reportReach(to: driver)
         if view.interfaces.contains(name) { driver.handle(.link(interface: name, isUp: false)) }
       case .addressAdded(let address):
         view.add(address)
-        mayNeedRoutes = mayNeedRoutes || !address.isOurs && view.interfaces.contains(address.interface)
+        mayNeedRoutes = mayNeedRoutes || concernsRoutes(address)
       case .addressRemoved(let address):
         // Events trail behind deeds, so the table itself says whether it is still gone.
         if view.remove(address) { readTables(for: driver) }
-        mayNeedRoutes = mayNeedRoutes || !address.isOurs && view.interfaces.contains(address.interface)
+        mayNeedRoutes = mayNeedRoutes || concernsRoutes(address)
       case .routingRemoved: mayNeedRoutes = true
       case .overflow:
         mayNeedRoutes = true
@@ -141,6 +145,10 @@ final class HostNetwork {
     }
     if mayNeedRoutes { kernel.reviewRoutes() }
     report(view.bars, to: driver)
+  }
+
+  private func concernsRoutes(_ address: InstalledAddress) -> Bool {
+    !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface))
   }
 
   /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of an

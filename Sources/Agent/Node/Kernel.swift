@@ -22,6 +22,7 @@ final class Kernel: Sendable {
 
   /// What should be here besides the addresses and is not.
   private let missing = Mutex<[RoutingEntry: Errno]>([:])
+  private let isReviewDue = Atomic<Bool>(false)
   private let report: @Sendable (RoutingNews) -> Void
 
   private let services = Mutex(KnownServices())
@@ -221,7 +222,10 @@ final class Kernel: Sendable {
   /// Sees to it that the clients of what is held can be answered, after the host's own addresses or links have changed, or
   /// somebody has removed a route.
   func reviewRoutes() {
+    // One review answers for all events before it begins.
+    guard !isReviewDue.exchange(true, ordering: .sequentiallyConsistent) else { return }
     perform { [self] in
+      isReviewDue.store(false, ordering: .sequentiallyConsistent)
       // Without a lease they are about to go.
       guard isTimely else { return }
       table.reviewRoutes()
