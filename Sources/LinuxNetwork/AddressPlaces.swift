@@ -9,6 +9,7 @@ struct AddressPlaces {
   private let interfaces: HostInterfaces
   private var named: [String: Result<Int32, Errno>] = [:]
   private var virtual: [VirtualInterface: Result<Int32, Errno>] = [:]
+  private var withoutIPv6: [VirtualInterface: Errno] = [:]
 
   /// Finds them, and makes those for virtual MAC addresses that are missing.
   init(_ addresses: [VirtualAddress], with interfaces: inout HostInterfaces, over socket: inout NetlinkSocket) {
@@ -18,6 +19,7 @@ struct AddressPlaces {
         guard virtual[interface] == nil else { continue }
         do throws(Errno) {
           virtual[interface] = .success(try interfaces.install(interface, over: &socket))
+          withoutIPv6[interface] = interfaces.prepareIPv6(on: interface, over: &socket)
         } catch {
           virtual[interface] = .failure(error)
         }
@@ -31,6 +33,11 @@ struct AddressPlaces {
   func index(of address: VirtualAddress) throws(Errno) -> Int32 {
     let found = interfaces.interface(of: address).map { virtual[$0] } ?? named[address.interface]
     guard let found else { throw Errno(code: ENODEV) }
+    if address.address.family == .v6, let interface = interfaces.interface(of: address),
+      let cause = withoutIPv6[interface]
+    {
+      throw cause
+    }
     return try found.get()
   }
 }

@@ -17,6 +17,8 @@ import Glibc
 /// Which addresses have a virtual MAC address, and the interfaces for them that this process has made.
 struct HostInterfaces: Sendable {
   private var wanted: [VirtualAddress: VirtualInterface] = [:]
+  /// Those of them that carry an IPv6 address.
+  private var withIPv6: Set<VirtualInterface> = []
   private var group: UInt32 = 0
   private var made: [VirtualInterface: Made] = [:]
   /// Those that somebody had removed or changed, since somebody asked.
@@ -45,6 +47,7 @@ struct HostInterfaces: Sendable {
   /// Learns new addresses. Nothing changes yet.
   mutating func configure(_ wanted: [VirtualAddress: VirtualInterface], group: UInt32) {
     (self.wanted, self.group) = (wanted, group)
+    withIPv6 = Set(wanted.filter { $0.key.address.family == .v6 }.values)
   }
 
   // MARK: Making
@@ -79,6 +82,19 @@ struct HostInterfaces: Sendable {
     return new.index
   }
 
+  /// Readies an interface that is up for its IPv6 addresses, if it has any; why it cannot carry them.
+  func prepareIPv6(on interface: VirtualInterface, over socket: inout NetlinkSocket) -> Errno? {
+    guard withIPv6.contains(interface), let index = made[interface]?.index else { return nil }
+    do throws(Errno) {
+      let ipv6 = VirtualIPv6(name: try InterfaceQuery(socket: socket.descriptor).name(of: index), index: index)
+      try ipv6.enable()
+      ipv6.addLinkLocalRoute(over: &socket)
+      return nil
+    } catch {
+      return error
+    }
+  }
+
   private func make(
     _ interface: VirtualInterface,
     on parent: Int32,
@@ -105,6 +121,8 @@ struct HostInterfaces: Sendable {
       try socket.carryOut(try InterfaceRequest.set(Self.ownSettings, of: index))
       // A kernel without IPv6 refuses, and there is nothing to switch off then.
       try? socket.carryOut(try InterfaceRequest.withoutLinkLocalAddress(index))
+      let below = try InterfaceQuery(socket: socket.descriptor).name(of: parent)
+      VirtualIPv6(name: "\(Self.prefix)\(number)", index: index).adopt(from: below)
       try socket.carryOut(try InterfaceRequest.setUp(index))
     } catch {
       _ = Self.remove([(index, mark)], over: &socket)

@@ -1,5 +1,5 @@
 // The messages that make, change and remove an interface for a virtual MAC address (rtnetlink(7), linux/if_link.h), and what the
-// kernel says of its settings. All goes by netlink, because the daemon may not write below /proc/sys.
+// kernel says of its settings. All goes by netlink, because /proc/sys is read-only in many containers.
 
 import System
 import Vocabulary

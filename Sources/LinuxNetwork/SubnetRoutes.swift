@@ -105,9 +105,12 @@ struct SubnetRoute {
     header.rtm_scope = UInt8(RT_SCOPE_LINK.rawValue)
     header.rtm_type = UInt8(RTN_UNICAST)
     let isInstalled = if case .install = change { true } else { false }
+    // In IPv6 a replacement would take the route of another interface, and each has one to fe80::/64. Adding the same route
+    // again is refused, and renews its lifetime all the same.
+    let flags = NLM_F_CREATE | (subnet.network.family == .v4 ? NLM_F_REPLACE : 0)
     let request = try RouteRequest(
       Int32(isInstalled ? RTM_NEWROUTE : RTM_DELROUTE),
-      isInstalled ? NLM_F_CREATE | NLM_F_REPLACE : 0,
+      isInstalled ? flags : 0,
       header
     )
     var isComplete = request.put(Int32(RTA_DST.rawValue), subnet.network.bytes)
