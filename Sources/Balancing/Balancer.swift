@@ -136,7 +136,10 @@ package struct Balancer: Hashable, Sendable {
 
   /// The service for each address, as it is to be now.
   package func services(at now: Instant) -> [VirtualService] {
-    let table = servers.compactMap { entry(of: $0, at: now) } + (sorryEntry.map { [$0] } ?? [])
+    var table = servers.compactMap { entry(of: $0, at: now) } + (sorryEntry.map { [$0] } ?? [])
+    if specification.scheduler == .sh {
+      table = SourceHashWeights(configured: servers.map(\.server.weight)).scale(table)
+    }
     return specification.traffic.map { traffic in
       VirtualService(
         traffic,

@@ -140,7 +140,16 @@ struct ServiceCheck {
           "write `scheduler: w\(scheduler.rawValue)`"
         )
       }
-    case .sh, .mh: break
+    case .sh:
+      let count = servers.count + (sorryServer == nil ? 0 : 1)
+      if count > SourceHashWeights.buckets {
+        diagnostics.warning(
+          at: map.keyPosition("scheduler") ?? map.position,
+          "\(name): `sh` has \(SourceHashWeights.buckets) buckets, so some of the \(count) servers get no clients",
+          "write `scheduler: mh`"
+        )
+      }
+    case .mh: break
     }
     if let span {
       diagnostics.error(

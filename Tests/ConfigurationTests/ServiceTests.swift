@@ -269,3 +269,10 @@ private func `hosts tell each other of connections where the file says so`(
     ]
   )
 }
+
+@Test(arguments: [256, 257])
+private func `source hashing has a bucket for 256 servers`(count: Int) throws {
+  let servers = (0..<count).map { "10.0.\($0 / 200).\($0 % 200 + 1)" }.joined(separator: ", ")
+  let warnings = try parse(file("      web: { port: 80, scheduler: sh, servers: [\(servers)] }")).warnings
+  #expect(warnings.contains { $0.message.contains("256 buckets") } == (count > 256))
+}
