@@ -15,7 +15,13 @@ package struct StandardErrorLog: LogHandler {
   private let isJournal: Bool
 
   package init() {
-    isJournal = getenv("JOURNAL_STREAM") != nil
+    isJournal = getenv("JOURNAL_STREAM").map { Self.isStream(String(cString: $0), of: STDERR_FILENO) } ?? false
+  }
+
+  /// Whether `DEVICE:INODE` names a descriptor's file. The variable is inherited by processes whose output goes elsewhere.
+  static func isStream(_ name: String, of descriptor: Int32) -> Bool {
+    var status = stat()
+    return fstat(descriptor, &status) == 0 && name == "\(status.st_dev):\(status.st_ino)"
   }
 
   package subscript(metadataKey key: String) -> Logger.Metadata.Value? {
