@@ -52,6 +52,7 @@ package final class Daemon {
     guard let loaded = try beginning.load(read) else { return }
     let configuration = loaded.configuration
     for warning in configuration.warnings { logger.warning("\(warning)") }
+    for lack in Platform.current.shortfalls(isWitness: false) { logger.warning("\(lack.message); \(lack.suggestion)") }
     do {
       let daemon = try Daemon(options, configuration.settings, guardian, manager, logger)
       let server = try daemon.openControlSocket(for: configuration.controlGroup)

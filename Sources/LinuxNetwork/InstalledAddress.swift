@@ -1,5 +1,6 @@
 // An address as the kernel has it, which may be one of ours, another tool's, or one left over from an earlier incarnation.
 
+import System
 import Vocabulary
 import CLinux
 import CNetlink
@@ -65,10 +66,13 @@ package struct InstalledAddress: Hashable, Sendable {
     self.lifetime = lifetime
   }
 
-  /// Whether Baton added it, in this incarnation or an earlier one. Kernels before 5.18 keep no tag. There the rest tells:
-  /// nobody else gives out addresses that are alone in their network, have no route and stay for so short a time.
-  package var isOurs: Bool {
-    guard protocolTag == 0 else { return protocolTag == Self.batonTag }
+  /// Whether Baton added it, in this incarnation or an earlier one.
+  package var isOurs: Bool { protocolTag == Self.batonTag || isOurs(onKernelWithTags: Self.kernelKeepsTags) }
+
+  /// Kernels before 5.18 keep no tag. There the rest has to tell: Baton's addresses are alone in their network, have no route and
+  /// a short lifetime. So have some of DHCPv6, which is why this counts on no other kernel.
+  func isOurs(onKernelWithTags keepsTags: Bool) -> Bool {
+    guard protocolTag == 0, !keepsTags else { return protocolTag == Self.batonTag }
     return flags.contains(.noPrefixRoute) && prefixLength == address.width
       && lifetime.map { $0 <= Self.longestLifetime } ?? false
   }
@@ -79,6 +83,19 @@ package struct InstalledAddress: Hashable, Sendable {
   /// The same address in the words of the configuration. Baton's own have the longest prefix, whatever is configured.
   package var virtualAddress: VirtualAddress {
     VirtualAddress(address: address, prefixLength: prefixLength, interface: interface)
+  }
+
+  /// An older kernel with a backport shows it by the tags of its own addresses, such as `::1`.
+  private static let kernelKeepsTags: Bool = Platform.isKernel(Platform.kernelRelease, atLeast: [5, 18]) || showsTags()
+
+  private static func showsTags() -> Bool {
+    do throws(Errno) {
+      var socket = try NetlinkSocket()
+      let all = try socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
+      return all.contains { $0.protocolTag != 0 }
+    } catch {
+      return false
+    }
   }
 
   /// The longest lifetime that Baton's addresses get, up to a hundred thousand of them (`AddressLifetime`).

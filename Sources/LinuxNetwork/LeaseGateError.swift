@@ -31,6 +31,9 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
   /// Anything else that the kernel refused. Nothing was changed.
   case refused(Operation, Errno)
 
+  /// The kernel modules that a gate needs.
+  package static let modules = "nf_tables nft_fib_ipv4 nft_fib_ipv6"
+
   /// `renew lease gate: the lease had ended already`
   package var description: String {
     switch self {
@@ -48,7 +51,11 @@ extension LeaseGateError {
   init(_ refusal: NetfilterRefusal, _ operation: Operation) {
     let deletion = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(NFT_MSG_DELSETELEM.rawValue)
     let failures = [refusal.first] + refusal.others
-    if let other = failures.first(where: { $0.cause.code != ENOENT }) {
+    // Installing relies on no table, so what is missing then is missing in the kernel.
+    if operation == .install, [ENOENT, EOPNOTSUPP, EAFNOSUPPORT].contains(refusal.first.cause.code) {
+      let detail = "the kernel lacks one of the modules \(Self.modules), or nf_tables for ip, ip6 or arp"
+      self = .refused(operation, Errno(code: refusal.first.cause.code, detail: detail))
+    } else if let other = failures.first(where: { $0.cause.code != ENOENT }) {
       self = .refused(operation, other.cause)
     } else if failures.allSatisfy({ $0.type == deletion }) {
       self = .expired(operation)

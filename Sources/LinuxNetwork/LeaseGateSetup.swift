@@ -19,6 +19,21 @@ extension LeaseGate {
     note(addresses, backlog: addresses.all.dropFirst(most))
   }
 
+  /// Finds out whether the kernel would accept a gate around these addresses, and changes nothing.
+  ///
+  /// - Throws: `refused`.
+  package func rehearse(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
+    do throws(LeaseGateError) {
+      // A gate that stands is proof enough, and a rollback would hold up its agent's transactions.
+      _ = try remainingTime()
+    } catch {
+      let (all, none) = (GuardedAddresses(addresses), GuardedAddresses([]))
+      var batch = changes.install(all, first: none, holding: [], milliseconds: nil, mandate: nil)
+      batch.omitCommit()
+      try commit(&batch, .install)
+    }
+  }
+
   /// Puts the gate up again that somebody has removed or changed, open for the addresses in `holding`, with a lease of this time and,
   /// where there is one, a mandate of that.
   ///

@@ -113,6 +113,11 @@ struct NetfilterBatch {
     return batch
   }
 
+  /// Makes a transaction a dry run. Without its end the kernel checks and acknowledges it, and then rolls it back.
+  mutating func omitCommit() {
+    if let end = starts.popLast() { bytes.removeSubrange(end...) }
+  }
+
   /// A question on its own, outside a transaction.
   static func question(
     _ operation: nf_tables_msg_types,

@@ -32,7 +32,7 @@ package struct HostCheck {
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
       + neighbourAnswers() + virtualMACs()
-      + foreignAddresses()
+      + foreignAddresses() + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
     )
@@ -47,6 +47,10 @@ package struct HostCheck {
       message: message,
       suggestion: suggestion
     )
+  }
+
+  private func platform() -> [Diagnostic] {
+    Platform.current.shortfalls(isWitness: groups.isEmpty).map { warning($0.message, $0.suggestion) }
   }
 
   // MARK: The host's programs

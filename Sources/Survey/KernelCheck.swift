@@ -10,20 +10,22 @@ import Vocabulary
 extension HostCheck {
   /// Without nf_tables, a host whose agent hangs goes on answering for a while.
   func gate() -> [Diagnostic] {
-    guard settings.isGated else { return [] }
+    guard settings.isGated, !groups.isEmpty else { return [] }
     do throws(LeaseGateError) {
-      _ = try LeaseGate()
+      try LeaseGate(name: LeaseGate.name(ofCluster: settings.cluster)).rehearse(groups.flatMap(\.virtualAddresses))
     } catch {
       // Only root may ask.
-      guard case .unavailable(let cause) = error, cause.code != EPERM || geteuid() == 0 else { return [] }
-      return [
-        warning(
-          "this host can have no gate: \(error)",
-          "run `modprobe nf_tables`, or write `gate: off` if a host may answer a little longer than its agent lives"
-        )
-      ]
+      guard case .unavailable(let cause) = error else { return [withoutGate(error)] }
+      return cause.code != EPERM || geteuid() == 0 ? [withoutGate(error)] : []
     }
     return []
+  }
+
+  private func withoutGate(_ error: LeaseGateError) -> Diagnostic {
+    warning(
+      "this host can have no gate: \(error)",
+      "run `modprobe -a \(LeaseGateError.modules)`, or write `gate: off` if a host may answer a little longer than its agent lives"
+    )
   }
 
   /// Chains that drop heartbeats for certain, each named once.

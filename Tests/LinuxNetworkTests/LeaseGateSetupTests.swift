@@ -17,6 +17,16 @@ struct LeaseGateSetupTests {
     ]
   }
 
+  @Test("A rehearsal leaves nothing behind, and is refused where the gate would be")
+  func rehearsal() throws {
+    let namespace = try NetworkNamespace()
+    try namespace.run { try LeaseGate().rehearse(Self.pool) }
+    #expect(try namespace.command("nft list tables") == "")
+    // No table may have so long a name.
+    let gate = try namespace.run { try LeaseGate(name: String(repeating: "x", count: 300)) }
+    #expect(throws: LeaseGateError.self) { try gate.rehearse(Self.pool) }
+  }
+
   @Test("Whatever comes, goes or changes its kind, the sets have what they should")
   func amendments() throws {
     let gate = try GateStage().gate

@@ -98,7 +98,8 @@ import Testing
       protocolTag: 0,
       lifetime: lifetime
     )
-    #expect(address.isOurs == isOurs)
+    #expect(address.isOurs(onKernelWithTags: false) == isOurs)
+    #expect(!address.isOurs(onKernelWithTags: true))
   }
 
   @Test mutating func v6Address() {

@@ -54,6 +54,15 @@ extension KernelTests.AddressTableTests {
     #expect(try table.addresses().allSatisfy { !$0.isOurs })
   }
 
+  @Test func aDHCPLeaseThatLooksLikeBatonsStays() throws {
+    for address in ["10.0.0.5/32", "2001:db8::5/128 nodad"] {
+      try namespace.ip(["addr add \(address) dev d0 noprefixroute valid_lft 3000 preferred_lft 3000"])
+    }
+    #expect(table.add([v4, v6]).map(\.cause.code) == [EEXIST, EEXIST])
+    #expect(table.remove([v4, v6]) == [])
+    #expect(try shown() == ["10.0.0.5/32", "2001:db8::5/128"])
+  }
+
   @Test(arguments: [true, false])
   func whatIsLeftWithAShortPrefixGoesAlone(promotes: Bool) throws {
     try promoteSecondaries(promotes)

@@ -27,6 +27,8 @@ final class StatusSummary: Sendable {
 
   private static func line(_ snapshot: Snapshot) -> String {
     let groups = snapshot.node.groups.map { "\($0.settings.name) \($0.state)" }
-    return groups.prefix(8).joined(separator: ", ") + (groups.count > 8 ? ", and \(groups.count - 8) more" : "")
+    let more = groups.count > 8 ? ", and \(groups.count - 8) more" : ""
+    let gate = snapshot.gate.problem.map { "; no gate: \($0)" } ?? ""
+    return groups.prefix(8).joined(separator: ", ") + more + gate
   }
 }
