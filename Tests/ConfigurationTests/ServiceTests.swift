@@ -270,9 +270,10 @@ private func `hosts tell each other of connections where the file says so`(
   )
 }
 
-@Test(arguments: [256, 257])
-private func `source hashing has a bucket for 256 servers`(count: Int) throws {
+@Test(arguments: [255, 256])
+private func `source hashing has buckets for 256 servers, the sorry server included`(count: Int) throws {
   let servers = (0..<count).map { "10.0.\($0 / 200).\($0 % 200 + 1)" }.joined(separator: ", ")
-  let warnings = try parse(file("      web: { port: 80, scheduler: sh, servers: [\(servers)] }")).warnings
-  #expect(warnings.contains { $0.message.contains("256 buckets") } == (count > 256))
+  let service = "      web: { port: 80, scheduler: sh, sorry-server: 10.0.9.9, servers: [\(servers)] }"
+  let warnings = try parse(file(service)).warnings
+  #expect(warnings.contains { $0.message.contains("256 buckets") } == (count == 256))
 }
