@@ -51,29 +51,50 @@ package struct FirstConfiguration: Hashable, Sendable {
   package struct Probe: Hashable, Sendable {
     /// The probe's name in the file.
     package let name: String
-    /// The key that says how, `tcp` or `http`.
+    /// The key that says how, such as `tcp` or `http`.
     package let key: String
     package let target: String
+    /// Further keys with their values, as the file has them.
+    package let options: [String]
+    /// The name of a process that is watched beside it; nil for none.
+    package let process: String?
 
-    private init(_ name: String, _ key: String, _ target: String) {
-      (self.name, self.key, self.target) = (name, key, target)
-    }
+    /// Confirms a first failure in a fifth of a second instead of two seconds.
+    package static let quickRetry: String = "fast-interval: 100ms"
 
-    /// A connection to a port of each host itself.
-    package init(name: String, port: UInt16) {
-      let isFit = (try? Name.check(name, "probe")) != nil
-      self.init(isFit ? name : "service", "tcp", "127.0.0.1:\(port)")
+    /// - Parameter name: That of the service's program. One that is unfit for a probe, such as a title with a version in it, is
+    ///   not watched either.
+    package init(name: String, key: String, target: String, options: [String] = [], watchesProcess: Bool = false) {
+      let isFit: Bool = (try? Name.check(name, "probe")) != nil
+      self.name = isFit ? name : "service"
+      self.key = key
+      self.target = target
+      self.options = options
+      process = isFit && watchesProcess ? name : nil
     }
 
     /// Reads `80`, `127.0.0.1:80`, or `http://127.0.0.1/health`.
     package init(_ text: String) throws(UnreadableText) {
       if text.hasPrefix("http://") || text.hasPrefix("https://") {
-        self.init("http", "http", text)
+        self.init(name: "http", key: "http", target: text, options: [Self.quickRetry])
       } else if text.utf8.allSatisfy({ (48...57).contains($0) }) {
-        self.init(name: "service", port: try AddressText.port(text))
+        let port: UInt16 = try AddressText.port(text)
+        self.init(name: "service", key: "tcp", target: "127.0.0.1:\(port)", options: [Self.quickRetry])
       } else {
-        self.init("service", "tcp", "\(try AddressText.endpoint(text))")
+        let endpoint: Endpoint = try AddressText.endpoint(text)
+        self.init(name: "service", key: "tcp", target: "\(endpoint)", options: [Self.quickRetry])
       }
+    }
+
+    /// For people.
+    package var summary: String { "\(name), \(key) \(target)" + (process == nil ? "" : ", and its process") }
+
+    /// The entries of `probes`.
+    package var lines: [String] {
+      let keys: [String] = ["\(key): \"\(target)\""] + options
+      let own: String = "\(name): { \(keys.joined(separator: ", ")) }"
+      guard let process else { return [own] }
+      return [own, "\(name)-process: { process: \"\(process)\" }  # its exit is noticed at once"]
     }
   }
 }
@@ -144,14 +165,14 @@ extension FirstConfiguration {
       return """
             # Only a host that dies is noticed as yet. To watch a service as well:
             #probes:
-            #  service: { tcp: "127.0.0.1:80" }
+            #  service: { http: "http://127.0.0.1/" }
 
         """
     }
     return """
           # Asked on each host. Where it fails, another host gets the addresses.
           probes:
-            \(probe.name): { \(probe.key): "\(probe.target)" }
+            \(probe.lines.joined(separator: "\n      "))
 
       """
   }

@@ -25,6 +25,7 @@ struct HostView {
   var name: String
   var network: LocalNetwork
   var services: [LocalService]
+  var trial: ProbeChoice.Trial = { _, _ in nil }
 
   /// The name by which the configuration knows it.
   var nodeName: String { String(name.prefix { $0 != "." }) }

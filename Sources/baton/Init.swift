@@ -83,7 +83,8 @@ struct Init: ParsableCommand {
     let host = HostView(
       name: HostName.current,
       network: LocalNetwork.current ?? LocalNetwork([:]),
-      services: LocalService.all()
+      services: LocalService.all(),
+      trial: { ServiceTrial.answer(to: $0, onPort: $1) }
     )
     let canAsk = !yes && isatty(STDIN_FILENO) == 1
     let ask: Interview.Ask? = canAsk ? { Terminal.ask($0, $1) } : nil

@@ -162,14 +162,14 @@ struct Interview {
         hint: "name its port: --probe \(services[0].port), or --probe none"
       )
     }
-    return services.first.map { .init(name: $0.program, port: $0.port) }
+    return services.first.map { ProbeChoice(service: $0, trial: host.trial).probe }
   }
 
   /// A port is called by the program that listens there.
   private func probe(from text: String) throws(UnreadableText) -> FirstConfiguration.Probe? {
     if text == "none" { return nil }
-    if let service = host.services.first(where: { "\($0.port)" == text }) {
-      return .init(name: service.program, port: service.port)
+    if let service = host.services.first(where: { ["\($0.port)", "127.0.0.1:\($0.port)"].contains(text) }) {
+      return ProbeChoice(service: service, trial: host.trial).probe
     }
     return try .init(text)
   }

@@ -20,7 +20,7 @@ struct InterviewTests {
       "lo": [try address("127.0.0.1", 8)], "ens3": [try address("192.0.2.11", 24)],
       "ens4": [try address("198.51.100.11", 25)],
     ])
-    return HostView(name: name, network: network, services: services)
+    return HostView(name: name, network: network, services: services, trial: { _, _ in "HTTP/1.1 200 OK\r\n\r\n" })
   }
 
   private let pair = GivenAnswers(nodes: ["alpha=192.0.2.11", "beta=192.0.2.12"], addresses: ["192.0.2.10"])
@@ -39,7 +39,7 @@ struct InterviewTests {
     let first = try Interview(given: pair, host: try host(services: [nginx]), ask: nil).configuration()
     #expect(first.virtualAddresses.map(\.interface) == ["ens3"])
     #expect(first.virtualAddresses.map(\.prefixLength) == [24])
-    #expect(first.probe == FirstConfiguration.Probe(name: "nginx", port: 80))
+    #expect(first.probe?.summary == "nginx, http http://127.0.0.1:80/")
     var other = pair
     other.addresses = ["198.51.100.10/25"]
     other.probe = "none"
@@ -91,7 +91,7 @@ struct InterviewTests {
     #expect(
       first.virtualAddresses.map { "\($0.address)/\($0.prefixLength) on \($0.interface)" } == ["192.0.2.10/24 on ens3"]
     )
-    #expect(first.probe == FirstConfiguration.Probe(name: "nginx", port: 80))
+    #expect(first.probe?.summary == "nginx, http http://127.0.0.1:80/")
     #expect(questions.count == 7)
   }
 }

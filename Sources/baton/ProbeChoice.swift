@@ -1,0 +1,69 @@
+// Which probe `baton init` writes for a service that it has found: one that passes now, and notices the service's end at once.
+//
+// HTTP and Redis probes do that by their standing connection, and see a hang too. Beside any other, the process is watched.
+// `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close it
+// when it stops in order.
+
+import Configuration
+import Survey
+
+/// Chooses the probe for a service of this host.
+struct ProbeChoice {
+  /// Sends a request to a port of this host, and returns the beginning of the answer.
+  typealias Trial = (_ request: String, _ port: UInt16) -> String?
+
+  /// Programs that serve many idle HTTP connections beside each other.
+  private static let webServers: Set<String> = [
+    "nginx", "openresty", "angie", "apache2", "httpd", "haproxy", "caddy", "lighttpd", "traefik", "envoy", "varnishd",
+    "cache-main",
+  ]
+
+  let service: LocalService
+  let trial: Trial
+
+  private var endpoint: String { "127.0.0.1:\(service.port)" }
+
+  var probe: FirstConfiguration.Probe {
+    switch service.program {
+    case let program where Self.webServers.contains(program):
+      return http() ?? polled("tcp", endpoint)
+    case "redis-server", "valkey-server":
+      guard trial("PING\r\n", service.port) == "+PONG\r\n" else { return polled("tcp", endpoint) }
+      return FirstConfiguration.Probe(name: service.program, key: "redis", target: endpoint)
+    case "postgres", "postmaster":
+      return polled("postgres", endpoint)
+    // They log each connection that ends without a login.
+    case "mysqld", "mariadbd":
+      return polled("listener", "\(service.port)")
+    default:
+      return polled("tcp", endpoint)
+    }
+  }
+
+  /// Nil when the port does not answer plain HTTP as a healthy server would. A port for TLS says 400.
+  private func http() -> FirstConfiguration.Probe? {
+    // HEAD, since nobody knows how large the first page is.
+    let request: String = "HEAD / HTTP/1.1\r\nHost: \(service.port == 80 ? "127.0.0.1" : endpoint)\r\n"
+    guard let answer: String = trial(request + "User-Agent: baton\r\n\r\n", service.port)?.lowercased(),
+      answer.hasPrefix("http/1."), let status: Int = Int(answer.dropFirst(9).prefix(3)),
+      (200...499).contains(status), status != 400
+    else { return nil }
+    let options: [String] = ["method: HEAD"] + (status < 400 ? [] : ["expect-status: 200-499"])
+    let target: String = "http://\(endpoint)/"
+    guard answer.hasPrefix("http/1.1"), !answer.contains("connection: close") else {
+      return polled("http", target, options)
+    }
+    return FirstConfiguration.Probe(name: service.program, key: "http", target: target, options: options)
+  }
+
+  /// A probe without a standing connection, and the process beside it.
+  private func polled(_ key: String, _ target: String, _ options: [String] = []) -> FirstConfiguration.Probe {
+    FirstConfiguration.Probe(
+      name: service.program,
+      key: key,
+      target: target,
+      options: options + [FirstConfiguration.Probe.quickRetry],
+      watchesProcess: true
+    )
+  }
+}
