@@ -216,11 +216,13 @@ package final class Daemon {
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = guardian.program] () throws(Errno) in
       try program.startProber()
     }
+    let warnings: ProbeWarnings = ProbeWarnings()
     let probes = ProbeRunner(watching: Trackers.client, prober: start) {
       [journal = services.journal, balancing = services.balancing] results in
       let own = results.filter { $0.key.server == nil }
       if !own.isEmpty { running.node.execute { $0.probed(own) } }
       balancing.take(results)
+      for line in warnings.news(in: results) { journal.warn(line) }
       for (_, result) in results { if case .notAsked(let cause) = result.outcome { journal.note(.shortage(cause)) } }
     }
     probes.update(configuration.settings.probeSpecifications, atOnce: configuration.probesAtOnce)

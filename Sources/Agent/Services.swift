@@ -83,7 +83,7 @@ final class Services: Sendable {
       journal.note(.service($0))
       hooks.notify($0)
     }
-    arbiter = ArbiterService { [journal] in journal.note($0) }
+    arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
     status = StatusService(journal, hooks, arbiter, on: eventLoop)
     watchers = Watchers(status, journal, on: eventLoop)
     flights = FlightFiles(stateDirectory: stateDirectory, journal)

@@ -61,7 +61,7 @@ struct ServicesStage {
   init(stateDirectory: String = "/nowhere") {
     let recorder = Recorder(logger: lines.logger(), stateDirectory: stateDirectory)
     journal = JournalService(recorder, Archive(stateDirectory: stateDirectory) { _ in }, on: loop)
-    let arbiter = ArbiterService { [journal] in journal.note($0) }
+    let arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
     status = StatusService(journal, HookService(on: loop, note: journal.note), arbiter, on: loop)
     watchers = Watchers(status, journal, on: loop) { [encoded] response in
       encoded.take(response)

@@ -22,8 +22,11 @@ final class ArbiterService: Sendable {
 
   private let state = Mutex(State())
   private let note: @Sendable (HostEvent) -> Void
+  private let warn: @Sendable (String) -> Void
 
-  init(note: @escaping @Sendable (HostEvent) -> Void) { self.note = note }
+  init(note: @escaping @Sendable (HostEvent) -> Void, warn: @escaping @Sendable (String) -> Void) {
+    (self.note, self.warn) = (note, warn)
+  }
 
   /// How the arbiter does; nil where there is none, or before it was asked.
   var current: ArbiterState? { state.withLock(\.arbiter) }
@@ -76,6 +79,7 @@ final class ArbiterService: Sendable {
       return state.arbiter
     }
     if (former?.fault == nil) != (new.fault == nil) { note(.arbiter(new)) }
+    if let warning: String = new.warning, warning != former?.warning { warn("the arbiter's \(warning)") }
     if former?.strayEndpoints != new.strayEndpoints { note(.strayEndpoints(new.strayEndpoints)) }
   }
 }
