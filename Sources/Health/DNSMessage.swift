@@ -26,6 +26,19 @@ package struct DNSQuery: Hashable, Sendable {
     return bytes + [0] + Self.pair(type.number) + [0, 1]
   }
 
+  /// The query with an OPT record that allows a response of 1,232 bytes (EDNS, RFC 6891), which no IPv6 path fragments.
+  package var bytesWithEDNS: [UInt8] {
+    var bytes: [UInt8] = self.bytes
+    // The number of additional records.
+    bytes[11] = 1
+    bytes += [0, 0, 41]
+    bytes += Self.pair(1232)
+    return bytes + [UInt8](repeating: 0, count: 6)
+  }
+
+  /// The query for a TCP connection, where each message follows its length (section 4.2.2).
+  package var bytesWithLength: [UInt8] { Self.pair(UInt16(bytes.count)) + bytes }
+
   /// Reads a datagram.
   ///
   /// - Throws: That the datagram answers this query, and is not well formed.
@@ -37,8 +50,8 @@ package struct DNSQuery: Hashable, Sendable {
     else { return nil }
     let code = DNSCode(rawValue: UInt8(flags & 0xf))
     let isTruncated = flags & 0x0200 != 0
-    // A server that could not read the query may answer without it.
-    if questions == 0, code != .noError { return DNSResponse(code: code) }
+    // A server that could not read the query, or only says that the answer is too long, may answer without it.
+    if questions == 0, code != .noError || isTruncated { return DNSResponse(code: code, isTruncated: isTruncated) }
     guard questions == 1, reader.name() == name, reader.pair() == type.number, reader.pair() == 1 else { return nil }
     var response = DNSResponse(code: code, isTruncated: isTruncated)
     for _ in 0..<answers {

@@ -4,7 +4,7 @@ import Vocabulary
 
 /// A question to a name server.
 package struct DNSProbe: Codable, Hashable, Sendable {
-  /// Where the server listens, on UDP.
+  /// Where the server listens: on UDP, and on TCP for long answers.
   package var endpoint: Endpoint
   /// What is asked for.
   package var name: DNSName

@@ -1,5 +1,6 @@
 // What a probe asks of PostgreSQL: to begin a session. Whatever the server then demands, it serves: before it asks who
-// is there, it says whether it takes connections at all. No password is ever sent.
+// is there, it says whether it takes connections at all. No password is ever sent. Whether a connection slot is
+// free for a user it says only after the login, so a probe that is asked for a password does not learn that.
 //
 // The messages are those of version 3.0 (PostgreSQL's manual, "Frontend/Backend Protocol", sections "Start-up" and
 // "Message Formats"); which errors mean what is in its appendix "PostgreSQL Error Codes".

@@ -1,4 +1,5 @@
-// Whether a certificate names itself as its authority, which the TLS library knows and does not tell.
+// What the TLS library knows of a certificate's names and does not tell: whether it names itself as its authority, and
+// whether it is for a host name.
 
 /// The names in a certificate (RFC 5280, section 4.1), read as far as that takes.
 package enum CertificateNames {
@@ -12,6 +13,13 @@ package enum CertificateNames {
     // Serial number, signature, issuer, validity, subject.
     let parts = (0..<5).compactMap { _ in element(from: &fields.content) }
     return parts.count == 5 && parts[2].content == parts[4].content
+  }
+
+  /// Whether a DNS name of a certificate is for a host. A wildcard stands for the whole first label (RFC 9525, section 6.3).
+  package static func covers(_ pattern: String, _ host: String) -> Bool {
+    let given: [Substring] = pattern.lowercased().split(separator: ".")
+    let wanted: [Substring] = host.lowercased().split(separator: ".")
+    return (given.first == "*" || given.first == wanted.first) && given.dropFirst() == wanted.dropFirst()
   }
 
   private struct Element {

@@ -25,6 +25,13 @@ extension Conversation {
     self.init(target: probe.target, afterlife: .none) { () throws(DialogueUnavailable) in PostgresDialogue(probe) }
   }
 
+  /// A connection for each response that fits into no datagram.
+  init(_ probe: DNSProbe) {
+    self.init(target: .endpoint(probe.endpoint), afterlife: .none) { () throws(DialogueUnavailable) in
+      DNSDialogue(probe, id: .random(in: 0...UInt16.max))
+    }
+  }
+
   /// The first line of a file, at most 1024 bytes.
   private static func password(in path: String) throws(DialogueUnavailable) -> [UInt8] {
     // Not to wait for the writer of a pipe: this is the thread of all probes.

@@ -23,6 +23,10 @@ enum DatagramJudgement {
   case foreign
   /// What is wrong with the answer; nil when nothing is.
   case answer(fault: ProbeOutcome?)
+  /// The answer was truncated, and this question allows a longer one.
+  case askAgain(any DatagramQuestion)
+  /// The answer fits into no datagram.
+  case askOverTCP(Conversation)
 }
 
 /// Asks a service in datagrams. Lives on one event loop.
@@ -52,14 +56,14 @@ final class DatagramProbeClient: ProbeClient {
 
   func ask() {
     guard attempt == nil else { return }
-    let attempt = DatagramAttempt(makeQuestion(), to: endpoint)
+    let attempt = DatagramAttempt(makeQuestion(), to: endpoint, timeout: timeout)
     self.attempt = attempt
     attempt.onStep = onStep
     attempt.onEnd = { [weak self] outcome in
       self?.attempt = nil
       self?.report(ProbeResult(outcome: outcome))
     }
-    attempt.start(on: loop, timeout: timeout)
+    attempt.start(on: loop)
   }
 
   func stop() {
@@ -70,15 +74,18 @@ final class DatagramProbeClient: ProbeClient {
 }
 
 /// One question on its way.
-private final class DatagramAttempt: ChannelInboundHandler {
+private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
   typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
   /// How many answers to something else are passed over.
   private static let maximumForeign = 64
 
-  private let question: any DatagramQuestion
+  private var question: any DatagramQuestion
+  /// The connection on which the attempt goes on, within the same timeout.
+  private var stream: StreamConnection?
   private let endpoint: Endpoint
+  private let timeout: TimeAmount
   private let started = NIODeadline.now()
   private var channel: (any Channel)?
   private var deadline: Scheduled<Void>?
@@ -87,13 +94,16 @@ private final class DatagramAttempt: ChannelInboundHandler {
   var onStep: ((String) -> Void)?
   var onEnd: ((ProbeOutcome) -> Void)?
 
-  init(_ question: any DatagramQuestion, to endpoint: Endpoint) {
+  init(_ question: any DatagramQuestion, to endpoint: Endpoint, timeout: TimeAmount) {
     self.question = question
+    self.timeout = timeout
     self.endpoint = endpoint
   }
 
-  func start(on loop: any EventLoop, timeout: TimeAmount) {
-    deadline = loop.assumeIsolated().scheduleTask(in: timeout) { [self] in finish(.timeout(.answer)) }
+  func start(on loop: any EventLoop) {
+    deadline = loop.assumeIsolated().scheduleTask(in: timeout) { [self] in
+      finish(stream.map { Self.overTCP(.timeout($0.stage)) } ?? .timeout(.answer))
+    }
     let handler = NIOLoopBound(self, eventLoop: loop)
     let connected: EventLoopFuture<any Channel>
     do {
@@ -123,7 +133,17 @@ private final class DatagramAttempt: ChannelInboundHandler {
     isOver = true
     deadline?.cancel()
     channel?.close(promise: nil)
+    stream?.close()
     onEnd?(outcome)
+  }
+
+  private func finish(fault: ProbeOutcome?) {
+    finish(fault ?? .passed(.nanoseconds((NIODeadline.now() - started).nanoseconds)))
+  }
+
+  /// A bare "connection refused" would send the operator to the UDP port, which has answered.
+  private static func overTCP(_ outcome: ProbeOutcome) -> ProbeOutcome {
+    outcome.isEvidence ? .unexpected("truncated over UDP, and over TCP: \(outcome)") : outcome
   }
 
   private func send(on channel: any Channel) {
@@ -148,7 +168,7 @@ private final class DatagramAttempt: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    guard !isOver else { return }
+    guard !isOver, stream == nil else { return }
     switch question.judge(unwrapInboundIn(data).data.readableBytesView) {
     case .foreign:
       onStep?("an answer to something else")
@@ -156,34 +176,34 @@ private final class DatagramAttempt: ChannelInboundHandler {
       if foreign == Self.maximumForeign { finish(.malformed("\(foreign) answers to something else")) }
     case .answer(let fault):
       onStep?("answer complete")
-      finish(fault ?? .passed(.nanoseconds((NIODeadline.now() - started).nanoseconds)))
+      finish(fault: fault)
+    case .askAgain(let next):
+      onStep?("answer truncated")
+      question = next
+      send(on: context.channel)
+    case .askOverTCP(let conversation):
+      onStep?("no complete answer over UDP, trying TCP")
+      let connection: StreamConnection = StreamConnection(conversation, owner: self)
+      connection.onStep = onStep
+      stream = connection
+      let loop: any EventLoop = context.eventLoop
+      context.close(promise: nil)
+      connection.open(on: loop, timeout: timeout)
     }
+  }
+
+  func connection(_ connection: any ProbeConnection, answeredWith fault: ProbeOutcome?, isStanding: Bool) {
+    // It is closing in order already, which a second `close` would cut short.
+    stream = nil
+    finish(fault: fault)
+  }
+
+  func connection(_ connection: any ProbeConnection, failedWith outcome: ProbeOutcome) {
+    finish(Self.overTCP(outcome))
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     finish(Connecting.outcome(of: error, on: .endpoint(endpoint)))
-  }
-}
-
-/// A question to a name server.
-struct DNSQuestion: DatagramQuestion {
-  private let probe: DNSProbe
-  private let query: DNSQuery
-
-  init(_ probe: DNSProbe) {
-    self.probe = probe
-    query = DNSQuery(id: .random(in: 0...UInt16.max), name: probe.name, type: probe.type)
-  }
-
-  var bytes: [UInt8] { query.bytes }
-
-  func judge(_ datagram: ByteBufferView) -> DatagramJudgement {
-    do {
-      guard let response = try query.response(in: datagram) else { return .foreign }
-      return .answer(fault: probe.fault(in: response))
-    } catch {
-      return .answer(fault: .malformed("not DNS"))
-    }
   }
 }
 

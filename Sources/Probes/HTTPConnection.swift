@@ -45,6 +45,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   /// The most bytes that one answer may have: the body, header fields, the frames around the body, and certificates.
   private let maximumAnswer: Int
   private let gate: SocketGate
+  private let lineEnds: LineEndRepair = LineEndRepair()
   private var tls: TLSLayer?
   private weak var owner: (any ProbeConnectionOwner)?
   package var onStep: ((String) -> Void)?
@@ -102,6 +103,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     guard let channel else { return }
     state = .waiting
     gate.reset()
+    lineEnds.reset()
     channel.pipeline.syncOperations.write(NIOAny(HTTPClientRequestPart.head(head)), promise: nil)
     Connecting.send(NIOAny(HTTPClientRequestPart.end(nil)), on: channel) { [self] result in
       switch result {
@@ -128,6 +130,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     try pipeline.addHandler(gate)
     if let tls { try pipeline.addHandler(tls.handler) }
     try pipeline.addHandlers(
+      lineEnds,
       HTTPRequestEncoder(),
       ByteToMessageHandler(
         HTTPResponseDecoder(

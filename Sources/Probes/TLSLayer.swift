@@ -36,8 +36,29 @@ struct TLSLayer {
     return .tls("certificate expired on \(Self.date(end))")
   }
 
-  /// That the server's certificate ends soon; nil when it does not.
+  /// What the probe lets pass about the server's certificate, and clients may not; nil when there is nothing.
   var warning: String? {
+    let warnings: [String] = [nameWarning, expiryWarning].compactMap { $0 }
+    return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
+  }
+
+  /// The library accepts a certificate for the address even where a name was asked for. Clients that use the name do not.
+  private var nameWarning: String? {
+    guard settings.verifies, let name: String = settings.serverName, let certificate = handler.peerCertificate else {
+      return nil
+    }
+    let names: _SubjectAlternativeNames = certificate._subjectAlternativeNames()
+    // Without an address in the certificate, it was the name that the library accepted.
+    guard names.contains(where: { $0.nameType == .ipAddress }) else { return nil }
+    let isCovered: Bool = names.contains { entry in
+      entry.nameType == .dnsName && CertificateNames.covers(String(decoding: entry.contents, as: UTF8.self), name)
+    }
+    return isCovered
+      ? nil : "certificate is for \(target.host) but not for \(name); reissue it, or correct `server-name`"
+  }
+
+  /// That the server's certificate ends soon; nil when it does not.
+  private var expiryWarning: String? {
     guard settings.expiryWarning > .zero, let end = handler.peerCertificate?.notValidAfter else { return nil }
     let left = end - Self.now
     guard left <= settings.expiryWarning.components.seconds else { return nil }

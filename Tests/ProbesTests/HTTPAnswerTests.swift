@@ -17,7 +17,7 @@ struct AnswerCase: CustomTestStringConvertible, Sendable {
   let outcome: ProbeOutcome
   var testDescription: String { name }
 
-  static let all: [AnswerCase] = good + rules + bad + hostile
+  static let all: [AnswerCase] = good + rules + bad + hostile + bareLineFeeds
 
   static let passed = ProbeOutcome.passed(.zero)
 

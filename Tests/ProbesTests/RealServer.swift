@@ -108,12 +108,12 @@ extension RealServer {
   }
 
   /// A PostgreSQL that has been started.
-  static func postgres() async throws -> RealServer {
+  static func postgres(hostAuthentication: String = "trust") async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
       let data = directory["data"]
       let socket = directory.path
       let binaries = "PATH=\"$PATH:$(echo /usr/lib/postgresql/*/bin)\""
-      let script = "initdb -D \(data) -U postgres -A trust --no-sync >/dev/null"
+      let script = "initdb -D \(data) -U postgres -A trust --auth-host=\(hostAuthentication) --no-sync >/dev/null"
       let user = ["setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups", "env"]
       try #require(
         run(["chown", "postgres", socket]) == 0
@@ -132,7 +132,7 @@ extension RealServer {
   }
 
   /// A name server for example.org that has been started.
-  static func unbound() async throws -> RealServer {
+  static func unbound(_ more: [String] = []) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
       try directory.write(
         """
@@ -150,6 +150,7 @@ extension RealServer {
           local-data: "www.example.org. A 192.0.2.1"
           local-data: "www.example.org. AAAA 2001:db8::1"
           local-zone: "example.net." refuse
+          \(more.joined(separator: "\n  "))
         remote-control:
           control-enable: no
 

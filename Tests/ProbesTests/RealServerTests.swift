@@ -148,6 +148,21 @@ extension ProbeTests {
       withExtendedLifetime(clients) {}
     }
 
+    @Test func aFullPostgresIsSeenOnlyWhereItAsksForNoPassword() async throws {
+      let server = try await RealServer.postgres(hostAuthentication: "scram-sha-256")
+      defer { server.end(by: SIGQUIT) }
+      let path: String = server.directory[".s.PGSQL.\(server.endpoint.port)"]
+      let asked = probe(.postgres(PostgresProbe(target: .endpoint(server.endpoint))))
+      try await server.isReady(for: asked)
+      let clients = try (0..<3).map { _ in try PostgresClient(path: path) }
+      try await withProbes([asked]) { _, results in try await results.nextPasses() }
+      try await withProbes([probe(.postgres(PostgresProbe(target: .socket(path: path))))]) { _, results in
+        let outcome = try await results.next().outcome
+        #expect("\(outcome)".hasPrefix("unexpected answer: too many connections: "), "\(outcome)")
+      }
+      withExtendedLifetime(clients) {}
+    }
+
     @Test func aNameServerIsHeldAgainstItsZone() async throws {
       let server = try await RealServer.unbound()
       func dns(_ name: String, _ type: DNSType = .a, _ code: String = "NOERROR", _ address: String? = nil) throws
