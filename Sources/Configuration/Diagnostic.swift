@@ -7,16 +7,24 @@ import Vocabulary
 package struct SourcePosition: Hashable, Comparable, Sendable {
   package let line: Int
   package let column: Int
+  /// The line of the YAML alias through which this place was reached; 0 when there is none.
+  package let aliasLine: Int
 
-  package init(line: Int, column: Int) {
+  package init(line: Int, column: Int, aliasLine: Int = 0) {
     self.line = line
     self.column = column
+    self.aliasLine = aliasLine
   }
 
   /// The file as a whole, such as one that cannot be opened.
   package static let wholeFile = SourcePosition(line: 0, column: 0)
 
-  package static func < (a: SourcePosition, b: SourcePosition) -> Bool { (a.line, a.column) < (b.line, b.column) }
+  /// The same place, reached through the alias in a line.
+  func through(aliasLine: Int) -> SourcePosition { SourcePosition(line: line, column: column, aliasLine: aliasLine) }
+
+  package static func < (a: SourcePosition, b: SourcePosition) -> Bool {
+    (a.line, a.column, a.aliasLine) < (b.line, b.column, b.aliasLine)
+  }
 }
 
 /// One mistake, or one thing that an operator will want to know.
@@ -65,7 +73,8 @@ extension Diagnostic: CustomStringConvertible {
   /// One line that editors and terminals can jump to: ``baton.yaml:12:5: error: unknown key `intervall`; did you …``.
   package var description: String {
     let place = position == .wholeFile ? file : "\(file):\(line):\(column)"
-    return "\(place): \(severity.rawValue): \(message)" + (suggestion.map { "; " + $0 } ?? "")
+    let use: String = position.aliasLine == 0 ? "" : " (through the alias in line \(position.aliasLine))"
+    return "\(place): \(severity.rawValue): \(message)\(use)" + (suggestion.map { "; " + $0 } ?? "")
   }
 }
 
@@ -83,76 +92,4 @@ package struct ConfigurationErrors: Error, Hashable, Sendable, CustomStringConve
 
   /// One line for each.
   package var description: String { diagnostics.map(\.description).joined(separator: "\n") }
-}
-
-/// Gathers what is found while one file is read. After `limit` findings it only counts: a file that is so wrong is the
-/// wrong file.
-final class DiagnosticCollector {
-  static let limit = 100
-
-  /// The file's name, for messages.
-  let file: String
-  private var found: [Diagnostic] = []
-  private var known: Set<Diagnostic> = []
-  private var unlisted = 0
-  /// The nodes' names, once it is an error that this host has none of them.
-  var missedNames: [String] = []
-
-  init(file: String) {
-    self.file = file
-  }
-
-  func error(at position: SourcePosition, _ message: String, _ suggestion: String? = nil) {
-    add(.error, position, message, suggestion)
-  }
-
-  func warning(at position: SourcePosition, _ message: String, _ suggestion: String? = nil) {
-    add(.warning, position, message, suggestion)
-  }
-
-  /// Whether more is only counted, so that nobody needs to look for the right words.
-  var isFull: Bool { found.count >= Self.limit }
-
-  var hasErrors: Bool { found.contains { $0.severity == .error } }
-
-  /// Everything found, by position; what was found first comes first where two share one.
-  var sorted: [Diagnostic] {
-    found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(\.element)
-  }
-
-  /// Everything found, as the error to throw.
-  var errors: ConfigurationErrors {
-    guard unlisted > 0, let last = sorted.last else {
-      let isOnlyOne = found.count { $0.severity == .error } == 1
-      return ConfigurationErrors(sorted, awaitedNames: isOnlyOne ? missedNames : [])
-    }
-    let rest = Diagnostic(
-      file: file,
-      position: last.position,
-      severity: .error,
-      message: "and \(counted(unlisted, "more mistake"))",
-      suggestion: "is it the right file?"
-    )
-    return ConfigurationErrors(sorted + [rest])
-  }
-
-  private func add(
-    _ severity: Diagnostic.Severity,
-    _ position: SourcePosition,
-    _ message: String,
-    _ suggestion: String?
-  ) {
-    guard !isFull else {
-      unlisted += 1
-      return
-    }
-    let new = Diagnostic(
-      file: file,
-      position: position,
-      severity: severity,
-      message: message,
-      suggestion: suggestion
-    )
-    if known.insert(new).inserted { found.append(new) }
-  }
 }

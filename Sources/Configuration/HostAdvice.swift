@@ -11,6 +11,23 @@ struct HostAdvice {
   let settings: Settings
   let diagnostics: DiagnosticCollector
   let network: LocalNetwork
+  /// By interface: the networks of its addresses, and those that it has routes to.
+  private let addresses: [String: NetworkIndex]
+  private let routes: [String: NetworkIndex]
+  /// Where a router can be reached directly, on any interface.
+  private let neighbourhood: NetworkIndex
+  private let loopbacks: Set<String>
+
+  init(draft: Draft, settings: Settings, diagnostics: DiagnosticCollector, network: LocalNetwork) {
+    (self.draft, self.settings, self.diagnostics, self.network) = (draft, settings, diagnostics, network)
+    addresses = network.interfaces.mapValues { NetworkIndex($0) }
+    routes = network.routes.mapValues { NetworkIndex($0) }
+    let shared: [LocalNetwork.Address] = network.interfaces.values.joined().filter {
+      $0.prefixLength < $0.address.width
+    }
+    neighbourhood = NetworkIndex(shared + Array(network.routes.values.joined()))
+    loopbacks = Set(network.interfaces.filter { $0.value.contains(where: \.address.isLoopback) }.keys)
+  }
 
   func give() {
     let name = settings.node.name
@@ -51,8 +68,9 @@ struct HostAdvice {
     )
   }
 
-  /// Whether an interface of the file is there.
+  /// Whether an interface of the file is there, and more can be said about what uses it.
   private func check(_ name: String, at position: SourcePosition) -> Bool {
+    guard !diagnostics.isFullOfWarnings else { return false }
     let interface = settings.node.ownName(of: name)
     guard !network.has(interface) else { return true }
     // `ip link` shows the other end of some behind an `@`.
@@ -81,9 +99,8 @@ struct HostAdvice {
       )
       return
     }
-    guard let own = network.interfaces[interface]?.filter({ $0.address != address }),
-      !own.contains(where: \.address.isLoopback),
-      !(own + (network.routes[interface] ?? [])).contains(where: { $0.shares(networkWith: address) }),
+    guard let index = addresses[interface], !loopbacks.contains(interface),
+      !index.covers(address, ignoringItself: true), routes[interface]?.covers(address) != true,
       !group.routes.contains(where: { $0.value.reaches(address) })
     else { return }
     let clients = IPNetwork(of: address, prefixLength: virtual.value.prefixLength)
@@ -98,7 +115,10 @@ struct HostAdvice {
     }
     // With a router there, the network is no slip of the pen.
     if group.routes.contains(where: { $0.value.gateway.map(clients.contains) ?? false }) { return }
-    let networks = own.filter { $0.address.family == address.family }.map { "\($0.address)/\($0.prefixLength)" }
+    let own: [LocalNetwork.Address] = network.interfaces[interface] ?? []
+    let networks = own.filter { $0.address.family == address.family && $0.address != address }.prefix(8).map {
+      "\($0.address)/\($0.prefixLength)"
+    }
     diagnostics.warning(
       at: virtual.position,
       "\(quoted("\(address)")) is in no network of \(quoted(interface))"
@@ -110,8 +130,7 @@ struct HostAdvice {
   /// The kernel refuses a route through a router that it cannot reach directly.
   private func adviseOnRouter(of route: Located<VirtualRoute>, in group: DraftGroup) {
     guard let router = route.value.gateway, !router.isLinkLocal, !route.value.isOnLink,
-      network.neighbour(of: router) == nil,
-      !network.routes.values.joined().contains(where: { $0.shares(networkWith: router) }),
+      !neighbourhood.covers(router),
       !group.routes.contains(where: { $0.value.gateway == nil && $0.value.reaches(router) }),
       !group.virtualAddresses.map(\.value).contains(where: { virtual in
         group.prefixRoutes[virtual] != false

@@ -9,9 +9,13 @@ struct RoutingCheck {
 
   func check() {
     var places: [VirtualRoute.Place: (group: String, route: VirtualRoute)] = [:]
+    var owners: [IPAddress: [String]] = [:]
+    for group in draft.groups {
+      for virtual in group.virtualAddresses { owners[virtual.value.address, default: []].append(group.name.value) }
+    }
     for group in draft.groups {
       for route in group.routes {
-        checkSource(of: route, in: group)
+        checkSource(of: route, in: group, owners: owners)
         let place = route.value.place
         guard let other = places[place] else {
           places[place] = (group.name.value, route.value)
@@ -39,16 +43,13 @@ struct RoutingCheck {
   }
 
   /// A route exists only where its source address does.
-  private func checkSource(of route: Located<VirtualRoute>, in group: DraftGroup) {
-    guard let source = route.value.source, !group.virtualAddresses.contains(where: { $0.value.address == source })
-    else {
-      return
-    }
-    let owner = draft.groups.first { $0.virtualAddresses.contains { $0.value.address == source } }
-    guard let owner else { return }
+  private func checkSource(of route: Located<VirtualRoute>, in group: DraftGroup, owners: [IPAddress: [String]]) {
+    guard let source = route.value.source, let groups = owners[source], !groups.contains(group.name.value),
+      let owner = groups.first
+    else { return }
     diagnostics.error(
       at: route.position,
-      "the source \(quoted("\(source)")) of the route belongs to group \(quoted(owner.name.value)), which may be on another "
+      "the source \(quoted("\(source)")) of the route belongs to group \(quoted(owner)), which may be on another "
         + "host",
       "move the route there, or the address here"
     )

@@ -128,11 +128,12 @@ package struct HostCheck {
 
   /// Virtual addresses that somebody else has put here.
   private func foreignAddresses() -> [Diagnostic] {
-    let installed = (try? AddressTable())?.addressesOfOthers ?? []
+    let others: [InstalledAddress] = (try? AddressTable())?.addressesOfOthers ?? []
+    let installed: [IPAddress: InstalledAddress] = Dictionary(others.map { ($0.address, $0) }) { first, _ in first }
     let quiet = InterfaceAddress.quiet()
     return groups.flatMap { group in
       group.virtualAddresses.compactMap { virtual in
-        guard quiet[virtual.address] == nil, let own = installed.first(where: { $0.address == virtual.address }) else {
+        guard quiet[virtual.address] == nil, let own = installed[virtual.address] else {
           return nil
         }
         return warning(

@@ -25,7 +25,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, probes, services, flood, scale, web, quorum, witness, vrrp
+    case lease, probes, services, flood, scale, web, quorum, witness, vrrp, files
   }
 
   static let configuration = CommandConfiguration(
@@ -61,6 +61,9 @@ struct MeasureCommand: ParsableCommand {
 
       vrrp: two hosts of which one runs Baton and the other one keepalived, or FRR's vrrpd if it is installed, in each --form of \
       VRRP: how long clients have no answer and two hosts answer, beside keepalived on both.
+
+      files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
+      --groups measures other numbers.
 
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
@@ -123,7 +126,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With flood: how long each kind lasts.")
   var flood = Span(duration: .seconds(10))
 
-  @Option(help: "With scale: how many groups; may be repeated.")
+  @Option(help: "With scale and files: how many groups; may be repeated.")
   var groups: [Int] = []
 
   @Flag(name: .customLong("witness"), help: "With scale: have a witness, and groups that need a majority.")
@@ -167,6 +170,7 @@ struct MeasureCommand: ParsableCommand {
         case .quorum: try quorum(site, narrate)
         case .witness: try witness(site, narrate)
         case .vrrp: try vrrp(site, narrate)
+        case .files: try files(site, narrate)
         }
       let title = subject.rawValue
       write(
@@ -204,6 +208,12 @@ struct MeasureCommand: ParsableCommand {
     measurement.hasWitness = hasWitness
     measurement.interval = interval.duration
     measurement.duration = duration.duration
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func files(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: FileMeasurement = FileMeasurement(directory: site.programs)
+    if !groups.isEmpty { measurement.sizes = groups }
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
