@@ -10,7 +10,7 @@ import Wire
 
 /// A configuration and its keys, read and found to be good.
 struct LoadedConfiguration: Sendable {
-  let configuration: NodeConfiguration
+  var configuration: NodeConfiguration
   let keys: KeyRing
 
   /// Reads the configuration and its key file, and looks at the other files that it names.

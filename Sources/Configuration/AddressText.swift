@@ -17,6 +17,7 @@ enum AddressText {
       return address
     }
     let bare = text.prefix { $0 != "/" && $0 != "%" }
+    if let slip = NumberSlips.leadingZeros(inAddress: String(bare)) { throw slip }
     if bare != text, let address = IPAddress(String(bare)) {
       throw UnreadableText(
         "expected an address without prefix or zone, found \(quoted(text))",
@@ -82,11 +83,18 @@ enum AddressText {
 
   /// `ADDRESS:PORT`, `[ADDRESS]:PORT` or `localhost:PORT`.
   static func endpoint(_ text: String) throws(UnreadableText) -> Endpoint {
+    try refusePortAlone(text)
     let (host, portText) = try split(text)
     guard let portText else {
       throw UnreadableText("\(quoted(text)) lacks its port", "write, for example, \(quoted(text + ":5432"))")
     }
     return Endpoint(address: try probeAddress(host), port: try port(portText))
+  }
+
+  /// `7200` and `:7200` mean every address to some programs and the loopback address to others.
+  static func refusePortAlone(_ text: String) throws(UnreadableText) {
+    guard let port = UInt16(text.dropFirst(text.hasPrefix(":") ? 1 : 0)) else { return }
+    throw UnreadableText("\(quoted(text)) is a port without an address", "write, for example, `127.0.0.1:\(port)`")
   }
 
   /// The address of a probe's target; `localhost` is 127.0.0.1.
@@ -102,6 +110,9 @@ enum AddressText {
 
   /// A port in text.
   static func port(_ text: String) throws(UnreadableText) -> UInt16 {
+    if text.hasPrefix("0"), let port = UInt16(text), port > 0 {
+      throw UnreadableText("the port \(quoted(text)) has leading zeros", "write `\(port)`")
+    }
     guard let port = UInt16(text), port > 0, String(port) == text else {
       throw UnreadableText("expected a port from 1 to 65535, found \(quoted(text))")
     }

@@ -46,7 +46,8 @@ struct Advice {
 
   private func adviseOnNodes() {
     if let node = draft.node, let hostName,
-      let other = draft.nodes.first(where: { $0.name.value == hostName })?.name.value, other != node.value
+      let other = draft.nodes.first(where: { $0.name.value.lowercased() == hostName.lowercased() })?.name.value,
+      other.lowercased() != node.value.lowercased()
     {
       diagnostics.warning(
         at: node.position,

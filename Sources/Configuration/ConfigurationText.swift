@@ -6,8 +6,14 @@ import Vocabulary
 
 /// Reads text that may be a configuration.
 package enum ConfigurationText {
-  /// The largest file that is read, in bytes.
-  package static let maximumSize = 1 << 20
+  /// The largest file that is read, in bytes. 10,000 groups with probes and comments take about 5 MiB.
+  package static let maximumSize = 16 << 20
+
+  /// What TextEdit, WordPad, Word and a browser's "Save page" write.
+  private static let otherFormats: [(signature: String, name: String)] = [
+    ("{\\rtf", "rich text (RTF)"), ("PK\u{3}\u{4}", "a ZIP archive or a Word document"),
+    ("<!DOCTYPE", "a web page"), ("<!doctype", "a web page"), ("<html", "a web page"),
+  ]
 
   /// The bytes of a file.
   ///
@@ -20,24 +26,22 @@ package enum ConfigurationText {
     }
   }
 
-  /// The document in some bytes, which must be UTF-8; nil when there is none, or when it is wrong, which has been reported
-  /// then.
+  /// The document in some bytes; nil when there is none, or when it is wrong, which has been reported then.
   static func root(of bytes: [UInt8], _ diagnostics: DiagnosticCollector) -> YAMLNode? {
     guard bytes.count <= maximumSize else {
-      diagnostics.error(at: .wholeFile, "larger than 1 MiB, which no configuration needs", "is it the right file?")
+      let message: String = "larger than \(maximumSize >> 20) MiB, which no configuration needs"
+      diagnostics.error(at: .wholeFile, message, "is it the right file?")
       return nil
     }
-    let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
-    let text = bytes.starts(with: byteOrderMark) ? Array(bytes.dropFirst(3)) : bytes
-    if let offset = firstInvalidUTF8(text) {
-      diagnostics.error(
-        at: SourcePosition(ofByte: offset, in: text),
-        "the file is not UTF-8 from here on",
-        "save it as UTF-8, or write the text without special characters"
-      )
+    if let format = otherFormats.first(where: { bytes.starts(with: $0.signature.utf8) }) {
+      diagnostics.error(at: .wholeFile, "the file is \(format.name), not plain text", "save it as plain text in UTF-8")
       return nil
     }
-    guard let root = YAMLComposer.compose(text, diagnostics), !root.isEmpty else { return nil }
+    let decoded: DecodedText = DecodedText(bytes)
+    let repaired: [UInt8] = Array(decoded.text.utf8)
+    LookAlikeCheck(diagnostics: diagnostics).check(repaired)
+    guard let root = YAMLComposer.compose(repaired, isRepaired: repaired != decoded.utf8, diagnostics), !root.isEmpty
+    else { return nil }
     return root
   }
 
@@ -45,20 +49,6 @@ package enum ConfigurationText {
   static func resolve(_ path: String, besides fileName: String) -> String {
     guard !path.hasPrefix("/"), let slash = fileName.lastIndex(of: "/") else { return path }
     return fileName[...slash] + path
-  }
-
-  /// The offset of the first byte that cannot be UTF-8; nil when all is well.
-  private static func firstInvalidUTF8(_ bytes: [UInt8]) -> Int? {
-    var parser = Unicode.UTF8.ForwardParser()
-    var iterator = bytes.makeIterator()
-    var offset = 0
-    while true {
-      switch parser.parseScalar(from: &iterator) {
-      case .valid(let scalar): offset += scalar.count
-      case .emptyInput: return nil
-      case .error: return offset
-      }
-    }
   }
 }
 

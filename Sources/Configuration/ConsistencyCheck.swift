@@ -121,6 +121,11 @@ struct ConsistencyCheck {
     if let node = draft.node { return named(node.value, at: node.position) }
     let shortName = String(hostName.prefix { $0 != "." })
     if let index = nodeNames.firstIndex(of: hostName) ?? nodeNames.firstIndex(of: shortName) { return index }
+    // Host names have no case (RFC 4343), but two nodes may differ in nothing else.
+    for name in [hostName.lowercased(), shortName.lowercased()] {
+      let matches: [Int] = nodeNames.indices.filter { nodeNames[$0].lowercased() == name }
+      if matches.count == 1 { return matches.first }
+    }
     let ways = nodeNames.map { "node: \($0)" }
     diagnostics.error(
       at: draft.nodesPosition,

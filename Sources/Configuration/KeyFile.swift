@@ -4,6 +4,7 @@
 
 import System
 import Glibc
+import Vocabulary
 import Wire
 
 /// Reads key files.
@@ -65,11 +66,16 @@ package enum KeyFile {
   private static func read(_ bytes: [UInt8], _ diagnostics: DiagnosticCollector) -> [SharedKey] {
     var keys: [SharedKey] = []
     var lines: [UInt8: Int] = [:]
-    for (index, line) in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated() {
+    let text: [UInt8] = DecodedText(bytes).utf8
+    for (index, line) in text.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated() {
       let fields = fields(of: line.prefix { $0 != UInt8(ascii: "#") })
       guard let first = fields.first else { continue }
       let place = { (field: ArraySlice<UInt8>) in
         SourcePosition(line: index + 1, column: field.startIndex - line.startIndex + 1)
+      }
+      if let found = lookAlike(in: line, number: index + 1) {
+        diagnostics.error(at: found.position, "this is \(found.value)", found.value.suggestion)
+        continue
       }
       guard fields.count == 2, let last = fields.last else {
         let found = fields.count == 1 ? "one word only" : "\(fields.count) words"
@@ -104,8 +110,18 @@ package enum KeyFile {
     return keys
   }
 
+  /// The first one before the comment. A full-width digit is left to the general message, which shows nothing of a secret.
+  private static func lookAlike(in line: ArraySlice<UInt8>, number: Int) -> Located<LookAlike>? {
+    let text: String = String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self)
+    for (index, scalar) in text.unicodeScalars.enumerated() {
+      guard let found = LookAlike(scalar), !found.replacement.contains(where: \.isHexDigit) else { continue }
+      return Located(value: found, position: SourcePosition(line: number, column: index + 1))
+    }
+    return nil
+  }
+
   private static func fields(of line: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
-    line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") || $0 == UInt8(ascii: "\r") }
+    line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
   }
 
   private static func number(_ field: ArraySlice<UInt8>) -> UInt8? {

@@ -75,7 +75,8 @@ final class MappingReader {
       subject.diagnostics.error(
         at: entry.key.position,
         "unknown key \(quoted(name)) in \(subject.name)",
-        meant.map { "did you mean \(quoted($0))?" } ?? "it takes \(alternatives(asked, "and"))"
+        meant.map { "did you mean \(quoted($0))?" } ?? Self.explanation(of: entry)
+          ?? "it takes \(alternatives(asked, "and"))"
       )
     }
     for (keys, example) in missing where misspelt.isDisjoint(with: keys) {
@@ -85,6 +86,14 @@ final class MappingReader {
         "add, for example, \(quoted(example))"
       )
     }
+  }
+
+  /// How an unknown key came about, where that shows.
+  private static func explanation(of entry: YAMLNode.Entry) -> String? {
+    if entry.definesAnchor { return "a template for aliases goes under a top-level key that begins with `x-`" }
+    if entry.key.value.hasPrefix("x-") { return "an `x-` key belongs at the top level, and must define an anchor" }
+    guard entry.value.isEmpty, let first = entry.key.value.first, ("0"..."9").contains(first) else { return nil }
+    return "inside `{ }` a comma ends the value: write numbers with a decimal point and without thousands separators"
   }
 
   private func entry(_ key: String) -> YAMLNode.Entry? { entries.first { $0.key.value == key } }

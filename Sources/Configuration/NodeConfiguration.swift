@@ -97,7 +97,7 @@ extension NodeConfiguration {
     )
   }
 
-  /// Reads a configuration from bytes, which must be UTF-8; pure.
+  /// Reads a configuration from bytes; pure.
   package static func parse(
     bytes: [UInt8],
     fileName: String,

@@ -22,7 +22,9 @@ extension Reader where Value == Int {
     let expected = "a whole number from \(range.lowerBound) to \(range.upperBound)"
     return scalar(expected) { (text) throws(UnreadableText) in
       guard let value = Int(text), range.contains(value) else {
-        throw UnreadableText("expected \(expected), found \(quoted(text))")
+        let way: String? =
+          NumberSlips.comma(in: text) == nil ? nil : "write it without a decimal comma or thousands separators"
+        throw UnreadableText("expected \(expected), found \(quoted(text))", way)
       }
       // `010` is eight to some readers of YAML.
       guard String(value) == text else {
@@ -37,6 +39,7 @@ extension Reader where Value == Double {
   /// A share that is less than all, in percent: `99.95` or `99.95%`.
   static var percentage: Reader {
     scalar("a percentage", example: "99.95%") { (text) throws(UnreadableText) in
+      if let slip = NumberSlips.comma(in: text) { throw slip }
       let number = text.hasSuffix("%") ? String(text.dropLast().reversed().drop { $0 == " " }.reversed()) : text
       let isDecimal = number.utf8.allSatisfy { (48...57).contains($0) || $0 == UInt8(ascii: ".") }
       guard isDecimal, let value = Double(number), value > 0, value < 100 else {

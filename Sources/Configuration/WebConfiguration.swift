@@ -73,7 +73,7 @@ package struct WebConfiguration: Hashable, Sendable {
       )
       return nil
     }
-    let token = String(decoding: file.bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+    let token = DecodedText(file.bytes).text.split(whereSeparator: \.isWhitespace)
     guard token.count == 1, let token = token.first, token.utf8.count >= 20, token.utf8.allSatisfy({ $0 < 0x7f }) else {
       diagnostics.error(
         at: position,
@@ -126,6 +126,7 @@ extension Reader where Value == Endpoint {
   /// `127.0.0.1:7113`, `[::]:7113`
   fileprivate static var listen: Reader {
     scalar("an address and a port", example: "127.0.0.1:7113") { (text) throws(UnreadableText) in
+      try AddressText.refusePortAlone(text)
       let (host, port) = try AddressText.split(text)
       guard let port else { throw UnreadableText("\(quoted(text)) lacks its port", "write \(quoted(text + ":7113"))") }
       return Endpoint(

@@ -1,6 +1,5 @@
-// From libyaml's events to a tree of nodes. What YAML offers beyond plain data (anchors, aliases, tags, several
-// documents, keys that are not text) is refused with its place: a configuration that needs it is too clever to be read
-// during an outage. Depth is bounded, so a hostile file cannot exhaust the stack.
+// From libyaml's events to a tree of nodes, with aliases and merge keys resolved. Tags, several documents and keys that
+// are not text are refused with their place. Depth is bounded, so a hostile file cannot exhaust the stack.
 
 import Vocabulary
 import CYAML
@@ -10,27 +9,33 @@ struct YAMLComposer: ~Copyable {
   /// How deep lists and mappings may nest; a Baton configuration needs 6.
   static let maximumDepth = 16
 
+  /// libyaml compares each `%TAG` directive with all earlier ones before it yields an event.
+  static let maximumDirectives: Int = 100
+
   private let parser: UnsafeMutablePointer<yaml_parser_t>
   private let input: UnsafeBufferPointer<UInt8>
   private let diagnostics: DiagnosticCollector
+  /// Whether U+FFFD stands for bytes that were not valid, which only comments may have.
+  private let isRepaired: Bool
+  private var anchors: YAMLAnchors = YAMLAnchors()
   /// The last quoted text that went over several lines: where a closing quote is missing, it swallows what follows up
   /// to the next quote, and only there the text stops being YAML.
   private var swallowed: (start: SourcePosition, end: SourcePosition)?
 
   /// The document's root; nil when there is none, or when the text is not YAML, which has been reported then.
-  static func compose(_ bytes: [UInt8], _ diagnostics: DiagnosticCollector) -> YAMLNode? {
+  static func compose(_ bytes: [UInt8], isRepaired: Bool, _ diagnostics: DiagnosticCollector) -> YAMLNode? {
     bytes.withUnsafeBufferPointer { input -> YAMLNode? in
-      var composer = YAMLComposer(input: input, diagnostics: diagnostics)
+      var composer = YAMLComposer(input: input, isRepaired: isRepaired, diagnostics: diagnostics)
       do throws(YAMLSyntaxError) {
         return try composer?.document()
       } catch {
-        diagnostics.error(at: error.position, error.message, error.suggestion)
+        diagnostics.syntaxError(at: error.position, error.message, error.suggestion)
         return nil
       }
     }
   }
 
-  private init?(input: UnsafeBufferPointer<UInt8>, diagnostics: DiagnosticCollector) {
+  private init?(input: UnsafeBufferPointer<UInt8>, isRepaired: Bool, diagnostics: DiagnosticCollector) {
     // libyaml keeps a pointer to its parser, so the parser needs an address of its own.
     let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
     guard yaml_parser_initialize(parser) == 1 else {
@@ -42,6 +47,7 @@ struct YAMLComposer: ~Copyable {
     yaml_parser_set_input_string(parser, input.baseAddress, input.count)
     self.parser = parser
     self.input = input
+    self.isRepaired = isRepaired
     self.diagnostics = diagnostics
   }
 
@@ -51,9 +57,10 @@ struct YAMLComposer: ~Copyable {
   }
 
   private mutating func document() throws(YAMLSyntaxError) -> YAMLNode? {
+    try checkDirectives()
     _ = try next()  // The start of the stream.
     guard case .documentStart = try next().kind else { return nil }
-    let root = try node(after: next(), depth: 1)
+    let root: YAMLNode = try subtree(after: next(), depth: 1).node
     _ = try next()  // The end of the document.
     let following = try next()
     if case .documentStart = following.kind {
@@ -66,53 +73,96 @@ struct YAMLComposer: ~Copyable {
     return root
   }
 
-  private mutating func node(after event: Event, depth: Int) throws(YAMLSyntaxError) -> YAMLNode {
-    refuseDecoration(of: event)
+  private mutating func subtree(after event: Event, depth: Int) throws(YAMLSyntaxError) -> YAMLAnchors.Subtree {
+    if let tag = event.tag {
+      diagnostics.error(at: event.position, "the YAML tag \(quoted(tag)) is not supported", "remove it")
+    }
+    guard let anchor = event.anchor else { return try value(after: event, depth: depth) }
+    let start: YAMLAnchors.Size = anchors.size
+    anchors.open(anchor)
+    let subtree: YAMLAnchors.Subtree = try value(after: event, depth: depth)
+    anchors.close(anchor, subtree, since: start)
+    return subtree
+  }
+
+  private mutating func value(after event: Event, depth: Int) throws(YAMLSyntaxError) -> YAMLAnchors.Subtree {
+    var (content, height, bytes): (YAMLNode.Content, Int, Int) = (.unusable, 0, 0)
     switch event.kind {
+    case .alias(let name):
+      let target: YAMLAnchors.Subtree = try anchors.resolve(name, at: event.position)
+      try checkDepth(depth + target.height - 1, event)
+      return target
     case .scalar(let text, let isPlain):
-      return YAMLNode(content: text.isEmpty && isPlain ? .empty : .scalar(text), position: event.position)
+      if isRepaired, text.unicodeScalars.contains("\u{fffd}") {
+        throw YAMLSyntaxError(invalidBytesFrom: event.position, input: input)
+      }
+      (content, bytes) = (text.isEmpty && isPlain ? .empty : .scalar(text), text.utf8.count)
     case .sequenceStart:
       try checkDepth(depth, event)
-      var items: [YAMLNode] = []
-      while true {
-        let item = try next()
-        if case .end = item.kind { break }
-        items.append(try node(after: item, depth: depth + 1))
-      }
-      return YAMLNode(content: .sequence(items), position: event.position)
+      (content, height) = try sequence(depth: depth)
     case .mappingStart:
       try checkDepth(depth, event)
-      return YAMLNode(content: .mapping(try entries(depth: depth + 1)), position: event.position)
-    case .alias, .documentStart, .end:
-      return YAMLNode(content: .unusable, position: event.position)
+      (content, height) = try mapping(depth: depth)
+    case .documentStart, .end: break
+    }
+    try anchors.charge(YAMLAnchors.Size(values: 1, bytes: bytes), at: event.position)
+    return YAMLAnchors.Subtree(node: YAMLNode(content: content, position: event.position), height: height)
+  }
+
+  private mutating func sequence(depth: Int) throws(YAMLSyntaxError) -> (YAMLNode.Content, Int) {
+    var items: [YAMLNode] = []
+    var height: Int = 0
+    while true {
+      let event: Event = try next()
+      if case .end = event.kind { return (.sequence(items), height + 1) }
+      let item: YAMLAnchors.Subtree = try subtree(after: event, depth: depth + 1)
+      items.append(item.node)
+      height = max(height, item.height)
     }
   }
 
-  private mutating func entries(depth: Int) throws(YAMLSyntaxError) -> [YAMLNode.Entry] {
-    var entries: [YAMLNode.Entry] = []
-    var lines: [String: Int] = [:]
+  private mutating func mapping(depth: Int) throws(YAMLSyntaxError) -> (YAMLNode.Content, Int) {
+    var mapping: YAMLMapping = YAMLMapping(diagnostics: diagnostics)
+    var height: Int = 0
     while true {
-      let event = try next()
-      if case .end = event.kind { break }
-      let key = try node(after: event, depth: depth)
-      let value = try node(after: next(), depth: depth)
-      guard case .scalar(let name) = key.content, !name.isEmpty else {
-        if case .unusable = key.content { continue }
-        diagnostics.error(at: key.position, "expected a key, found \(key.found)", "write `key: value`")
+      let event: Event = try next()
+      if case .end = event.kind { return (.mapping(mapping.entries), height + 1) }
+      let key: YAMLNode = try subtree(after: event, depth: depth + 1).node
+      let anchorsBefore: Int = anchors.count
+      if case .scalar("<<", isPlain: true) = event.kind {
+        // Merged entries end up in this mapping, not below it, so a chain of merges does not count as nesting.
+        let value: YAMLAnchors.Subtree = try subtree(after: next(), depth: depth + 1)
+        mapping.merge(value.node, at: key.position)
+        height = max(height, value.height - 1)
         continue
       }
-      if let first = lines[name] {
-        diagnostics.error(
-          at: key.position,
-          "\(quoted(name)) appears a second time; it stands in line \(first) already",
-          "keep one of them"
-        )
-        continue
-      }
-      lines[name] = key.position.line
-      entries.append(YAMLNode.Entry(key: Located(value: name, position: key.position), value: value))
+      let value: YAMLAnchors.Subtree = try subtree(after: next(), depth: depth + 1)
+      let definesAnchor: Bool = anchors.count > anchorsBefore
+      // As in Compose files, a top-level `x-` key holds templates. Without an anchor it would be a setting that is ignored.
+      if depth == 1, definesAnchor, case .scalar(let name) = key.content, name.hasPrefix("x-") { continue }
+      mapping.add(key: key, value: value.node, definesAnchor: definesAnchor)
+      height = max(height, value.height)
     }
-    return entries
+  }
+
+  private func checkDirectives() throws(YAMLSyntaxError) {
+    var (count, offset): (Int, Int) = (0, 0)
+    while offset < input.count {
+      // A line break of Unicode ends in a byte above 0x7f.
+      if input[offset] == UInt8(ascii: "%"), offset == 0 || input[offset - 1] == 0x0a || input[offset - 1] > 0x7f,
+        input[offset...].starts(with: "%TAG".utf8)
+      {
+        count += 1
+      }
+      guard count <= Self.maximumDirectives else {
+        throw YAMLSyntaxError(
+          position: SourcePosition(ofByte: offset, in: input),
+          message: "more than \(Self.maximumDirectives) `%TAG` directives, and YAML tags are not supported",
+          suggestion: "remove them"
+        )
+      }
+      offset += 1
+    }
   }
 
   private func checkDepth(_ depth: Int, _ event: Event) throws(YAMLSyntaxError) {
@@ -122,26 +172,6 @@ struct YAMLComposer: ~Copyable {
         message: "nested more than \(Self.maximumDepth) levels deep",
         suggestion: "a configuration needs no more than 6: is a bracket missing its partner?"
       )
-    }
-  }
-
-  private func refuseDecoration(of event: Event) {
-    if case .alias(let name) = event.kind {
-      diagnostics.error(
-        at: event.position,
-        "the YAML alias \(quoted("*" + name)) is not supported",
-        "write the value out here"
-      )
-    }
-    if let anchor = event.anchor {
-      diagnostics.error(
-        at: event.position,
-        "the YAML anchor \(quoted("&" + anchor)) is not supported",
-        "remove it, and write the value out where it is needed"
-      )
-    }
-    if let tag = event.tag {
-      diagnostics.error(at: event.position, "the YAML tag \(quoted(tag)) is not supported", "remove it")
     }
   }
 

@@ -18,6 +18,8 @@ struct YAMLNode {
   struct Entry {
     let key: Located<String>
     let value: YAMLNode
+    /// Whether the value has an anchor, or contains one.
+    var definesAnchor: Bool = false
   }
 
   enum Content {
@@ -32,17 +34,47 @@ struct YAMLNode {
     case unusable
   }
 
-  let content: Content
+  private let written: Content
   let position: SourcePosition
+
+  init(content: Content, position: SourcePosition) {
+    written = content
+    self.position = position
+  }
+
+  /// An alias shares the nodes of its anchor. They learn of the alias one level at a time, so that what is never read is
+  /// never copied.
+  var content: Content {
+    let line: Int = position.aliasLine
+    guard line != 0 else { return written }
+    switch written {
+    case .sequence(let items): return .sequence(items.map { $0.through(aliasLine: line) })
+    case .mapping(let entries):
+      return .mapping(
+        entries.map { entry in
+          Entry(
+            key: Located(value: entry.key.value, position: entry.key.position.through(aliasLine: line)),
+            value: entry.value.through(aliasLine: line)
+          )
+        }
+      )
+    case .scalar, .empty, .unusable: return written
+    }
+  }
+
+  /// The same node, reached through the alias in a line.
+  func through(aliasLine: Int) -> YAMLNode {
+    YAMLNode(content: written, position: position.through(aliasLine: aliasLine))
+  }
 
   /// Whether there is nothing at all.
   var isEmpty: Bool {
-    if case .empty = content { true } else { false }
+    if case .empty = written { true } else { false }
   }
 
   /// What a message says was found.
   var found: String {
-    switch content {
+    switch written {
     case .scalar(let text): text.isEmpty ? "an empty text" : quoted(text)
     case .empty: "nothing"
     case .sequence: "a list"

@@ -25,6 +25,24 @@ struct YAMLSyntaxError: Error {
     )
   }
 
+  /// A key or value that begins at `start` has bytes that were not valid, and are U+FFFD in `input`.
+  init(invalidBytesFrom start: SourcePosition, input: UnsafeBufferPointer<UInt8>) {
+    var (line, column): (Int, Int) = (1, 1)
+    var found: SourcePosition = start
+    for scalar in String(decoding: input, as: UTF8.self).unicodeScalars {
+      if scalar == "\u{fffd}", (line, column) >= (start.line, start.column) {
+        found = SourcePosition(line: line, column: column)
+        break
+      }
+      (line, column) = scalar == "\n" ? (line + 1, 1) : (line, column + 1)
+    }
+    self.init(
+      position: found,
+      message: "the file is not UTF-8 from here on",
+      suggestion: "save it as UTF-8, or write the text without special characters"
+    )
+  }
+
   /// What a parser that has just failed says about its input.
   init(_ parser: yaml_parser_t, input: UnsafeBufferPointer<UInt8>) {
     let problem = parser.problem.map { String(cString: $0) } ?? "unknown problem"

@@ -8,7 +8,7 @@ import Wire
 
 enum Files {
   /// Promises that a file is either right, and can be reported on and run, or that at least one error says where it is
-  /// wrong, in printable words and in the order of the file.
+  /// wrong, in printable words and in the order of the file. The encoding changes nothing.
   static func feed(configuration bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     let configuration: NodeConfiguration
     do throws(ConfigurationErrors) {
@@ -21,6 +21,10 @@ enum Files {
     try promise(!ConfigurationReport(configuration).lines.isEmpty, "nothing to report")
     let node = Node(settings: configuration.settings, bootID: 1, at: Instant(nanoseconds: 0))
     try promise(node.groups.count == configuration.settings.groups.count, "a node without its groups")
+    // Mutations of UTF-16 are seldom valid, so each valid file is tried in it as well.
+    let wide: [UInt8] = DecodedText(bytes).text.utf16.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
+    let again = try? NodeConfiguration.parse(bytes: [0xff, 0xfe] + wide, fileName: "f", hostName: "alpha")
+    try promise(again?.settings == configuration.settings, "other settings in UTF-16")
     return true
   }
 
@@ -56,7 +60,7 @@ enum Files {
   }
 
   private static func check(_ errors: ConfigurationErrors, _ bytes: [UInt8]) throws(BrokenPromise) {
-    let lines = bytes.count { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") || $0 >= 0x80 } + 2
+    let lines = DecodedText(bytes).utf8.count { $0 == UInt8(ascii: "\n") || $0 >= 0x80 } + 2
     for diagnostic in errors.diagnostics {
       try promise((0...lines).contains(diagnostic.line) && diagnostic.column >= 0, "outside of the file: \(diagnostic)")
       let isPrintable = diagnostic.description.unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7f }

@@ -3,6 +3,7 @@
 import System
 import Glibc
 import Health
+import Vocabulary
 
 extension Conversation {
   /// A handshake; a connection is held only where somebody asked for it, for the service may have few to give.
@@ -45,7 +46,7 @@ extension Conversation {
     guard count >= 0 else {
       throw DialogueUnavailable(outcome: .denied("read \(path)", .current) { .unreachable($0) })
     }
-    let line = buffer.prefix(count).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
+    let line = DecodedText(Array(buffer.prefix(count))).utf8.prefix { $0 != UInt8(ascii: "\n") }
     guard !line.isEmpty else { throw DialogueUnavailable(outcome: .unreachable("no password in \(path)")) }
     return Array(line)
   }

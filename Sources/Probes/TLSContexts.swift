@@ -9,6 +9,7 @@ import Glibc
 import Health
 import NIOSSL
 import Synchronization
+import Vocabulary
 
 /// TLS cannot be spoken as configured; says which file is at fault and why.
 struct TLSUnusable: Error {
@@ -111,7 +112,7 @@ enum TLSContexts {
 
   private static func content(of file: String) throws(TLSUnusable) -> [UInt8] {
     do throws(FileError) {
-      return try FileContent(path: file, limit: 4 << 20).bytes
+      return DecodedText(try FileContent(path: file, limit: 4 << 20).bytes).utf8
     } catch {
       if let code = error.code { throw TLSUnusable(file, Errno(code: code)) }
       throw TLSUnusable(cause: "\(file) \(error.message)")

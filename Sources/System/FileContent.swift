@@ -41,8 +41,9 @@ package struct FileContent {
       }
       bytes += chunk[..<count]
       guard bytes.count <= limit else {
+        let size: String = limit >= 1 << 20 ? "\(limit >> 20) MiB" : "\(limit >> 10) KiB"
         throw FileError(
-          message: "larger than \(limit >> 10) KiB, which it never needs to be",
+          message: "larger than \(size), which it never needs to be",
           suggestion: "is it the right file?"
         )
       }

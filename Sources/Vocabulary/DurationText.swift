@@ -20,6 +20,7 @@ package enum DurationText {
   /// - Throws: What is wrong with the text and what to write. Durations beyond 292 years or finer than a nanosecond
   ///   are wrong too.
   package static func parse(_ text: String) throws(UnreadableText) -> Duration {
+    if let slip = NumberSlips.comma(in: text) { throw slip }
     let number = text.prefix { ("0"..."9").contains($0) || $0 == "." }
     let unitName = text.dropFirst(number.count)
     guard let value = Decimal(number) else {

@@ -17,6 +17,7 @@ package struct IPNetwork: Hashable, Codable, Sendable, CustomStringConvertible {
   package init(_ text: String) throws(UnreadableText) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     guard let address = parts.first.flatMap({ IPAddress($0) }) else {
+      if let slip = NumberSlips.leadingZeros(inAddress: parts.first ?? "") { throw slip }
       throw UnreadableText("expected a network, found \(quoted(text))", "write, for example, `10.1.0.0/16`")
     }
     guard let length = parts.count == 2 ? Int(parts[1]) : address.width, (0...address.width).contains(length) else {

@@ -22,6 +22,7 @@ struct RoutingWords {
   mutating func address(of word: String) throws(UnreadableText) -> IPAddress {
     let text = try value(of: word)
     guard let address = IPAddress(text) else {
+      if let slip = NumberSlips.leadingZeros(inAddress: text) { throw slip }
       throw UnreadableText("expected an IP address after \(quoted(word)), found \(quoted(text))")
     }
     return address

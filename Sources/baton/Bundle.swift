@@ -1,8 +1,10 @@
 // What a bug report needs, as one text that its sender can read. What others must not know is left out.
 
+import Configuration
 import Control
 import Glibc
 import System
+import Vocabulary
 
 /// Puts a bug report together.
 enum Bundle {
@@ -20,8 +22,8 @@ enum Bundle {
     let events = (try? client.events(limit: 500)) ?? []
     parts.append(part("baton events", events.map { eventText($0, on: Canvas()) }.joined()))
     parts.append(part("baton metrics", (try? client.stats()).map(Metrics.text) ?? "no answer"))
-    let file = try? FileContent(path: configuration, limit: 1 << 20)
-    parts.append(part(configuration, file.map { String(decoding: $0.bytes, as: UTF8.self) } ?? "cannot be read"))
+    let file = try? FileContent(path: configuration, limit: ConfigurationText.maximumSize)
+    parts.append(part(configuration, file.map { DecodedText($0.bytes).text } ?? "cannot be read"))
     for command in commands { parts.append(part(command, output(of: command))) }
     return Redaction.clean(parts.joined(separator: "\n"))
   }
@@ -55,11 +57,23 @@ enum Redaction {
   private static let mark = "(left out)"
 
   static func clean(_ text: String) -> String {
-    text.split(separator: "\n", omittingEmptySubsequences: false).map { clean(line: Array($0.utf8)) }
-      .joined(separator: "\n")
+    let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
+    let markers: [String] = words + lines.flatMap(anchorsOfSecrets).uniqued()
+    return lines.map { clean(line: Array($0.utf8), after: markers) }.joined(separator: "\n")
   }
 
-  private static func clean(line: [UInt8]) -> String {
+  /// `password: *name` has its secret in another line, after `&name`.
+  private static func anchorsOfSecrets(in line: Substring) -> [String] {
+    guard line.utf8.contains(UInt8(ascii: "*")) else { return [] }
+    let lower: String = line.lowercased()
+    guard let end = words.compactMap({ lower.firstRange(of: $0)?.upperBound }).min() else { return [] }
+    return lower[end...].split(separator: "*", omittingEmptySubsequences: false).dropFirst().compactMap { rest in
+      let name: Substring = rest.prefix { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" }
+      return name.isEmpty ? nil : "&\(name)"
+    }
+  }
+
+  private static func clean(line: [UInt8], after words: [String]) -> String {
     let lower = line.map { (65...90).contains($0) ? $0 + 32 : $0 }
     let ends = words.compactMap { word in lower.firstRange(of: Array(word.utf8))?.upperBound }
     if let end = ends.min() { return String(decoding: line[..<end], as: UTF8.self) + " \(mark)" }

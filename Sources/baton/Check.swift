@@ -8,7 +8,7 @@ import Survey
 import System
 import Vocabulary
 
-/// `baton check FILE`
+/// `baton check [FILE]`
 struct Check: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Check a configuration file and show what follows from it.",
@@ -24,7 +24,7 @@ struct Check: ParsableCommand {
   )
 
   @Argument(help: "The configuration file.", completion: .file(extensions: ["yaml", "yml"]))
-  var file: String
+  var file: String = FirstFiles.usualPath
 
   @Option(help: ArgumentHelp("See the cluster as this node, whatever this host is called.", valueName: "node"))
   var node: String?

@@ -36,8 +36,8 @@ struct NextSteps {
     let isInPlace = files.configuration == usual.configuration
     let copies =
       isInPlace ? [] : ["cp -p \(files.key) \(usual.key)", "cp -p \(files.configuration) \(usual.configuration)"]
-    let names = [hostName, String(hostName.prefix { $0 != "." })]
-    let others = first.hosts.filter { !names.contains($0.name) }
+    let names = [hostName, String(hostName.prefix { $0 != "." })].map { $0.lowercased() }
+    let others = first.hosts.filter { !names.contains($0.name.lowercased()) }
     let distribution = others.flatMap { node in
       let isWitness = node.name == first.witness?.name
       let directory = isWitness ? FirstFiles.witnessDirectory : FirstFiles.directory

@@ -88,8 +88,8 @@ private let badNodes: [BadFile] = [
     "[192.0.2.11/24, 198.51.100.011]",
     """
     7:24: error: address 1: expected an address without prefix or zone, found `192.0.2.11/24`; write `192.0.2.11`
-    7:39: error: address 2: expected an IP address, found `198.51.100.011`; write, for example, `192.0.2.1` or \
-    `"2001:db8::1"`
+    7:39: error: address 2: `198.51.100.011` has leading zeros, which some programs read as octal; write \
+    `198.51.100.11` if it is decimal
     """
   ),
   BadFile(

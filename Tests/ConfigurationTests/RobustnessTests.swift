@@ -70,7 +70,7 @@ func `every byte may be replaced by one that means something to YAML`(byte: UInt
 
 @Test(arguments: ["[", "{", "- ", "? ", "a: {", "\"", "|\n ", "&a ", "a: b\n", "%", "a", "\n", "*a ", "key: [1, "])
 func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
-  let text = String(repeating: piece, count: ConfigurationText.maximumSize / piece.utf8.count)
+  let text = String(repeating: piece, count: (1 << 20) / piece.utf8.count)
   let clock = ContinuousClock()
   let time = clock.measure { check(Array(text.utf8)) }
   #expect(time < .seconds(20), "took \(time)")
@@ -82,7 +82,7 @@ func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
   #expect(time < .seconds(20), "took \(time)")
 }
 
-@Test func `one byte more than a mebibyte is refused`() {
+@Test func `one byte more than the limit is refused`() {
   let error = #expect(throws: ConfigurationErrors.self) {
     try NodeConfiguration.parse(
       bytes: Array(repeating: UInt8(ascii: "\n"), count: ConfigurationText.maximumSize + 1),
@@ -92,6 +92,6 @@ func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
   }
   #expect(
     error?.description
-      == "f: error: larger than 1 MiB, which no configuration needs; is it the right file?"
+      == "f: error: larger than 16 MiB, which no configuration needs; is it the right file?"
   )
 }

@@ -6,16 +6,6 @@ import Testing
 private let badSyntax: [BadFile] = [
   BadFile(
     "control: { group: adm }",
-    "control: &c { group: adm }\nx: *c",
-    """
-    5:10: error: the YAML anchor `&c` is not supported; remove it, and write the value out where it is needed
-    6:1: error: unknown key `x` in the configuration; it takes `cluster`, `node`, `key-file`, `heartbeat`, \
-    `startup-delay`, `carrier-delay`, `safety`, `arbiter`, `on-arbiter-loss`, `realtime`, `gate`, `control`, `probes`, `connection-sync`, `nodes` and `groups`
-    6:4: error: the YAML alias `*c` is not supported; write the value out here
-    """
-  ),
-  BadFile(
-    "control: { group: adm }",
     "control: !!map { group: adm }",
     """
     5:10: error: the YAML tag `tag:yaml.org,2002:map` is not supported; remove it

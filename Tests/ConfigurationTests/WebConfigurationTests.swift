@@ -27,6 +27,8 @@ struct WebConfigurationTests {
     ("listen: 0.0.0.0:80\ntoken-file: token\n", "1:9", "other hosts can reach 0.0.0.0:80"),
     ("\nlisten: 0.0.0.0:80\n" + tls, "2:9", "other hosts can reach 0.0.0.0:80"),
     ("listen: 127.0.0.1\n", "1:9", "`127.0.0.1` lacks its port"),
+    ("listen: 7200\n", "1:9", "`7200` is a port without an address"),
+    ("listen: \":7200\"\n", "1:9", "`:7200` is a port without an address"),
     ("listen: alpha:80\n", "1:9", "found the name `alpha`"),
     ("port: 80\n", "1:1", "unknown key `port`"),
     ("tls: { certificate: web.crt }\n", "1:6", "`key` is missing"),

@@ -43,7 +43,7 @@ private func refusal(_ path: String) -> String? {
   try #require(truncate(path, 1 << 40) == 0)
   #expect(
     refusal(path)
-      == "\(path): error: larger than 1024 KiB, which it never needs to be; is it the right file?"
+      == "\(path): error: larger than 16 MiB, which it never needs to be; is it the right file?"
   )
 }
 

@@ -1,5 +1,6 @@
 // What `baton diagnose` concludes, and what its bundle leaves out.
 
+import ArgumentParser
 import Control
 import Testing
 import Vocabulary
@@ -71,4 +72,14 @@ struct DiagnosisTests {
     ]
   )
   func redaction(text: String, clean: String) { #expect(Redaction.clean(text) == clean) }
+
+  @Test func `a password is left out where its anchor is`() {
+    let text: String = "x-a: &Old hunter2\nx-b: &fast 1s\ninterval: *fast\npassword: *Old"
+    #expect(Redaction.clean(text) == "x-a: &Old (left out)\nx-b: &fast 1s\ninterval: *fast\npassword (left out)")
+  }
+
+  @Test func `check reads the usual file unless it is given one`() throws {
+    #expect(try Check.parse([]).file == "/etc/baton/baton.yaml")
+    #expect(try Check.parse(["other.yaml"]).file == "other.yaml")
+  }
 }

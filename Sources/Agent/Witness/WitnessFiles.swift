@@ -22,8 +22,11 @@ struct WitnessFiles {
   ///
   /// - Throws: Every mistake in the files when none can be used, or that this host is a witness in none.
   func load(hostName: String) throws(ConfigurationErrors) -> Contents {
-    let names = names
+    let entries: [String] = self.entries
+    let names: [String] = entries.filter { $0.hasSuffix(".yaml") }
+    let misnamed: [Diagnostic] = entries.compactMap(misnaming)
     guard !names.isEmpty else {
+      guard misnamed.isEmpty else { throw ConfigurationErrors(misnamed) }
       let loaded = try LoadedConfiguration.load(path: path, hostName: hostName)
       guard loaded.isOfWitness else {
         throw refusal(
@@ -58,14 +61,23 @@ struct WitnessFiles {
       if !found.complaints.isEmpty { throw ConfigurationErrors(found.complaints) }
       throw refusal("this host is a witness in none of the files here", "copy a cluster's configuration and key to it")
     }
+    found.clusters[0].configuration.warnings += misnamed.map(\.asWarning)
     return found
   }
 
-  /// The paths of a directory's configurations, and of those in its own directories; none when the path is a file.
-  private var names: [String] {
+  /// Says that a file is not read although it seems meant to be. Notepad appends `.txt` and Explorer hides it.
+  private func misnaming(_ name: String) -> Diagnostic? {
+    guard !name.hasSuffix(".yaml"), [".yaml", ".yml", ".yaml.txt"].contains(where: { name.lowercased().hasSuffix($0) })
+    else { return nil }
+    return refusal("not read, because its name does not end in `.yaml`", "rename it", in: "\(path)/\(name)")
+      .diagnostics.first
+  }
+
+  /// The paths of a directory's files, and of those in its own directories; none when the path is a file.
+  private var entries: [String] {
     let entries = Directories.names(in: path)
     let inner = entries.flatMap { entry in Directories.names(in: "\(path)/\(entry)").map { "\(entry)/\($0)" } }
-    return (entries + inner).filter { $0.hasSuffix(".yaml") }.sorted()
+    return (entries + inner).sorted()
   }
 
   /// The credential that a key's path means. In their names, lines stand for the slashes of the directory that they were made from:
