@@ -45,11 +45,20 @@ enum Files {
 
   /// Promises that a file of keepalived is either read, or that something says why not, in printable words.
   static func feed(keepalived bytes: [UInt8]) throws(BrokenPromise) -> Bool {
-    let file = SourceFile(path: "f", text: String(decoding: bytes, as: UTF8.self))
+    // Form feeds separate the file from those that it may include, which are called `1`, `2` and so on.
+    let parts: [ArraySlice<UInt8>] = bytes.split(separator: 0x0c, maxSplits: 3, omittingEmptySubsequences: false)
+    let files: [SourceFile] = parts.enumerated().map { SourceFile(path: "\($0.offset)", bytes: Array($0.element)) }
     let nodes = [
       GivenNode(name: "alpha", address: IPAddress(v4: 1)), GivenNode(name: "beta", address: IPAddress(v4: 2)),
     ]
-    let result = Import([file], options: ImportOptions(nodes: nodes)) { _, _ in [] }
+    var options: ImportOptions = ImportOptions(nodes: nodes)
+    options.keepsVRRP = bytes.count % 2 == 1
+    // Lower limits are reached by more inputs, and a run that uses them up is not taken for a hang.
+    (options.limits.bytes, options.limits.generatedLines) = (64 << 10, 500)
+    (options.limits.includedFiles, options.limits.hosts) = (50, 4)
+    let result = Import(Array(files.prefix(1)), options: options) { pattern, _ in
+      files.filter { pattern == "*" || $0.path == pattern }
+    }
     let report = ImportReport(result.findings)
     for line in report.mistakes + report.lines + result.text.split(separator: "\n").map(String.init) {
       let isPrintable = line.unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7f }

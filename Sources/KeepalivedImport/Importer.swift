@@ -29,6 +29,7 @@ package struct ImportOptions: Sendable {
   package var shim: String
   /// Whether the groups go on speaking VRRP, so that the hosts can be exchanged one by one.
   package var keepsVRRP = false
+  package var limits: ImportLimits = ImportLimits()
 
   /// Where the package has it.
   package static let usualShim = "/usr/lib/baton/keepalived-notify"
@@ -43,24 +44,23 @@ extension Import {
   ///   - files: The files of all hosts, or one that serves several by its conditions.
   ///   - findIncluded: Reads what they include.
   package init(_ files: [SourceFile], options: ImportOptions = ImportOptions(), findIncluded: @escaping FindIncluded) {
-    var findings: [Finding] = []
+    let readings: HostReadings = HostReadings(files, options, findIncluded)
+    var findings: [Finding] = readings.findings
     var hostFiles: [HostFile] = []
-    for file in files {
-      if let mark = Self.template(file) {
-        findings.append(mark)
+    for (path, reader) in readings.readers {
+      let (statements, mistakes) = StatementParser.parse(reader.lines, depth: options.limits.depth)
+      guard let statements else {
+        findings += mistakes
         continue
       }
-      for identity in Self.identities(file, files.count, options, findIncluded) {
-        var reader = LineReader(identity: identity, findIncluded: findIncluded)
-        reader.read(file)
-        let (statements, mistakes) = StatementParser.parse(reader.lines)
-        let hostFile = HostFile(Examples.removed(from: statements, &findings), path: file.path, identity: identity)
-        findings += reader.findings + mistakes + hostFile.findings
-        hostFiles.append(hostFile)
-      }
+      let hostFile = HostFile(Examples.removed(from: statements, &findings), path: path, identity: reader.identity)
+      findings += hostFile.instances.isEmpty ? reader.findings.map(Self.withoutInstances) : reader.findings
+      findings += mistakes + hostFile.findings
+      hostFiles.append(hostFile)
     }
     let list = HostList(files: hostFiles, given: options.nodes)
-    findings += list.findings
+    // Hosts are missing where a file was refused, which has been said.
+    if Set(hostFiles.map(\.path)) == Set(files.map(\.path)) { findings += list.findings }
     if !hostFiles.isEmpty, hostFiles.allSatisfy(\.instances.isEmpty) {
       findings.append(Finding(.mistake, at: nil, "there is no `vrrp_instance`, so nothing moves between hosts"))
     }
@@ -73,37 +73,9 @@ extension Import {
     self.findings = findings.uniqued()
   }
 
-  /// The hosts for which a file is to be read: all that its conditional lines name, or the one that it is for.
-  private static func identities(
-    _ file: SourceFile,
-    _ count: Int,
-    _ options: ImportOptions,
-    _ findIncluded: @escaping FindIncluded
-  ) -> [String?] {
-    var reader = LineReader(identity: nil, findIncluded: findIncluded)
-    reader.read(file)
-    guard !reader.identities.isEmpty else { return [nil] }
-    let names = reader.identities + options.nodes.map(\.name).filter { !reader.identities.contains($0) }
-    guard count > 1 else { return names }
-    let candidates = HostNames.candidates(of: HostFile(path: file.path))
-    return [names.first { candidates.contains($0.lowercased()) }]
-  }
-
-  /// Says so when a file is not yet what keepalived reads.
-  private static func template(_ file: SourceFile) -> Finding? {
-    let lines = file.text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    guard let index = lines.firstIndex(where: isOfTemplate) else { return nil }
-    return Finding(
-      .mistake,
-      at: Place(file: file.path, line: index + 1),
-      "this is a template, from which something else makes the files of the hosts",
-      advice: "import those files, such as `/etc/keepalived/keepalived.conf` of each host"
-    )
-  }
-
-  /// Jinja, ERB, and a shell's defaults.
-  private static func isOfTemplate(_ line: Substring) -> Bool {
-    !line.drop(while: \.isWhitespace).hasPrefix("#")
-      && (["{{", "{%", "<%"].contains { line.contains($0) } || line.contains("${") && line.contains(":-"))
+  /// Where a host has no instance, an `include` that found nothing is the likely cause.
+  private static func withoutInstances(_ finding: Finding) -> Finding {
+    guard finding.word == "include" else { return finding }
+    return Finding(.mistake, at: finding.place, finding.text, advice: finding.advice)
   }
 }

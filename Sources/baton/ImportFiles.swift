@@ -62,7 +62,7 @@ struct ImportFiles: ParsableCommand {
       if output != "-" { try FirstFiles(output).check() }
       var options = ImportOptions(nodes: try givenNodes(), name: name, shim: Self.shim)
       options.keepsVRRP = electionProtocol == .vrrp
-      let result = Import(try files.map(Self.read), options: options, findIncluded: Self.findIncluded)
+      let result = Import(try files.map(Self.read), options: options, findIncluded: IncludedFiles.find)
       try finish(result)
     } catch {
       Terminal.complain(error.message, hint: error.hint)
@@ -121,28 +121,11 @@ struct ImportFiles: ParsableCommand {
 
   // MARK: Files
 
-  private static let largest = 1 << 20
-
   private static func read(_ path: String) throws(FirstFilesError) -> SourceFile {
     do throws(FileError) {
-      return SourceFile(
-        path: path,
-        text: String(decoding: try FileContent(path: path, limit: largest).bytes, as: UTF8.self)
-      )
+      return SourceFile(path: path, bytes: try FileContent(path: path, limit: ImportLimits().bytes).bytes)
     } catch {
       throw FirstFilesError(message: "\(path): \(error.message)", hint: error.suggestion, exit: Exit.failed)
-    }
-  }
-
-  /// Included files as keepalived finds them, with patterns.
-  private static func findIncluded(_ pattern: String, _ directory: String) -> [SourceFile] {
-    let path = pattern.hasPrefix("/") || directory.isEmpty ? pattern : directory + "/" + pattern
-    var found = glob_t()
-    defer { globfree(&found) }
-    guard glob(path, GLOB_BRACE, nil, &found) == 0 else { return [] }
-    return (0..<Int(found.gl_pathc)).compactMap { index in
-      guard let path = found.gl_pathv[index].map({ String(cString: $0) }) else { return nil }
-      return try? read(path)
     }
   }
 

@@ -5,11 +5,10 @@ import Testing
 @testable import KeepalivedImport
 
 private func read(_ text: String, for identity: String? = nil, included: [String: String] = [:]) -> LineReader {
-  var reader = LineReader(identity: identity) { pattern, _ in
+  let search = IncludeSearch(main: SourceFile(path: "test.conf", text: text), hasCompany: false) { pattern, _ in
     included[pattern].map { [SourceFile(path: pattern, text: $0)] } ?? []
   }
-  reader.read(SourceFile(path: "test.conf", text: text))
-  return reader
+  return LineReader(search, identity: identity)
 }
 
 private func lines(_ text: String, for identity: String? = nil) -> [String] {
@@ -32,7 +31,7 @@ func `comments and blanks are gone`(text: String, expected: [String]) {
   let text = "@alpha a\n@beta b\n@^alpha c\nd"
   #expect(lines(text, for: "alpha") == ["a", "d"])
   #expect(lines(text, for: "beta") == ["b", "c", "d"])
-  #expect(read(text).identities == ["alpha", "beta"])
+  #expect(read(text).identities.map(\.name) == ["alpha", "beta"])
 }
 
 @Test(arguments: [
@@ -60,7 +59,8 @@ func `variables and sequences are written out`(text: String, expected: [String])
 }
 
 @Test func `braces count wherever they stand`() {
-  let (statements, findings) = StatementParser.parse(read("a b{c \"{\"\nd}\ne\n{\n}").lines)
+  let (parsed, findings) = StatementParser.parse(read("a b{c \"{\"\nd}\ne\n{\n}").lines, depth: 1)
+  let statements: [Statement] = parsed ?? []
   #expect(findings == [])
   #expect(statements.map(\.words) == [["a", "b"], ["e"]])
   #expect(statements.first?.body.map(\.words) == [["c", "{"], ["d"]])

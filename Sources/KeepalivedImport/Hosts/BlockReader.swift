@@ -5,16 +5,20 @@ import Vocabulary
 /// Reads one block of a host's file.
 struct BlockReader {
   let section: Section
+  /// Which block of a `virtual_server` it is; nil in other sections.
+  private let level: Grammar.Level?
   private(set) var findings: [Finding] = []
 
-  init(_ section: Section) {
-    self.section = section
+  init(_ section: Section, level: Grammar.Level? = nil) {
+    (self.section, self.level) = (section, level)
   }
 
-  /// Hands every statement that keepalived knows here to `body`.
+  /// Hands every statement that keepalived knows here, and that counts, to `body`.
   mutating func read(_ statements: [Statement], _ body: (inout BlockReader, Statement) -> Void) {
     var isAmongStrays = false
-    for statement in statements {
+    let screening: Screening = Screening(statements, in: section, level: level)
+    findings += screening.findings
+    for statement in screening.statements {
       guard let fate = KnownWords.fate(of: statement.name, in: section) else {
         // A misplaced brace leaves many words without their block. The first one says it for all.
         let finding = Self.unknown(statement, in: section)
@@ -42,7 +46,15 @@ struct BlockReader {
   }
 
   mutating func add(_ kind: Finding.Kind, _ statement: Statement, _ text: String, _ advice: String? = nil) {
-    findings.append(Finding(kind, at: statement.place, word: statement.name, text, advice: advice))
+    let cause: String? = kind == .mistake ? Typing.advice(for: statement.words) : nil
+    findings.append(Finding(kind, at: statement.place, word: statement.name, text, advice: cause ?? advice))
+  }
+
+  /// Reports the words of a line of values that its reader has no use for.
+  mutating func leaveOut(_ words: some Collection<String>, of line: Statement) {
+    guard !words.isEmpty else { return }
+    let text: String = "\(quoted(words.joined(separator: " "))) is more than the line takes, and is left out"
+    add(.warning, line, text, "write one value in each line, and `#` before a comment")
   }
 
   mutating func add(_ others: [Finding]) { findings += others }
@@ -103,7 +115,7 @@ struct BlockReader {
       text = "keepalived knows no \(quoted(word)) here and does nothing with it"
       let meant = didYouMean(word, among: known)
       if meant == nil, home == nil { kind = .mistake }
-      advice = meant ?? "remove it"
+      advice = Typing.advice(for: [word]) ?? meant ?? "remove it"
     }
     return Finding(kind, at: statement.place, text, advice: advice)
   }

@@ -85,6 +85,10 @@ extension Tracker {
       if weight == nil, !options.isEmpty {
         reader.add(.mistake, line, "expected a number after `weight`")
       }
+      reader.leaveOut(
+        names.isEmpty ? line.words : options.dropFirst(2).filter { $0 != "reverse" && $0 != "noreverse" },
+        of: line
+      )
       return names.map {
         Tracker(kind: kind, name: $0, weight: weight, isReversed: options.contains("reverse"), place: line.place)
       }

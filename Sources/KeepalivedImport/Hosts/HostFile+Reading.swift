@@ -17,28 +17,13 @@ extension HostFile {
       case "interface_up_down_delays": readDelays(statement, &reader)
       case "virtual_server": virtualServers.append(VirtualServer(statement, &reader))
       case "virtual_server_group":
+        for line in statement.body { reader.leaveOut(line.words.dropFirst(2), of: line) }
         let traffic = statement.body.compactMap { BalancedTraffic($0.words, $0, &reader) }
         serverGroups[statement.value ?? "", default: []] += traffic
       default: break
       }
     }
-    findings = reader.findings
-    noteRepeated()
-  }
-
-  /// Some people keep the instances of all hosts in one file. keepalived cannot tell them apart, and neither can anybody else.
-  private mutating func noteRepeated() {
-    for (index, instance) in instances.enumerated()
-    where instances[..<index].contains(where: { $0.name == instance.name }) {
-      findings.append(
-        Finding(
-          .mistake,
-          at: instance.place,
-          "there is another `vrrp_instance` \(quoted(instance.name)) above",
-          advice: "keep the instances of each host in a file of its own, or give them different names"
-        )
-      )
-    }
+    findings = reader.findings + LooseEnds(in: self, statements).findings
   }
 
   private mutating func readGlobals(_ block: Statement, _ outer: inout BlockReader) {
@@ -69,7 +54,7 @@ extension HostFile {
   private mutating func readDelays(_ block: Statement, _ reader: inout BlockReader) {
     for line in block.body {
       let delays = line.arguments.compactMap(BlockReader.seconds)
-      guard let down = delays.first, delays.count == line.arguments.count else {
+      guard let down = delays.first, delays.count == line.arguments.count, delays.count <= 2 else {
         reader.add(.mistake, line, "expected an interface and one or two numbers of seconds")
         continue
       }

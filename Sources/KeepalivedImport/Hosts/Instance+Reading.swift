@@ -51,7 +51,12 @@ extension Instance {
 
   private mutating func readPeers(_ block: Statement, _ reader: inout BlockReader) {
     for line in block.body {
-      // `min_ttl` and the like may follow the address.
+      var options: ArraySlice<String> = line.words.dropFirst()
+      while let word = options.first, word == "min_ttl" || word == "max_ttl" {
+        reader.add([Finding(.dropped, at: line.place, word: word, KnownWords.packets.text)])
+        options = options.dropFirst(2)
+      }
+      reader.leaveOut(options, of: line)
       if let address = reader.address(line.name, line), !peers.contains(address) { peers.append(address) }
     }
   }
@@ -133,7 +138,10 @@ extension Instance.Address {
     var rest = line.arguments[...]
     while let word = rest.popFirst() {
       switch word {
-      case "dev": result[result.count - 1].interface = rest.popFirst()
+      case "dev":
+        if rest.isEmpty { reader.add(.mistake, line, "`dev` lacks its interface", "add it, or remove the word") }
+        if let earlier = result.last?.interface { reader.leaveOut(["dev", earlier], of: line) }
+        result[result.count - 1].interface = rest.popFirst()
       case "no_track": result[result.count - 1].isTracked = false
       case "label", "brd", "broadcast", "scope", "preferred_lft", "home", "-nodad", "mngtmpaddr", "noprefixroute",
         "autojoin":

@@ -11,6 +11,8 @@ struct RoutingLine {
   private var isV6 = false
   /// The first word that Baton has nothing for.
   private var foreign: String?
+  /// The words that Baton needs no equivalent for.
+  private var dropped: [String] = []
 
   /// What Baton or the kernel decides. A value follows the first ones.
   private static let needless: Set = ["scope", "proto", "protocol"]
@@ -28,11 +30,14 @@ struct RoutingLine {
     if let name = names[word] {
       words += [name] + [rest.popFirst()].compactMap(\.self)
     } else if Self.needless.contains(word) {
+      dropped.append(word)
       _ = rest.popFirst()
     } else if word == "inet6" {
       isV6 = true
     } else if !Self.flags.contains(word) {
       foreign = foreign ?? word
+    } else if word != "inet" {
+      dropped.append(word)
     }
   }
 
@@ -46,9 +51,9 @@ struct RoutingLine {
     var destination: String?
     while let word = route.rest.popFirst() {
       switch word {
-      case "to": destination = route.rest.popFirst()
+      case "to" where destination == nil: destination = route.rest.popFirst()
       case "onlink": route.words.append(word)
-      case "default": destination = word
+      case "default" where destination == nil: destination = word
       case _ where destination == nil && (try? IPNetwork(String(word.prefix { $0 != "/" }))) != nil: destination = word
       default: route.take(word, names)
       }
@@ -82,6 +87,8 @@ struct RoutingLine {
       reader.add(.decision, line, "Baton has no \(noun) with \(quoted(foreign))", advice)
       return nil
     }
+    let reason: String = "Baton and the kernel decide that for a route or a rule"
+    reader.add(dropped.map { Finding(.dropped, at: line.place, word: $0, reason) })
     do throws(UnreadableText) {
       return try make((beginning + words).joined(separator: " "))
     } catch {

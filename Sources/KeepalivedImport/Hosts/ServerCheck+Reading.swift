@@ -7,12 +7,27 @@ extension ServerCheck {
   init?(_ block: Statement, _ outer: inout BlockReader) {
     guard let kind = Kind(rawValue: block.name) else { return nil }
     self.init(kind: kind, place: block.place)
-    var reader = BlockReader(.balancer)
+    var reader = BlockReader(.balancer, level: .check)
     reader.read(block.body) { reader, statement in read(statement, &reader) }
+    for earlier in block.body.filter({ $0.name == "host" }).dropLast() {
+      reader.add(.warning, earlier, "a server has one probe, which asks the last `host`")
+    }
     outer.add(reader.findings)
   }
 
+  /// The words that only some kinds of check have.
+  private static let owners: [String: [Kind]] = [
+    "url": [.http, .https], "virtualhost": [.http, .https], "enable_sni": [.https], "sni_name": [.https],
+    "host": [.smtp], "misc_path": [.program], "misc_timeout": [.program], "user": [.program], "name": [.dns],
+    "type": [.dns], "payload": [.udp], "require_reply": [.udp],
+    "connect_ip": [.tcp, .http, .https, .smtp, .dns, .udp, .ping],
+    "connect_port": [.tcp, .http, .https, .smtp, .dns, .udp],
+  ]
+
   private mutating func read(_ statement: Statement, _ reader: inout BlockReader) {
+    guard Self.owners[statement.name]?.contains(kind) ?? true else {
+      return reader.add(.warning, statement, "it has no meaning in `\(kind.rawValue)`, and is left out")
+    }
     let text = statement.value
     switch statement.name {
     // Old files have these in a block of their own.
@@ -58,7 +73,7 @@ extension ServerCheck {
 
 extension ServerCheck.Page {
   fileprivate init(_ block: Statement, _ outer: inout BlockReader) {
-    var reader = BlockReader(.balancer)
+    var reader = BlockReader(.balancer, level: .page)
     reader.read(block.body) { _, statement in
       switch statement.name {
       case "path": path = statement.value ?? path

@@ -10,7 +10,7 @@ extension VirtualServer {
     } else {
       traffic = [BalancedTraffic(block.arguments, block, &outer)].compactMap(\.self)
     }
-    var reader = BlockReader(.balancer)
+    var reader = BlockReader(.balancer, level: .service)
     reader.read(block.body) { reader, statement in
       switch statement.name {
       case "lb_algo", "lvs_sched": scheduler = Self.scheduler(statement, &reader)
@@ -22,7 +22,11 @@ extension VirtualServer {
       case "quorum": quorum = reader.number(statement, in: 1...Int(Int32.max)) ?? 1
       case "hysteresis": hysteresis = reader.number(statement, in: 0...Int(Int32.max)) ?? 0
       case "sorry_server": sorryServer = Member(statement, &reader)
-      case "sorry_server_lvs_method": sorryServer?.forwarding = Self.forwarding(statement, &reader)
+      case "sorry_server_lvs_method":
+        if sorryServer == nil {
+          reader.add(.warning, statement, "it is left out, since no `sorry_server` stands above it")
+        }
+        sorryServer?.forwarding = Self.forwarding(statement, &reader)
       case "virtualhost": virtualHost = statement.value
       case "inhibit_on_failure": keepsConnections = BlockReader.isOn(statement)
       case "weight": weight = reader.number(statement, in: 0...65_535) ?? weight
@@ -91,6 +95,8 @@ extension VirtualServer {
         "Baton's tunnels are IPIP",
         "set up `ipip` on the servers, or use `forwarding: dr`"
       )
+    } else {
+      reader.leaveOut(statement.words.dropFirst(2).filter { $0 != "type" && $0 != "ipip" }, of: statement)
     }
     return method
   }
@@ -102,7 +108,7 @@ extension VirtualServer.Member {
     guard let address = outer.address(block.value ?? "", block) else { return nil }
     self.init(place: block.place, address: address)
     port = outer.port(block.arguments.dropFirst().first, block)
-    var reader = BlockReader(.balancer)
+    var reader = BlockReader(.balancer, level: .server)
     reader.read(block.body) { reader, statement in
       switch statement.name {
       case "weight": weight = reader.number(statement, in: 0...65_535)

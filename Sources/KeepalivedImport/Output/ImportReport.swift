@@ -49,12 +49,19 @@ package struct ImportReport {
 
   private func entries(of kind: Finding.Kind) -> [Entry] {
     var entries: [Entry] = []
+    var positions: [[String?]: Int] = [:]
     for finding in findings where finding.kind == kind && !finding.text.isEmpty {
-      let known = entries.firstIndex { $0.text == finding.text && $0.advice == finding.advice }
-      let index = known ?? entries.count
-      if known == nil { entries.append(Entry(text: finding.text, advice: finding.advice)) }
-      if let word = finding.word, !entries[index].words.contains(word) { entries[index].words.append(word) }
-      if let place = finding.place, !entries[index].places.contains(place) { entries[index].places.append(place) }
+      let index: Int = positions[[finding.text, finding.advice]] ?? entries.count
+      if index == entries.count {
+        positions[[finding.text, finding.advice]] = index
+        entries.append(Entry(text: finding.text, advice: finding.advice))
+      }
+      if let word = finding.word { entries[index].words.append(word) }
+      if let place = finding.place { entries[index].places.append(place) }
+    }
+    for index in entries.indices {
+      entries[index].words = entries[index].words.uniqued()
+      entries[index].places = entries[index].places.uniqued()
     }
     return entries
   }

@@ -4,33 +4,44 @@ import Vocabulary
 
 /// Comments begin with `#` or `!`, except in double quotes and after a backslash.
 enum Comment {
-  /// The line without comment and outer blanks, and whether a double quote is still open at its end.
-  static func removed(from line: String) -> (text: String, hasOpenQuote: Bool) {
-    var result = ""
-    var isQuoted = false
-    var isEscaped = false
-    for character in line {
-      if isEscaped {
-        // What an escaped character means is seen when words are made of it.
-        if isQuoted || (character != "#" && character != "!") { result.append("\\") }
-        result.append(character)
-        isEscaped = false
-        continue
-      }
-      if character == "\\" {
-        isEscaped = true
-        continue
-      }
-      if character == "\"" { isQuoted.toggle() }
-      if !isQuoted, character == "#" || character == "!" { break }
-      result.append(character)
-    }
-    return (trimmed(result) + (isEscaped ? "\\" : ""), isQuoted)
+  /// A line without comment and outer blanks.
+  struct Rest {
+    let text: String
+    /// Whether a double quote is still open at its end.
+    let hasOpenQuote: Bool
   }
 
-  static func trimmed(_ text: String) -> String {
-    let end = text.lastIndex { !$0.isWhitespace }.map(text.index(after:)) ?? text.startIndex
-    return String(text[..<end].drop(while: \.isWhitespace))
+  /// Works on bytes as keepalived does: a comment in GBK may begin with what looks like an accent on the `#`.
+  static func removed(from line: some Sequence<UInt8>) -> Rest {
+    let backslash: UInt8 = UInt8(ascii: "\\")
+    var result: [UInt8] = []
+    var isQuoted: Bool = false
+    var isEscaped: Bool = false
+    for byte in line {
+      let isMark: Bool = !isQuoted && (byte == UInt8(ascii: "#") || byte == UInt8(ascii: "!"))
+      if isEscaped {
+        // What an escaped character means is seen when words are made of it.
+        if !isMark { result.append(backslash) }
+        result.append(byte)
+        isEscaped = false
+      } else if byte == backslash {
+        isEscaped = true
+      } else if isMark {
+        break
+      } else {
+        if byte == UInt8(ascii: "\"") { isQuoted.toggle() }
+        result.append(byte)
+      }
+    }
+    return Rest(text: trimmed(result) + (isEscaped ? "\\" : ""), hasOpenQuote: isQuoted)
+  }
+
+  static func trimmed(_ text: String) -> String { trimmed(Array(text.utf8)) }
+
+  static func trimmed(_ bytes: [UInt8]) -> String {
+    let isText = { (byte: UInt8) in byte != 0x20 && (byte < 0x09 || byte > 0x0d) }
+    guard let first = bytes.firstIndex(where: isText), let last = bytes.lastIndex(where: isText) else { return "" }
+    return String(decoding: bytes[first...last], as: UTF8.self)
   }
 }
 
@@ -77,11 +88,27 @@ struct Variable: Hashable {
 /// `include PATH`, or one of its stricter forms.
 struct Include: Hashable {
   let pattern: String
+  /// Whether keepalived refuses to start when a wildcard matches nothing.
+  let needsMatch: Bool
+
+  var hasWildcard: Bool { pattern.contains { "*?[".contains($0) } }
+
+  /// At least as many as its braces stand for, and no more than `limit`.
+  func alternatives(upTo limit: Int) -> Int {
+    var product: Int = 1
+    for part in pattern.utf8.split(separator: UInt8(ascii: "{"), omittingEmptySubsequences: false).dropFirst() {
+      // Nested braces cost glob(3) a level of recursion each, also without a comma.
+      product = min(product * max(part.count { $0 == UInt8(ascii: ",") } + 1, 2), limit)
+    }
+    return product
+  }
 
   init?(_ line: String) {
+    guard line.hasPrefix("include") else { return nil }
     let word = line.prefix { !$0.isWhitespace }
     guard ["include", "includer", "includem", "includew", "includeb", "includea"].contains(word) else { return nil }
     pattern = Comment.trimmed(String(line.dropFirst(word.count)).filter { $0 != "\"" })
+    needsMatch = word == "includew" || word == "includea"
     guard !pattern.isEmpty else { return nil }
   }
 }
@@ -89,11 +116,24 @@ struct Include: Hashable {
 /// `~SEQ(N, 1, 3) line`, `~LST(N, a, b) line` or `~LST({A, B}, {1, 2}, {3, 4}) line`: a line for each value.
 struct Repetition: Hashable {
   let names: [String]
-  /// The values of the names, for one line after the other.
-  let rounds: [[String]]
   let line: String
+  /// How many lines it stands for.
+  let count: Int
+  private let rounds: Rounds
 
-  private static let mostRounds = 65_536
+  /// Numbers are made when they are needed, so that a huge range can be refused first.
+  private enum Rounds: Hashable {
+    case listed([[String]])
+    case counted(first: Int, step: Int, radix: Int)
+  }
+
+  /// The values of the names for one line.
+  func values(in round: Int) -> [String] {
+    switch rounds {
+    case .listed(let sets): sets[round]
+    case .counted(let first, let step, let radix): [String(first + round * step, radix: radix)]
+    }
+  }
 
   init?(_ text: String) {
     guard let begin = text.firstIndex(of: "("), let end = text.firstIndex(of: ")"), begin < end else { return nil }
@@ -103,31 +143,31 @@ struct Repetition: Hashable {
     if kind == "~LST" {
       let sets = Self.sets(inside)
       guard let first = sets.first, sets.dropFirst().allSatisfy({ $0.count == first.count }) else { return nil }
-      (names, rounds) = (first, Array(sets.dropFirst()))
+      (names, count, rounds) = (first, sets.count - 1, .listed(Array(sets.dropFirst())))
     } else {
       let parts = inside.split(separator: ",").map { Comment.trimmed(String($0)) }
       let numbers = parts.dropFirst().compactMap(Self.number)
       guard ["~SEQ", "~SEQx"].contains(kind), let name = parts.first, numbers.count == parts.count - 1,
-        let values = Self.sequence(numbers)
+        let range = Self.sequence(numbers)
       else { return nil }
-      names = [name]
-      rounds = values.map { [String($0, radix: kind == "~SEQx" ? 16 : 10)] }
+      (names, count) = ([name], range.count)
+      rounds = .counted(first: range.first, step: range.step, radix: kind == "~SEQx" ? 16 : 10)
     }
-    guard !line.isEmpty else { return nil }
+    guard !line.isEmpty, count > 0 else { return nil }
   }
 
   /// `end`, `start, end` or `start, step, end`.
-  private static func sequence(_ numbers: [Int]) -> [Int]? {
+  private static func sequence(_ numbers: [Int]) -> (first: Int, step: Int, count: Int)? {
     guard let last = numbers.last, numbers.count <= 3 else { return nil }
     let first = numbers.count > 1 ? numbers[0] : last < 0 ? -1 : 1
     let step = numbers.count == 3 ? numbers[1] : first <= last ? 1 : -1
-    guard step != 0, (last - first) / step < mostRounds else { return nil }
-    return Array(stride(from: first, through: last, by: step))
+    guard step != 0, (last - first).signum() != -step.signum() else { return nil }
+    return (first, step, (last - first) / step + 1)
   }
 
   private static func number(_ text: String) -> Int? {
     let number = text.hasPrefix("0x") ? Int(text.dropFirst(2), radix: 16) : Int(text)
-    return number.flatMap { abs($0) <= 0xffff_ffff ? $0 : nil }
+    return number.flatMap { $0.magnitude <= 0xffff_ffff ? $0 : nil }
   }
 
   /// Values that stand alone, or several together in braces.

@@ -7,170 +7,212 @@ import Vocabulary
 struct LineReader {
   /// The host whose lines are read; nil for none.
   let identity: String?
-  let findIncluded: FindIncluded
+  private let search: IncludeSearch
+  private let limits: ImportLimits
   private(set) var lines: [SourceLine] = []
   private(set) var findings: [Finding] = []
+  /// Whether reading has stopped, so that the lines are incomplete. The last finding says why.
+  private(set) var hasStopped: Bool = false
   /// The hosts that lines are meant for, in the order in which they appear.
-  private(set) var identities: [String] = []
-  var definitions: [String: String] = ["_HASH": "#", "_BANG": "!"]
-  /// A definition that goes on in the next line.
-  private var unfinished: (name: String, lines: [String])?
-  private var depth = 0
-  /// How many lines were looked at, also those that definitions and sequences made.
-  private var steps = 0
+  private(set) var identities: [(name: String, place: Place)] = []
+  /// The files that an absolute path has led to, with the line that includes each.
+  private(set) var absoluteIncludes: [String: Place] = [:]
+  private(set) var variables: Variables = Variables()
+  /// The files that are being read, the outermost first.
+  private var openFiles: [SourceFile] = []
+  private var depth: Int = 0
+  private var bytes: Int = 0
+  private var generatedLines: Int = 0
+  private var includedFiles: Int = 0
+  /// How often the sequences around a line repeat it.
+  private var repeats: Int = 1
 
-  /// Nobody has as many lines, or such long ones. A file that makes more by itself is a mistake.
-  private static let mostSteps = 20_000
-  private static let longestLine = 10_000
-  private static let deepest = 32
-
-  init(identity: String?, findIncluded: @escaping FindIncluded) {
-    (self.identity, self.findIncluded) = (identity, findIncluded)
+  /// Reads the main file of `search`.
+  init(_ search: IncludeSearch, identity: String?, limits: ImportLimits = ImportLimits()) {
+    (self.search, self.identity, self.limits) = (search, identity, limits)
+    read(search.main)
   }
 
-  mutating func read(_ file: SourceFile) {
-    let outer = definitions.updateValue(file.directory.isEmpty ? "." : file.directory, forKey: "_PWD")
-    defer { definitions["_PWD"] = outer }
-    // A file from Windows may begin with a mark, and ends its lines with two characters.
-    let text = file.text.hasPrefix("\u{feff}") ? file.text.dropFirst() : file.text[...]
-    let physical = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    for (index, line) in physical.enumerated() {
-      let place = Place(file: file.path, line: index + 1)
-      let bare = Comment.removed(from: String(line))
-      if bare.text.contains(where: { "“”„‘’".contains($0) }) {
-        mistake(
-          place,
-          "this line has a text processor's quotes, which keepalived takes for letters",
-          "write `\"` instead"
-        )
-        continue
-      }
-      if bare.hasOpenQuote { mistake(place, "a quote is opened and not closed in this line", "close it") }
-      if continueDefinition(with: bare.text) || bare.text.isEmpty { continue }
-      take(bare.text, place, from: file)
+  private mutating func read(_ file: SourceFile) {
+    let outer: String? = variables.values.updateValue(file.directory.isEmpty ? "." : file.directory, forKey: "_PWD")
+    openFiles.append(file)
+    defer {
+      variables.values["_PWD"] = outer
+      openFiles.removeLast()
     }
-    _ = continueDefinition(with: "")
+    let top: Place = Place(file: file.path, line: 1)
+    if file.text.hasPrefix("{\\rtf") { return stop(top, "this file was saved as rich text", "save it as plain text") }
+    guard spend(file.text.utf8.count, top) else { return }
+    var named: Set<Unicode.Scalar> = []
+    var number: Int = 0
+    for line in file.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
+      number += 1
+      let place: Place = Place(file: file.path, line: number)
+      let text: String = plain(Comment.removed(from: line), place, &named)
+      if hasStopped { return }
+      if variables.continueDefinition(with: text) || text.isEmpty { continue }
+      take(text, place, from: file)
+    }
+    _ = variables.continueDefinition(with: "")
   }
 
-  mutating func mistake(_ place: Place, _ text: String, _ advice: String? = nil) {
+  /// A line of a file, after what is wrong with its characters has been said.
+  ///
+  /// - Parameter named: The look-alikes that were reported for this file. A pasted text has them in every line.
+  private mutating func plain(_ line: Comment.Rest, _ place: Place, _ named: inout Set<Unicode.Scalar>) -> String {
+    var line: Comment.Rest = line
+    guard !hasStopped, !line.text.isEmpty, fits(line.text, place) else { return "" }
+    if line.text.utf8.contains(0) {
+      stop(place, "this line has NUL bytes, so the file is binary or mixes UTF-16 with UTF-8", "save it as UTF-8")
+    } else if Typing.isOfTemplate(line.text) {
+      let text: String = "this is a template, from which something else makes the files of the hosts"
+      stop(place, text, "import those files, such as `/etc/keepalived/keepalived.conf` of each host")
+    } else if let found = Typing.lookAlike(in: line.text) {
+      line = Comment.removed(from: Typing.repaired(line.text).utf8)
+      if !line.text.isEmpty, named.insert(found.scalar).inserted {
+        let text: String = "this line has \(found), which keepalived takes for a letter"
+        mistake(place, text, found.suggestion + ", here and in the rest of the file")
+      }
+    } else if Typing.mayBeOfTemplate(line.text) {
+      let text: String = "the quoted text looks like a template's, and is taken as it stands"
+      findings.append(
+        Finding(.warning, at: place, text, advice: "if it is one, import the files that are made from it")
+      )
+    }
+    if line.hasOpenQuote, !hasStopped { mistake(place, "a quote is opened and not closed in this line", "close it") }
+    return line.text
+  }
+
+  private mutating func mistake(_ place: Place, _ text: String, _ advice: String?) {
     findings.append(Finding(.mistake, at: place, text, advice: advice))
   }
 
   /// Takes one line without its comment, and all that it stands for.
   private mutating func take(_ text: String, _ place: Place, from file: SourceFile) {
-    steps += 1
-    guard depth < Self.deepest, steps < Self.mostSteps, text.utf8.count < Self.longestLine else {
-      if findings.last?.place != place {
-        mistake(place, "this line leads to itself, or to more text than can be read")
-      }
-      return
+    guard !hasStopped, !text.isEmpty, fits(text, place) else { return }
+    guard depth < limits.depth else {
+      let text: String = "includes, variables and sequences nest deeper than the limit of \(limits.depth) here"
+      return stop(place, text, "look for one that refers to itself")
     }
     depth += 1
     defer { depth -= 1 }
     if text.hasPrefix("@") {
-      if let rest = meant(text) { take(rest, place, from: file) }
+      if let rest = meant(text, place) { take(rest, place, from: file) }
     } else if let definition = Definition(text) {
-      define(definition)
+      variables.define(definition, at: place)
     } else if text.hasPrefix("~SEQ") || text.hasPrefix("~LST") {
       repeatLine(text, place, from: file)
     } else if let expanded = expand(text, place) {
-      for line in expanded {
-        let bare = Comment.removed(from: line).text
-        if !bare.isEmpty { take(bare, place, from: file) }
-      }
-    } else if let pattern = Include(text)?.pattern {
-      include(pattern, place, from: file)
+      for line in expanded { take(Comment.removed(from: line.utf8).text, place, from: file) }
+    } else if let include = Include(text) {
+      follow(include, place, from: file)
     } else {
       lines.append(SourceLine(text: text, place: place))
     }
   }
 
   /// What follows `@lb1` or `@^lb1`, if it is meant for this host.
-  private mutating func meant(_ text: String) -> String? {
-    let isReversed = text.hasPrefix("@^")
-    let rest = text.dropFirst(isReversed ? 2 : 1)
-    let name = String(rest.prefix { !$0.isWhitespace })
-    if !identities.contains(name) { identities.append(name) }
+  private mutating func meant(_ text: String, _ place: Place) -> String? {
+    let isReversed: Bool = text.hasPrefix("@^")
+    let rest: Substring = text.dropFirst(isReversed ? 2 : 1)
+    let name: String = String(rest.prefix { !$0.isWhitespace })
+    if !identities.contains(where: { $0.name == name }) { identities.append((name, place)) }
+    if identities.count > limits.hosts {
+      stop(place, "lines with `@` name more hosts than the limit of \(limits.hosts)", "keep those of one cluster")
+    }
     return (name == identity) != isReversed ? String(rest.dropFirst(name.count).drop(while: \.isWhitespace)) : nil
   }
 
-  // MARK: Variables
+  // MARK: Limits
 
-  private mutating func define(_ definition: Definition) {
-    if definition.goesOn {
-      unfinished = (definition.name, definition.value.isEmpty ? [] : [definition.value])
-    } else {
-      definitions[definition.name] = definition.value
-    }
+  private mutating func stop(_ place: Place, _ text: String, _ advice: String) {
+    if !hasStopped { mistake(place, text, advice) }
+    hasStopped = true
   }
 
-  /// Whether the line belongs to a definition that began before it.
-  private mutating func continueDefinition(with line: String) -> Bool {
-    guard let (name, earlier) = unfinished else { return false }
-    let goesOn = line.hasSuffix("\\")
-    let text = Comment.trimmed(goesOn ? String(line.dropLast()) : line)
-    let collected = earlier + (text.isEmpty ? [] : [text])
-    unfinished = goesOn ? (name, collected) : nil
-    if !goesOn { definitions[name] = collected.joined(separator: "\n") }
-    return true
+  private mutating func fits(_ line: String, _ place: Place) -> Bool {
+    guard line.utf8.count > limits.lineBytes else { return true }
+    let text: String = "this line is longer than the limit of \(limits.lineBytes) bytes, or expands to more"
+    stop(place, text, "split it, or look for a variable that refers to itself")
+    return false
   }
+
+  private mutating func spend(_ count: Int, _ place: Place) -> Bool {
+    bytes += count
+    guard bytes > limits.bytes else { return true }
+    let text: String = "with includes, variables and sequences the text exceeds the limit of \(limits.bytes >> 10) KiB"
+    stop(place, text, "look for a file or a variable that is repeated by mistake")
+    return false
+  }
+
+  /// - Parameter ahead: How many lines are certain to come of these, so that nested sequences are refused before they run.
+  private mutating func generate(_ count: Int, ahead: Int = 0, _ place: Place) -> Bool {
+    generatedLines += count
+    guard max(generatedLines, ahead) > limits.generatedLines else { return true }
+    let text: String = "variables and sequences generate more lines than the limit of \(limits.generatedLines)"
+    stop(place, text, "shorten the ranges, or look for a variable that refers to itself")
+    return false
+  }
+
+  // MARK: Variables, sequences and other files
 
   /// The lines in place of one that has variables; nil when it has none that is known.
   private mutating func expand(_ text: String, _ place: Place) -> [String]? {
-    var result = ""
-    var following: [Substring] = []
-    var rest = text[...]
-    var hasChanged = false
-    while let dollar = rest.firstIndex(of: "$") {
-      result += rest[..<dollar]
-      rest = rest[dollar...]
-      guard let variable = Variable(rest) else {
-        result.append("$")
-        rest = rest.dropFirst()
-        continue
-      }
-      if let value = definitions[variable.name] {
-        let lines = value.split(separator: "\n", omittingEmptySubsequences: false)
-        result += lines.first ?? ""
-        following += lines.dropFirst()
-        hasChanged = true
-      } else if variable.isBraced {
-        mistake(
-          place,
-          "`${\(variable.name)}` is defined nowhere",
-          "define it, or import the file that comes out when something else fills it in"
-        )
-        result += variable.name
-        hasChanged = true
-      } else {
-        result += variable.written
-      }
-      rest = rest.dropFirst(variable.written.count)
+    guard let expansion = variables.expand(text, limit: limits.bytes - bytes) else { return nil }
+    for name in expansion.unknown.uniqued() {
+      let advice: String = "define it, or import the file that comes out when something else fills it in"
+      mistake(place, "`${\(name)}` is defined nowhere", advice)
     }
-    return hasChanged ? [result + rest] + following.map(String.init) : nil
+    let size: Int = expansion.lines.reduce(text.utf8.count) { $0 + $1.utf8.count + 1 }
+    return spend(size, place) && generate(expansion.lines.count - 1, place) ? expansion.lines : []
   }
-
-  // MARK: Other lines, other files
 
   private mutating func repeatLine(_ text: String, _ place: Place, from file: SourceFile) {
     // The numbers may be variables themselves.
-    let end = text.firstIndex(of: ")") ?? text.startIndex
-    let head = expand(String(text[..<end]), place)?.first ?? String(text[..<end])
+    let end: String.Index = text.firstIndex(of: ")") ?? text.startIndex
+    let head: String = expand(String(text[..<end]), place)?.first ?? String(text[..<end])
+    guard !hasStopped, fits(head, place) else { return }
     guard let repetition = Repetition(head + text[end...]) else {
-      mistake(place, "\(quoted(text)) is no sequence", "write, for example, `~SEQ(N, 1, 3) 192.0.2.$N/24`")
+      return mistake(place, "\(quoted(text)) is no sequence", "write, for example, `~SEQ(N, 1, 3) 192.0.2.$N/24`")
+    }
+    let outer: Int = repeats
+    defer { repeats = outer }
+    repeats *= repetition.count
+    guard generate(repetition.count, ahead: repeats, place), spend(repetition.count * text.utf8.count, place) else {
       return
     }
-    for values in repetition.rounds where steps < Self.mostSteps {
-      for (name, value) in zip(repetition.names, values) { definitions[name] = value }
+    for round in 0..<repetition.count where !hasStopped {
+      for (name, value) in zip(repetition.names, repetition.values(in: round)) { variables.values[name] = value }
       take(repetition.line, place, from: file)
     }
   }
 
-  private mutating func include(_ pattern: String, _ place: Place, from file: SourceFile) {
-    let files = findIncluded(pattern, file.directory)
-    if files.isEmpty {
-      mistake(place, "\(quoted(pattern)) is included, and no such file can be read", "bring it beside this file")
+  private mutating func follow(_ include: Include, _ place: Place, from file: SourceFile) {
+    guard include.alternatives(upTo: limits.alternatives + 1) <= limits.alternatives else {
+      return stop(place, "the pattern has more alternatives than the limit of \(limits.alternatives)", "use `*`")
     }
-    for file in files { read(file) }
+    let found: IncludeSearch.Result = search.files(for: include, at: place, in: file.directory)
+    if let finding = found.finding { findings.append(finding) }
+    includedFiles += max(found.files.count, 1)
+    if includedFiles > limits.includedFiles {
+      let text: String = "more files are included than the limit of \(limits.includedFiles)"
+      stop(place, text, "look for files that include each other several times")
+    }
+    for included in found.files where !hasStopped {
+      let name: String = "`\(included.path)`"
+      if let problem = included.problem {
+        mistake(place, "\(name) is included: \(problem.message)", problem.suggestion)
+      } else if openFiles.contains(where: included.isSame) {
+        mistake(place, "\(name) includes itself", "remove the line, or narrow its pattern")
+      } else {
+        if included.isExecutable {
+          let text: String = "\(name) is executable; keepalived skips such a file, and the import has read it"
+          let advice: String = "if it is executable on the host too, move it away and import again"
+          findings.append(Finding(.warning, at: place, word: "include", text, advice: advice))
+        }
+        if include.pattern.hasPrefix("/") { absoluteIncludes[included.path] = place }
+        read(included)
+      }
+    }
   }
 }

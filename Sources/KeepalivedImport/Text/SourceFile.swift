@@ -1,13 +1,48 @@
 // Where the words come from: files, and the lines in them.
 
+import Vocabulary
+
 /// A configuration file of keepalived.
 package struct SourceFile: Hashable, Sendable {
   /// The path, as the user wrote it.
   package let path: String
+  /// With line feeds, and with U+FFFD for bytes that are not valid, which is harmless in a comment.
   package let text: String
+  /// Why an included file has no text; nil when it was read.
+  private(set) var problem: Problem?
+  /// keepalived does not read such a file.
+  package var isExecutable: Bool = false
+
+  struct Problem: Hashable {
+    let message: String
+    let suggestion: String?
+  }
+
+  package init(path: String, bytes: [UInt8]) {
+    (self.path, text) = (path, DecodedText(bytes).text)
+  }
 
   package init(path: String, text: String) {
-    (self.path, self.text) = (path, text)
+    self.init(path: path, bytes: Array(text.utf8))
+  }
+
+  /// A file that an `include` matches, and that cannot be read.
+  package init(path: String, unreadable message: String, suggestion: String?) {
+    (self.path, text) = (path, "")
+    problem = Problem(message: message, suggestion: suggestion)
+  }
+
+  /// Whether two paths lead to the same file, as far as their text says. A loop through links ends at the limit of depth.
+  func isSame(as other: SourceFile) -> Bool { text == other.text && components == other.components }
+
+  private var components: [Substring] {
+    path.split(separator: "/").reduce(into: []) { result, part in
+      if part == "..", let last = result.last, last != ".." {
+        result.removeLast()
+      } else if part != "." {
+        result.append(part)
+      }
+    }
   }
 
   /// The directory's path, without the last slash; empty when the path names none.
@@ -38,5 +73,5 @@ struct SourceLine: Hashable {
 /// - Parameters:
 ///   - pattern: A path, perhaps with `*`, `?`, `[…]` or `{…}`.
 ///   - directory: Where a relative one begins; empty for the current directory.
-/// - Returns: The files in the order of their names; none when nothing matches or can be read.
+/// - Returns: The files in the order of their names; none when nothing matches.
 package typealias FindIncluded = (_ pattern: String, _ directory: String) -> [SourceFile]

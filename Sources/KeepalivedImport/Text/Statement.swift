@@ -1,4 +1,4 @@
-// A file as a tree: words, and the block that follows them. Braces count wherever they stand, except in double quotes.
+// A file as a tree: words, and the block that follows them. Braces count wherever they stand, except in quotes.
 
 import Vocabulary
 
@@ -24,11 +24,16 @@ struct StatementParser {
   /// The blocks that are open, the outermost first. The last statement of each has the next one as its block.
   private var open: [[Statement]] = [[]]
 
-  /// - Returns: The statements outside of all blocks.
-  static func parse(_ lines: [SourceLine]) -> (statements: [Statement], findings: [Finding]) {
+  /// - Returns: The statements outside of all blocks; nil when blocks nest deeper than `depth`.
+  static func parse(_ lines: [SourceLine], depth: Int) -> (statements: [Statement]?, findings: [Finding]) {
     var parser = StatementParser()
     for line in lines {
-      for piece in pieces(of: line.text) { parser.take(piece, line.place) }
+      for piece in pieces(of: line.text) {
+        parser.take(piece, line.place)
+        guard parser.open.count - 1 > depth else { continue }
+        let text: String = "blocks nest deeper than the limit of \(depth) here"
+        return (nil, [Finding(.mistake, at: line.place, text, advice: "add the `}` that are missing above")])
+      }
     }
     // At the end of the file nobody can read it otherwise, and keepalived does not mind.
     while parser.open.count > 1 { parser.close(missing: .warning) }
@@ -79,18 +84,17 @@ struct StatementParser {
 
   /// The braces of a line, and what is between them.
   private static func pieces(of line: String) -> [String] {
-    var pieces = [""]
-    var isQuoted = false
-    var isEscaped = false
-    for character in line {
-      if character == "\"", !isEscaped { isQuoted.toggle() }
-      isEscaped = character == "\\" && !isEscaped
-      if !isQuoted, character == "{" || character == "}" {
-        pieces += [String(character), ""]
+    var pieces: [String] = []
+    var piece: [UInt8] = []
+    var quotes: Quotes = Quotes()
+    for byte in line.utf8 {
+      if !quotes.take(byte), byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}") {
+        pieces += [Comment.trimmed(piece), String(Unicode.Scalar(byte))]
+        piece = []
       } else {
-        pieces[pieces.count - 1].append(character)
+        piece.append(byte)
       }
     }
-    return pieces.map(Comment.trimmed).filter { !$0.isEmpty }
+    return (pieces + [Comment.trimmed(piece)]).filter { !$0.isEmpty }
   }
 }

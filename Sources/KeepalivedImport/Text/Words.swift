@@ -27,7 +27,8 @@ enum Words {
         if let word { words.append(word) }
         word = nil
       } else {
-        word = (word ?? "") + String(character)
+        if word == nil { word = "" }
+        word?.append(character)
       }
     }
     return words + [word].compactMap(\.self)
