@@ -30,6 +30,8 @@ package struct ImportOptions: Sendable {
   /// Whether the groups go on speaking VRRP, so that the hosts can be exchanged one by one.
   package var keepsVRRP = false
   package var limits: ImportLimits = ImportLimits()
+  /// The text of a script, to see whether it stops keepalived; nil where there is none.
+  package var readScript: @Sendable (_ path: String) -> String? = { _ in nil }
 
   /// Where the package has it.
   package static let usualShim = "/usr/lib/baton/keepalived-notify"

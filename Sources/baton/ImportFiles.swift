@@ -62,6 +62,9 @@ struct ImportFiles: ParsableCommand {
       if output != "-" { try FirstFiles(output).check() }
       var options = ImportOptions(nodes: try givenNodes(), name: name, shim: Self.shim)
       options.keepsVRRP = electionProtocol == .vrrp
+      options.readScript = { path in
+        (try? FileContent(path: path, limit: 64 << 10)).map { String(decoding: $0.bytes, as: UTF8.self) }
+      }
       let result = Import(try files.map(Self.read), options: options, findIncluded: IncludedFiles.find)
       try finish(result)
     } catch {

@@ -42,8 +42,8 @@ private func `a route is written as Baton takes it`(line: String, expected: Stri
 
 @Test(arguments: [
   ("from 192.0.2.10 lookup 100 preference 50", "from 192.0.2.10 table 100 priority 50"),
-  ("fwmark 1 table 100", "from 0.0.0.0/0 fwmark 1 table 100"),
-  ("to 10.0.0.0/8 dev eth1 table 100 no_track", "to 10.0.0.0/8 iif eth1 table 100"),
+  ("fwmark 1 table 100", "from 0.0.0.0/0 fwmark 1 table 100 priority 16384"),
+  ("to 10.0.0.0/8 dev eth1 table 100 no_track", "to 10.0.0.0/8 iif eth1 table 100 priority 16384"),
 ])
 private func `so is a rule`(line: String, expected: String) {
   let (lines, decisions, _) = result([1, 2].map { file("lb\($0)", $0, "virtual_rules", [line]) })

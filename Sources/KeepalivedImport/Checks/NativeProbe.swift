@@ -1,4 +1,6 @@
-// Programs that look at a service from outside, and the probes of Baton that do the same without a program.
+// Programs that look at a service from outside, and the probes of Baton that do the same without a program. A command
+// that is not understood in every argument, or means anything else, stays a program. So does `ss | grep :80`, which also matches port
+// 8080 and loopback listeners, and `wget`, which follows redirects.
 
 import Vocabulary
 
@@ -22,15 +24,12 @@ struct NativeProbe: Hashable {
     let found: NativeProbe? =
       switch line.programName {
       case "[", "[[", "test": Self.file(line.words)
-      case "ss", "netstat": Self.listener(line.words)
-      case _ where line.words.count == 1 && (line.words.first ?? "").hasPrefix("<"): Self.opening(line.words[0])
-      case _ where line.needsShell: nil
-      case "killall":
-        Self.process(arguments, valued: ["s", "signal"], harmless: ["0", "s", "signal", "q", "v", "quiet"])
-      case "pidof": Self.process(arguments, valued: [], harmless: ["x", "s", "q", "c"])
-      case "pgrep": Self.process(arguments, valued: [], harmless: ["x", "c", "l"])
+      case "<": arguments.count == 1 ? Self.opening(arguments[0]) : nil
+      case _ where line.hasOperators: nil
+      case "killall": Self.killall(arguments)
+      case "pidof": Self.pidof(arguments)
+      case "pgrep": Self.pgrep(arguments)
       case "curl": Self.curl(arguments)
-      case "wget": Self.wget(arguments)
       case "nc", "ncat", "netcat": Self.connection(arguments)
       case "ping": Self.ping(arguments)
       default: nil
@@ -41,71 +40,66 @@ struct NativeProbe: Hashable {
 
   // MARK: The host
 
-  private static func process(_ arguments: [String], valued: Set<String>, harmless: Set<String>) -> NativeProbe? {
-    let parsed = ParsedArguments(arguments, valued: valued)
-    guard parsed.has(only: harmless), parsed.operands.count == 1, let operand = parsed.operands.first else {
-      return nil
-    }
-    let bare = operand.hasPrefix("^") && operand.hasSuffix("$") ? String(operand.dropFirst().dropLast()) : operand
-    let name = ShellLine.name(of: bare)
-    let isPlain = name.utf8.allSatisfy { byte in
-      Character(Unicode.Scalar(byte)).isLetter || Character(Unicode.Scalar(byte)).isNumber
-        || [45, 46, 58, 95].contains(byte)
-    }
-    guard !name.isEmpty, isPlain else { return nil }
-    return process(name)
+  /// Any signal but 0 does something to the process.
+  private static func killall(_ arguments: [String]) -> NativeProbe? {
+    let parsed = ParsedArguments(arguments, valued: ["s", "signal"])
+    let signals: [String] = parsed.given("s", "signal") + (parsed.flag("0") ? ["0"] : [])
+    guard parsed.has(only: ["0", "s", "signal", "q", "quiet", "v"]), signals == ["0"] else { return nil }
+    return process(named: parsed.operands)
   }
 
-  /// The kernel keeps 15 bytes of a name.
-  static func process(_ name: String) -> NativeProbe {
-    NativeProbe([Setting("process", .text(String(decoding: name.utf8.prefix(15), as: UTF8.self)))])
+  private static func pidof(_ arguments: [String]) -> NativeProbe? {
+    let parsed = ParsedArguments(arguments, valued: [])
+    return parsed.has(only: ["s", "q"]) ? process(named: parsed.operands) : nil
+  }
+
+  /// Without `-x` or anchors it matches a part of a name.
+  private static func pgrep(_ arguments: [String]) -> NativeProbe? {
+    let parsed = ParsedArguments(arguments, valued: [])
+    guard parsed.has(only: ["x", "exact", "c", "l"]), parsed.operands.count == 1 else { return nil }
+    let pattern: String = parsed.operands[0]
+    if pattern.hasPrefix("^"), pattern.hasSuffix("$") {
+      return process(named: [String(pattern.dropFirst().dropLast())])
+    }
+    return parsed.flag("x", "exact") ? process(named: [pattern]) : nil
+  }
+
+  /// Nil for a path, which selects by executable, and for a name that is longer than the 15 bytes that the kernel keeps.
+  private static func process(named operands: [String]) -> NativeProbe? {
+    guard operands.count == 1, let name = operands.first, (1...15).contains(name.utf8.count),
+      name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-.:_".contains($0)) })
+    else { return nil }
+    return NativeProbe([Setting("process", .text(name))])
   }
 
   /// `[ -f PATH ]`, `[ ! -f PATH ]`, and `[ -f PATH ] && exit 1 || exit 0`, which turns it round.
   private static func file(_ words: [String]) -> NativeProbe? {
-    var rest = words.dropFirst().filter { $0 != "]" && $0 != "]]" }[...]
+    var rest = words.dropFirst()
     var mustExist = true
     if Array(rest.suffix(6)) == ["&&", "exit", "1", "||", "exit", "0"] {
       rest = rest.dropLast(6)
       mustExist = false
-    } else if Array(rest.suffix(3)) == ["&&", "exit", "1"] {
-      rest = rest.dropLast(3)
-      mustExist = false
     }
+    let closing: String? = ["[": "]", "[[": "]]"][ShellLine.name(of: words[0])]
+    if let closing, rest.popLast() != closing { return nil }
     if rest.first == "!" {
       rest = rest.dropFirst()
       mustExist.toggle()
     }
-    guard rest.count == 2, ["-e", "-f"].contains(rest.first), let path = rest.last, path.hasPrefix("/") else {
-      return nil
-    }
+    guard rest.count == 2, ["-e", "-f"].contains(rest.first), let path = rest.last else { return nil }
     return file(path, mustExist: mustExist)
   }
 
-  static func file(_ path: String, mustExist: Bool) -> NativeProbe {
+  private static func file(_ path: String, mustExist: Bool) -> NativeProbe? {
+    guard path.hasPrefix("/"), !path.contains(where: { "?[{".contains($0) }) else { return nil }
     let must = Setting("must", .text(mustExist ? "exist" : "not-exist"))
     return NativeProbe([Setting("file", .mapping([Setting("path", .text(path)), must]))])
   }
 
   /// `</PATH` passes when the file can be opened, and `</dev/tcp/HOST/PORT` when the port can.
-  private static func opening(_ word: String) -> NativeProbe? {
-    let path = String(word.dropFirst())
+  private static func opening(_ path: String) -> NativeProbe? {
     let parts = path.split(separator: "/").map(String.init)
     if parts.count == 4, parts[0] == "dev", parts[1] == "tcp" { return tcp(parts[2], parts[3]) }
-    return path.hasPrefix("/") ? file(path, mustExist: true) : nil
-  }
-
-  /// `ss -ltn | grep :80`
-  private static func listener(_ words: [String]) -> NativeProbe? {
-    let commands = words.split(separator: "|").map(Array.init)
-    let filters = commands.dropFirst().filter { $0.first != "grep" || !$0.contains("LISTEN") }
-    guard commands.count > 1, filters.count == 1, let filter = filters.first, filter.first == "grep",
-      let pattern = filter.last, !filter.contains("-v")
-    else { return nil }
-    let port = pattern.drop { !$0.isNumber }.prefix { $0.isNumber }
-    let around = pattern.filter { !$0.isNumber && !" :$\\b*.w".contains($0) }
-    guard UInt16(port) ?? 0 > 0, around.isEmpty else { return nil }
-    let isUDP = commands[0].contains { $0.hasPrefix("-") && $0.contains("u") && !$0.contains("t") }
-    return NativeProbe([Setting("listener", .text(isUDP ? "\(port)/udp" : String(port)))])
+    return parts.first == "dev" ? nil : file(path, mustExist: true)
   }
 }

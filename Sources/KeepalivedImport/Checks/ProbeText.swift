@@ -3,6 +3,15 @@
 import Vocabulary
 
 struct ProbeText {
+  /// What a failure does.
+  enum Effect: Hashable {
+    case nothing
+    case fault
+    case weight(Int)
+    /// The number in a file changes the priority.
+    case number
+  }
+
   let tracker: Tracker
   /// Nil for an interface, which needs no definition.
   let check: Check?
@@ -11,7 +20,11 @@ struct ProbeText {
   private(set) var settings: [Setting] = []
   /// What stands above the probe.
   private(set) var remark: String?
+  private(set) var effect: Effect = .nothing
+  /// What keepalived adds to the priority while the check passes.
+  private(set) var raises: Int = 0
   private(set) var findings: [Finding] = []
+  private var stoppedKeepalived: Bool = false
 
   init(tracker: Tracker, check: Check?, user: String) {
     (self.tracker, self.check, self.user) = (tracker, check, user)
@@ -22,39 +35,47 @@ struct ProbeText {
     switch tracker.kind {
     case .interface: settings = [Setting("interface", .text(tracker.name)), Setting("rise", .number(1))]
     case .process: addProcess()
-    case .file: addFile(weight: weight)
+    case .file: return addFile(weight: weight)
     case .script: addScript()
     }
-    guard tracker.kind != .file else { return }
-    if ignored != nil || tracker.isReversed || check?.isReversed ?? false {
+    if isReversed {
       settings.append(Setting("on-failure", .text("ignore")))
-      if let ignored {
-        remark =
-          "keepalived ignores its weight \(ignored), so this is only shown. To have it count, remove `on-failure`."
-        note(
-          .warning,
-          "moves nothing, because keepalived ignores its weight \(ignored)",
-          "to have it count, remove `on-failure: ignore`"
-        )
-      } else {
-        note(
-          .decision,
-          "is tracked in `reverse`, which no probe does",
-          "turn the check itself round, and remove `on-failure`"
-        )
-      }
+      note(
+        .decision,
+        "is tracked in `reverse`, which no probe does",
+        "turn the check itself round, and remove `on-failure`"
+      )
+    } else if stoppedKeepalived {
+      // Its status was always 0, so its weight never changed anything.
+      raises = ignored == nil ? max(weight, 0) : 0
+      effect = .fault
+    } else if let ignored {
+      settings.append(Setting("on-failure", .text("ignore")))
+      remark = "keepalived ignores its weight \(ignored), so this is only shown. To have it count, remove `on-failure`."
+      note(
+        .warning,
+        "moves nothing, because keepalived ignores its weight \(ignored)",
+        "to have it count, remove `on-failure: ignore`"
+      )
     } else if weight != 0 {
       settings.append(Setting("weight", .number(-abs(weight))))
+      raises = max(weight, 0)
+      effect = .weight(abs(weight))
+    } else {
+      effect = .fault
     }
   }
+
+  private var isReversed: Bool { tracker.isReversed || check?.isReversed ?? false }
 
   private mutating func note(_ kind: Finding.Kind, _ text: String, _ advice: String? = nil) {
     findings.append(Finding(kind, at: tracker.place, "the check \(quoted(tracker.name)) \(text)", advice: advice))
   }
 
   private mutating func addProcess() {
-    let name = ShellLine.name(of: check?.subject ?? "")
-    settings = NativeProbe.process(name).settings
+    // The kernel keeps 15 bytes of a name.
+    let name = String(decoding: ShellLine.name(of: check?.subject ?? "").utf8.prefix(15), as: UTF8.self)
+    settings = [Setting("process", .text(name))]
     if let minimum = check?.minimum, minimum > 1 {
       settings = [Setting("process", .mapping([Setting("name", .text(name)), Setting("minimum", .number(minimum))]))]
     }
@@ -63,11 +84,22 @@ struct ProbeText {
   }
 
   private mutating func addFile(weight: Int) {
-    settings = [Setting("file", .text(check?.subject ?? ""))]
-    guard weight != 1 || tracker.isReversed || check?.isReversed ?? false else { return }
+    let path: String = check?.subject ?? ""
+    noteHidden([path])
+    if weight == 0, !isReversed {
+      let test: String = "! grep -qs '^[[:space:]]*[-+]*0*[1-9]' " + Program.quotedForShell([path])
+      settings = [Setting("exec", .list(Program.shell(test).map(Value.text))), Setting("user", .text("root"))]
+      settings += [Setting("rise", .number(1)), Setting("fall", .number(1))]
+      remark = "was: track_file without a weight, where any number but 0 is a fault"
+      effect = .fault
+      return
+    }
+    settings = [Setting("file", .text(path))]
+    effect = .number
+    guard weight != 1 || isReversed else { return }
     note(
       .decision,
-      "multiplies the number in its file by \(weight), and a `file` probe takes it as it is",
+      "multiplies the number in its file by \(isReversed ? -weight : weight), and a `file` probe takes it as it is",
       "write the number into the file that shall be added to the priority"
     )
   }
@@ -81,85 +113,54 @@ struct ProbeText {
   private mutating func addScript() {
     guard let check else { return }
     let line = ShellLine(check.subject)
-    guard !line.words.isEmpty else {
+    guard !line.command.isEmpty else {
       note(.mistake, "has no `script`, so keepalived never runs it", "write what it runs")
       return
     }
+    if line.lacksShell { note(.warning, Program.lackOfShell, Program.adviceOnShell) }
+    stoppedKeepalived = line.stoppedKeepalived
+    if stoppedKeepalived {
+      note(
+        .warning,
+        "failed over by stopping keepalived; it fails instead now, and the host returns when it passes again"
+      )
+    }
+    noteHidden(line.command)
+    noteLimits(check)
     let interval = min(max(check.interval ?? .seconds(1), .milliseconds(10)), .seconds(3600))
-    if let native = NativeProbe(line) {
-      settings = native.settings
-      remark = "was: " + check.subject
-      if native.key == "process" {
-        // A look every few seconds rarely saw a restart. The kernel reports each.
-        addDebounce(max(.seconds(1), interval * ((check.fall ?? 1) - 1)))
-        settings.append(Setting("rise", .number(min(check.rise ?? 1, 100))))
-        return
-      }
-      guard native.key != "file" else {
-        settings.append(Setting("rise", .number(1)))
-        return
-      }
-      addRhythm(interval, timeout: native.timeout ?? check.timeout)
-    } else {
-      addProgram(line, check)
-      addRhythm(interval, timeout: check.timeout)
+    let timeout: Duration = check.timeout.flatMap { $0 > .zero ? $0 : nil } ?? interval
+    guard let native = NativeProbe(line) else {
+      settings = [Setting("exec", .list(line.command.map(Value.text))), Setting("user", .text(check.user ?? user))]
+      return addRhythm(interval, timeout: timeout)
     }
-  }
-
-  private mutating func addRhythm(_ interval: Duration, timeout: Duration?) {
-    let longest = min(max(timeout ?? interval, .milliseconds(1)), interval)
-    settings.append(Setting("interval", .text(DurationText.format(interval))))
-    settings.append(Setting("timeout", .text(DurationText.format(longest))))
-    settings.append(Setting("rise", .number(min(check?.rise ?? 1, 100))))
-    settings.append(Setting("fall", .number(min(check?.fall ?? 1, 100))))
-  }
-
-  private mutating func addProgram(_ line: ShellLine, _ check: Check) {
-    var command = Program.command(Words.ofCommand(check.subject))
-    if line.needsShell {
-      command = Program.shell(check.subject)
-      note(.warning, "needs a shell, which keepalived does not run; Baton's file has one")
+    settings = native.settings
+    remark = "was: " + check.subject
+    guard ["process", "file"].contains(native.key) else {
+      return addRhythm(interval, timeout: min(native.timeout ?? timeout, timeout))
     }
-    if let path = Program.hidden(in: command) { findings.append(Program.complaint(about: path, at: check.place)) }
-    settings.append(Setting("exec", .list(command.map(Value.text))))
-    settings.append(Setting("user", .text(check.user ?? user)))
-  }
-}
-
-/// Programs as Baton starts them: by an absolute path, without a shell.
-enum Program {
-  /// A bare name is looked for on the PATH, as keepalived does.
-  static func command(_ words: [String]) -> [String] {
-    guard let first = words.first, !first.hasPrefix("/") else { return words }
-    return first.contains("/") ? ["/etc/keepalived/" + first] + words.dropFirst() : ["/usr/bin/env"] + words
+    // A look every few seconds rarely saw a restart. The kernel reports each.
+    if native.key == "process" { addDebounce(max(.seconds(1), interval * (fall - 1))) }
+    if rise > 1 { settings.append(Setting("interval", .text(DurationText.format(interval)))) }
+    settings.append(Setting("rise", .number(rise)))
   }
 
-  /// A program where Baton's services do not look: they see neither homes nor `/tmp`.
-  static func hidden(in command: [String]) -> String? {
-    command.first { word in ["/root/", "/home/", "/tmp/", "/run/user/"].contains { word.hasPrefix($0) } }
+  private var rise: Int { min(check?.rise ?? 1, 100) }
+  /// keepalived was stopped at the first failure.
+  private var fall: Int { stoppedKeepalived ? 1 : min(check?.fall ?? 1, 100) }
+
+  private mutating func addRhythm(_ interval: Duration, timeout: Duration) {
+    let timing = ProbeTiming(interval: interval, retryInterval: interval, timeout: timeout)
+    settings += timing.settings + [Setting("rise", .number(rise)), Setting("fall", .number(fall))]
+    if let difference = timing.difference { note(.warning, difference, ProbeTiming.advice) }
   }
 
-  static func complaint(about path: String, at place: Place) -> Finding {
-    Finding(
-      .warning,
-      at: place,
-      "\(quoted(path)) is where Baton's services see nothing: homes and `/tmp` are hidden from them",
-      advice: "move it, to `/usr/local/lib` for example"
-    )
+  private mutating func noteLimits(_ check: Check) {
+    guard max(check.rise ?? 1, check.fall ?? 1) > 100 || check.interval ?? .zero > .seconds(3600) else { return }
+    note(.warning, "is cut to Baton's limits: 100 for `rise` and `fall`, and an hour for `interval`")
   }
 
-  static func shell(_ line: String) -> [String] {
-    let isBash = line.contains("[[") || line.contains("&>") || line.contains("/dev/tcp")
-    return [isBash ? "/bin/bash" : "/bin/sh", "-c", line]
-  }
-
-  /// Words as a shell reads them back.
-  static func quotedForShell(_ words: [String]) -> String {
-    words.map { word in
-      let isPlain =
-        !word.isEmpty && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=:,+@%".contains($0)) }
-      return isPlain
-        ? word : "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
-    }.joined(separator: " ")
+  private mutating func noteHidden(_ command: [String]) {
+    guard let path = Program.hidden(in: command) else { return }
+    findings.append(Program.complaint(about: path, at: check?.place ?? tracker.place))
   }
 }

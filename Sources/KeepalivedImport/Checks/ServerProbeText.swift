@@ -147,10 +147,19 @@ struct ServerProbeText {
 
   private mutating func addProgram(_ check: ServerCheck) {
     let line = ShellLine(check.command)
-    guard !line.words.isEmpty else {
+    guard !line.command.isEmpty else {
       return note(.warning, check, "there is no `misc_path`, so keepalived runs nothing")
     }
-    var command = line.needsShell ? Program.shell(check.command) : Program.command(Words.ofCommand(check.command))
+    if line.lacksShell { note(.warning, check, "the command " + Program.lackOfShell, Program.adviceOnShell) }
+    if line.stoppedKeepalived {
+      note(
+        .decision,
+        check,
+        "the command stopped keepalived; now only the server fails",
+        KeepalivedControl.adviceForHooks
+      )
+    }
+    var command = line.command
     if let path = Program.hidden(in: command) { findings.append(Program.complaint(about: path, at: check.place)) }
     // These two words would be taken for the server's address and port.
     if command.contains(where: { ["server", "port"].contains($0) }) {
@@ -172,12 +181,12 @@ struct ServerProbeText {
     let usualTimeout = check.kind == .program ? interval : .seconds(5)
     let failures = min(max(rhythm.retries ?? Self.retries(check.kind), 0), 99) + 1
     let pause = min(max(rhythm.retryDelay ?? Self.pause(check.kind) ?? interval, .milliseconds(10)), interval)
-    settings.append(Setting("interval", .text(DurationText.format(interval))))
-    if failures > 1, pause < interval { settings.append(Setting("fast-interval", .text(DurationText.format(pause)))) }
     // A program has its own limit, and that of connections does not count for it.
     let limit = check.kind == .program ? check.rhythm.timeout : rhythm.timeout
-    let timeout = min(max(limit ?? usualTimeout, .milliseconds(1)), interval)
-    settings.append(Setting("timeout", .text(DurationText.format(timeout))))
+    let timeout: Duration = limit.flatMap { $0 > .zero ? $0 : nil } ?? usualTimeout
+    let timing = ProbeTiming(interval: interval, retryInterval: failures > 1 ? pause : nil, timeout: timeout)
+    settings += timing.settings
+    if let difference = timing.difference { note(.warning, check, "the check " + difference, ProbeTiming.advice) }
     settings += [Setting("rise", .number(1)), Setting("fall", .number(failures))]
   }
 

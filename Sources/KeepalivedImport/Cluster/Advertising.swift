@@ -18,7 +18,7 @@ struct Advertising {
   var version: Int { family == .v6 ? 3 : words.version ?? defaults.version ?? 2 }
 
   /// `auth_type`, where it counts.
-  private var authentication: String? {
+  var authentication: String? {
     version == 2 && !isStrict && words.password?.isEmpty == false ? words.authentication : nil
   }
 

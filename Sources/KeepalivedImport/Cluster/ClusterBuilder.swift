@@ -7,6 +7,8 @@ struct ClusterBuilder {
   let hosts: [Host]
   private(set) var cluster: ClusterFile
   var findings: [Finding] = []
+  /// What each host calls the interfaces of all groups, also where that is the same: a new name holds for the whole file.
+  private var interfaceNames: [Int: [String: String]] = [:]
 
   init(hosts: [Host], _ options: ImportOptions) {
     self.hosts = hosts
@@ -22,7 +24,7 @@ struct ClusterBuilder {
     if options.keepsVRRP { refuseSyncGroups(files) }
     for bundle in Bundle.all(on: hosts, isApart: options.keepsVRRP) {
       var group = GroupBuilder(bundle: bundle, hosts: hosts)
-      group.build(shim: options.shim)
+      group.build(options)
       if options.keepsVRRP { group.keepVRRP() }
       findings += group.findings
       cluster.groups.append(group.result)
@@ -31,13 +33,16 @@ struct ClusterBuilder {
     nameGroups()
     addServices()
     noteUntracked()
+    findings += HostDifferences.inCluster(hosts, keepsVRRP: options.keepsVRRP)
+    for file in files { findings += KeepalivedControl.findings(in: file, readScript: options.readScript) }
   }
 
   /// A second is keepalived's default and its smallest whole number. Whoever wanted to be quick wrote it, and Baton is quicker by
-  /// itself. Anything else was chosen.
+  /// itself. Anything else was chosen. There is one heartbeat for all groups, and none may become slower.
   private func interval(_ instances: [Instance]) -> Duration? {
-    let chosen = instances.map(\.advertInterval).filter { $0 != .seconds(1) }
-    return chosen.min().map { min(max($0, .milliseconds(5)), .seconds(60)) }
+    let least: Duration? = instances.map { $0.advertInterval > .zero ? $0.advertInterval : .seconds(1) }.min()
+    guard let least, least != .seconds(1) else { return nil }
+    return min(max(least, .milliseconds(5)), .seconds(60))
   }
 
   /// A group speaks as one virtual router. As several groups, the members would end up on different hosts.
@@ -59,8 +64,9 @@ struct ClusterBuilder {
   /// Where hosts call the group's interface differently.
   private mutating func rename(_ interfaces: [Int: [String: String]]) {
     for (host, names) in interfaces {
-      for (name, own) in names.sorted(by: { $0.key < $1.key }) where name != own {
-        let known = cluster.nodes[host].interfaces.updateValue(own, forKey: name)
+      for (name, own) in names.sorted(by: { $0.key < $1.key }) {
+        if name != own { cluster.nodes[host].interfaces[name] = own }
+        let known = interfaceNames[host, default: [:]].updateValue(own, forKey: name)
         guard let known, known != own else { continue }
         findings.append(
           Finding(

@@ -44,7 +44,11 @@ struct ClusterFile: Hashable {
     /// What checks that pass add to the priorities in keepalived.
     var raised = 0
     var preempts = true
+    /// What in keepalived's files has switched preemption off.
+    var reasonAgainstPreemption: String = "nopreempt"
     var preemptDelay: Duration?
+    /// `when-all-fail: drop`
+    var dropsWhenAllFail: Bool = false
     var probes: [Probe] = []
     var announcement: [Setting] = []
     var hooks: [Setting] = []

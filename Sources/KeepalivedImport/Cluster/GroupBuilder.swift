@@ -15,7 +15,7 @@ struct GroupBuilder {
     result = ClusterFile.Group(name: bundle.name, interface: "")
   }
 
-  mutating func build(shim: String) {
+  mutating func build(_ options: ImportOptions) {
     for router in bundle.routers { addAddresses(of: router) }
     for router in bundle.routers { addRouting(of: router) }
     addVirtualMAC()
@@ -23,18 +23,29 @@ struct GroupBuilder {
       note(.mistake, "has no virtual address", "add one; a group without an address has nothing to move")
     }
     compareNumbers()
-    var probes = ProbeBuilder(bundle: bundle, hosts: hosts)
-    probes.build()
+    var probes = ProbeBuilder(
+      bundle: bundle,
+      hosts: hosts,
+      addresses: result.addresses,
+      mainInterface: result.interface
+    )
+    probes.build(interfaces: &interfaces)
     findings += probes.findings
     result.probes = probes.result
+    // A VRRP group always drops them.
+    result.dropsWhenAllFail = !options.keepsVRRP && probes.effects.contains(.fault)
     var ranking = Ranking(bundle: bundle, hosts: hosts, raised: probes.raised, leastWeight: probes.leastWeight)
-    ranking.build()
+    ranking.build(keepsVRRP: options.keepsVRRP)
     findings += ranking.findings
     result.priorities = ranking.result
-    result.raised = probes.leastWeight == nil ? 0 : probes.raised.values.max() ?? 0
-    decidePreemption()
+    result.raised = probes.raised.values.max() ?? 0
+    let isWeighted: Bool = probes.leastWeight != nil || probes.effects.contains(.number)
+    var preemption = Preemption(bundle: bundle, hosts: hosts, isWeighted: isWeighted)
+    preemption.decide(for: &result, tied: ranking.tied)
+    findings += preemption.findings
     announce()
-    var hooks = HookBuilder(bundle: bundle, hosts: hosts, priorities: ranking.result, shim: shim)
+    findings += HostDifferences.inGroup(bundle, hosts: hosts)
+    var hooks = HookBuilder(bundle: bundle, hosts: hosts, priorities: ranking.result, shim: options.shim)
     hooks.build()
     findings += hooks.findings
     result.hooks = hooks.result
@@ -110,17 +121,6 @@ struct GroupBuilder {
         "has another `virtual_router_id` on each host, so under keepalived all of them have the addresses at once",
         "Baton's file mends that"
       )
-    }
-  }
-
-  /// Only a better host takes a group back, so its file decides.
-  private mutating func decidePreemption() {
-    let best = result.priorities.max { $0.value < $1.value }?.node
-    let host = hosts.indices.first { hosts[$0].name == best && bundle.members.contains($0) } ?? bundle.members.first
-    guard let host, let instance = bundle.instances(on: host).first else { return }
-    result.preempts = !instance.keepsOthersMaster
-    if result.preempts, !instance.startsAsMaster, let delay = instance.preemptDelay, delay > .zero {
-      result.preemptDelay = min(delay, .seconds(86_400))
     }
   }
 

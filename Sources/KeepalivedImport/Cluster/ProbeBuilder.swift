@@ -9,19 +9,37 @@ struct ProbeBuilder {
   private(set) var findings: [Finding] = []
   /// What checks that pass add to the priority of each host.
   private(set) var raised: [Int: Int] = [:]
-  private(set) var leastWeight: Int?
-  /// The checks of the first host that has each of them.
-  private var known: [String: (check: Check?, weight: Int, host: Int)] = [:]
+  private(set) var effects: Set<ProbeText.Effect> = []
+  /// The interfaces of tracked addresses, which Baton watches without a probe.
+  private let watched: Set<String>
+  /// In the order of the probes.
+  private var known: [Known] = []
 
-  init(bundle: Bundle, hosts: [Host]) {
-    (self.bundle, self.hosts) = (bundle, hosts)
+  private struct Known {
+    let key: GroupTrackers.Key
+    let settings: [Setting]
+    /// The hosts that track it. The probe is that of the first one.
+    var hosts: [Int]
   }
 
-  mutating func build() {
+  init(bundle: Bundle, hosts: [Host], addresses: [ClusterFile.Address], mainInterface: String) {
+    (self.bundle, self.hosts) = (bundle, hosts)
+    watched = Set(addresses.filter(\.isTracked).map { $0.interface ?? mainInterface })
+  }
+
+  var leastWeight: Int? {
+    effects.compactMap { effect -> Int? in if case .weight(let weight) = effect { weight } else { nil } }.min()
+  }
+
+  /// - Parameter interfaces: What each host calls the group's interfaces.
+  mutating func build(interfaces: inout [Int: [String: String]]) {
     for host in bundle.members {
-      var seen: Set<String> = []
-      for tracker in trackers(on: host) where seen.insert(tracker.name).inserted { add(tracker, on: host) }
-      for name in known.keys.sorted() where !seen.contains(name) { noteMissing(name, on: host) }
+      let entries: [GroupTrackers.Entry] = GroupTrackers(bundle: bundle, host: host, file: hosts[host].file).entries
+      pairInterfaces(entries, &interfaces[host, default: [:]])
+      for entry in entries { add(entry, on: host, names: interfaces[host] ?? [:]) }
+    }
+    for probe in known {
+      for host in bundle.members where !probe.hosts.contains(host) { noteMissing(probe, on: host) }
     }
     if result.count > 16 {
       findings.append(
@@ -34,74 +52,85 @@ struct ProbeBuilder {
     }
   }
 
-  private func trackers(on host: Int) -> [Tracker] {
-    bundle.instances(on: host).flatMap(\.trackers) + (bundle.syncGroups[host]?.trackers ?? [])
+  /// Where one host tracks `eth1` and another `ens4` in its place, that is one interface with two names.
+  private func pairInterfaces(_ entries: [GroupTrackers.Entry], _ names: inout [String: String]) {
+    let own: [String] = entries.filter { $0.tracker.kind == .interface }.map(\.tracker.name).filter {
+      !names.values.contains($0)
+    }
+    let others: [String] = known.filter { $0.key.kind == .interface }.map(\.key.name).filter { names[$0] == nil }
+    let (unknown, missing): ([String], [String]) = (
+      own.filter { !others.contains($0) }, others.filter { !own.contains($0) }
+    )
+    if unknown.count == missing.count { for (name, ownName) in zip(missing, unknown) { names[name] = ownName } }
+    for name in own where !names.values.contains(name) && names[name] == nil { names[name] = name }
   }
 
-  private mutating func add(_ tracker: Tracker, on host: Int) {
-    let file = hosts[host].file
-    let check = file?.checks.first { tracker.finds($0) }
-    guard check != nil || tracker.kind == .interface else {
-      let names = file?.checks.map(\.name) ?? []
-      findings.append(
-        Finding(
-          .warning,
-          at: tracker.place,
-          "the check \(quoted(tracker.name)) is tracked and defined nowhere, so keepalived ignores it",
-          advice: didYouMean(tracker.name, among: names) ?? "define it, or remove the line"
-        )
-      )
-      return
+  private mutating func add(_ entry: GroupTrackers.Entry, on host: Int, names: [String: String]) {
+    var tracker: Tracker = entry.tracker
+    if tracker.kind == .interface {
+      let name: String = names.filter { $0.value == entry.tracker.name }.keys.min() ?? tracker.name
+      guard !watched.contains(name) else { return }
+      tracker = Tracker(kind: .interface, name: name, isReversed: tracker.isReversed, place: tracker.place)
+    } else if entry.check == nil {
+      return noteUndefined(tracker, on: host)
     }
-    if tracker.kind == .interface, tracker.weight ?? 0 == 0, isWatched(tracker.name) { return }
-    let weight = tracker.weight ?? check?.weight ?? 0
-    let reason = weight != 0 && tracker.kind != .file ? bundle.whyWeightsAreIgnored(on: host) : nil
-    let isIgnored = reason != nil
-    if weight > 0, !isIgnored, tracker.kind != .file { raised[host, default: 0] += weight }
-    if let first = known[tracker.name] {
-      compare(check, weight, with: first, tracker)
-      return
-    }
-    known[tracker.name] = (check, weight, host)
-    if weight != 0, !isIgnored, tracker.kind != .file { leastWeight = min(leastWeight ?? .max, abs(weight)) }
-    var probe = ProbeText(tracker: tracker, check: check, user: file?.programUser ?? "root")
-    probe.build(weight: weight, ignored: reason)
+    var probe = ProbeText(tracker: tracker, check: entry.check, user: hosts[host].file?.programUser ?? "root")
+    probe.build(weight: entry.weight, ignored: entry.ignored)
     findings += probe.findings
-    let name = PlainName.make(of: tracker.name, else: "check")
-    let taken = result.contains { $0.name == name }
-    result.append(ClusterFile.Probe(name: taken ? name + "-2" : name, remark: probe.remark, settings: probe.settings))
+    raised[host, default: 0] += probe.raises
+    let key = GroupTrackers.Key(kind: tracker.kind, name: tracker.name)
+    if let index = known.firstIndex(where: { $0.key == key }) {
+      known[index].hosts.append(host)
+      return compare(probe, with: known[index], on: host)
+    }
+    known.append(Known(key: key, settings: probe.settings, hosts: [host]))
+    effects.insert(probe.effect)
+    result.append(ClusterFile.Probe(name: freeName(for: tracker), remark: probe.remark, settings: probe.settings))
   }
 
-  /// Baton always watches the interfaces of the group's own addresses.
-  private func isWatched(_ interface: String) -> Bool {
-    bundle.instances.contains { $0.interface == interface && $0.isTracked }
+  private func freeName(for tracker: Tracker) -> String {
+    let plain: String = PlainName.make(of: tracker.name, else: "check")
+    var (name, number): (String, Int) = (plain, 1)
+    while result.contains(where: { $0.name == name }) {
+      number += 1
+      name = "\(plain.prefix(58))-\(number)"
+    }
+    return name
   }
 
-  private mutating func compare(
-    _ check: Check?,
-    _ weight: Int,
-    with first: (check: Check?, weight: Int, host: Int),
-    _ tracker: Tracker
-  ) {
-    let isSame = check?.subject == first.check?.subject && weight == first.weight
-    guard !isSame else { return }
+  private mutating func noteUndefined(_ tracker: Tracker, on host: Int) {
     findings.append(
       Finding(
         .warning,
         at: tracker.place,
-        "the check \(quoted(tracker.name)) is not the same on all hosts",
-        advice: "Baton's file has that of \(hosts[first.host].name); see that it works on the others"
+        "the check \(quoted(tracker.name)) is tracked and defined nowhere, so keepalived ignores it",
+        advice: didYouMean(tracker.name, among: hosts[host].file?.checks.map(\.name) ?? [])
+          ?? "define it, or remove the line"
       )
     )
   }
 
-  private mutating func noteMissing(_ name: String, on host: Int) {
-    guard let first = known[name] else { return }
+  /// Compares what the checks become, so that no setting is overlooked.
+  private mutating func compare(_ probe: ProbeText, with first: Known, on host: Int) {
+    let others: Set<Setting> = Set(probe.settings).symmetricDifference(first.settings)
+    guard !others.isEmpty else { return }
+    let keys: String = alternatives(Set(others.map(\.key)).sorted(), "and")
+    findings.append(
+      Finding(
+        .warning,
+        at: probe.tracker.place,
+        "the check \(quoted(first.key.name)) is not the same on all hosts: on \(hosts[host].name) it differs in \(keys)",
+        advice: "Baton's file has that of \(hosts[first.hosts[0]].name); see that it works on the others"
+      )
+    )
+  }
+
+  private mutating func noteMissing(_ probe: Known, on host: Int) {
     findings.append(
       Finding(
         .warning,
         at: bundle.instances(on: host).first?.place,
-        "the check \(quoted(name)) is not tracked on \(hosts[host].name), and \(hosts[first.host].name) tracks it",
+        "the check \(quoted(probe.key.name)) is not tracked on \(hosts[host].name), and \(hosts[probe.hosts[0]].name) tracks it",
         advice: "in Baton it counts on all hosts of the group; see that it passes on \(hosts[host].name), too"
       )
     )

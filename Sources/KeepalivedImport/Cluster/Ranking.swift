@@ -11,6 +11,8 @@ struct Ranking {
   /// The least that a failing check takes; nil without weights.
   let leastWeight: Int?
   private(set) var result: [ClusterFile.Priority] = []
+  /// The hosts that have the priority of another one in keepalived.
+  private(set) var tied: [String] = []
   private(set) var findings: [Finding] = []
 
   /// Above all that checks can add.
@@ -20,7 +22,7 @@ struct Ranking {
     (self.bundle, self.hosts, self.raised, self.leastWeight) = (bundle, hosts, raised, leastWeight)
   }
 
-  mutating func build() {
+  mutating func build(keepsVRRP: Bool) {
     for (number, host) in hosts.enumerated() {
       if let instance = bundle.instances(on: number).first {
         let value = instance.isOwner ? Self.owner : instance.priority + (raised[number] ?? 0)
@@ -28,10 +30,28 @@ struct Ranking {
         comparePriorities(on: number)
       }
     }
+    // Baton's VRRP treats equal priorities as keepalived does.
+    if !keepsVRRP { breakTies() }
     // A file that lacks the group says that its host has no part in it. Of a host without a file nobody knows.
     for host in hosts where host.file == nil { guess(host) }
     fit()
     noteUselessWeights()
+  }
+
+  /// Of equal hosts, the one with `state MASTER` is the first to claim the group. In Baton the greater address would win.
+  private mutating func breakTies() {
+    let prefers: [Bool] = bundle.members.map { bundle.instances(on: $0).first?.startsAsMaster ?? false }
+    let values: [Int] = result.map(\.value)
+    tied = result.filter { own in values.count(where: { $0 == own.value }) > 1 }.map(\.node)
+    // A weight of 1 would no longer be enough to move the group.
+    guard leastWeight != 1 else { return }
+    for value in Set(values) where value != Self.owner {
+      let equals: [Int] = values.indices.filter { values[$0] == value }
+      guard Set(equals.map { prefers[$0] }).count > 1 else { continue }
+      for index in values.indices where values[index] != Self.owner {
+        if values[index] > value || values[index] == value && prefers[index] { result[index].value += 1 }
+      }
+    }
   }
 
   private mutating func comparePriorities(on host: Int) {
@@ -86,7 +106,19 @@ struct Ranking {
   /// A check that can lower a priority, and not enough for another host to be preferred.
   private mutating func noteUselessWeights() {
     let values = result.map(\.value).sorted(by: >)
-    guard let leastWeight, values.count > 1, values[0] - leastWeight > values[1] else { return }
+    guard let leastWeight, values.count > 1, values[0] - leastWeight >= values[1] else { return }
+    guard values[0] - leastWeight > values[1] else {
+      return findings.append(
+        Finding(
+          .warning,
+          at: bundle.instances.first?.place,
+          word: "weight",
+          "a check of \(quoted(bundle.name)) with the weight \(leastWeight) only makes the priorities equal; keepalived "
+            + "moves nothing then, and Baton prefers the host with the greater address",
+          advice: "make the weight greater if the check shall move the group"
+        )
+      )
+    }
     findings.append(
       Finding(
         .warning,

@@ -8,7 +8,7 @@ struct ServiceBuilder {
   private(set) var groups: [ClusterFile.Group]
   private(set) var findings: [Finding] = []
   /// What was built, and on which host it was found first.
-  private var known: [Key: (settings: [Setting], host: Int, name: String)] = [:]
+  private var known: [Key: (settings: [Setting], hooks: [[String: [String]]], host: Int, name: String)] = [:]
   private var seen: [Int: Set<Key>] = [:]
 
   /// What no two services may share.
@@ -45,6 +45,16 @@ struct ServiceBuilder {
       return note(.warning, server, "has no \(lack), so keepalived ignores it")
     }
     noteProtocol(server, traffic)
+    if server.sorryServer == nil, server.members.allSatisfy({ !$0.checks.isEmpty }) {
+      findings.append(
+        Finding(
+          .warning,
+          at: server.place,
+          "when all servers have failed, keepalived refuses connections, and Baton goes on sending them to all servers",
+          advice: "add a `sorry-server` if they must not get any"
+        )
+      )
+    }
     for (group, traffic) in place(traffic, of: server) {
       var text = ServiceText(server: server, traffic: traffic, group: groups[group], hosts: hosts)
       text.build(user: file.programUser)
@@ -59,10 +69,11 @@ struct ServiceBuilder {
   /// - Returns: The service's name; nil when it is there already.
   private mutating func keep(_ text: ServiceText, _ key: Key, of server: VirtualServer, on host: Int) -> String? {
     let isRepeated = !seen[host, default: []].insert(key).inserted
+    let hooks: [[String: [String]]] = text.members.map { $0.programs.mapValues(\.arguments) }
     if let first = known[key] {
       if isRepeated {
         note(.mistake, server, "is there twice", "keep one of the two")
-      } else if first.settings != text.settings {
+      } else if first.settings != text.settings || first.hooks != hooks {
         note(
           .warning,
           server,
@@ -78,7 +89,7 @@ struct ServiceBuilder {
       name = "\(text.name)-\(number)"
       number += 1
     }
-    known[key] = (text.settings, host, name)
+    known[key] = (text.settings, hooks, host, name)
     groups[key.group].services.append(
       ClusterFile.Service(
         name: name,

@@ -53,10 +53,9 @@ struct Bundle {
   /// A host's instances.
   func instances(on host: Int) -> [Instance] { routers.compactMap { $0.members[host] } }
 
-  /// Where keepalived ignores weights, the circumstance that makes it do so.
-  func whyWeightsAreIgnored(on host: Int) -> String? {
-    if let group = syncGroups[host], !group.usesWeights { return "in a sync group" }
-    if instances(on: host).contains(where: \.isOwner) { return "beside priority 255" }
+  /// Where no weight moves the group in keepalived, the circumstance that makes it so.
+  var whyWeightsAreIgnored: String? {
+    if instances.contains(where: \.isOwner) { return "beside priority 255" }
     // A lower priority moves nothing unless another host takes the addresses away, and `nopreempt` forbids it that.
     let members = routers.first?.members.values.sorted { $0.priority > $1.priority } ?? []
     let others = members.count == 1 ? members.filter { !$0.startsAsMaster } : Array(members.dropFirst())
@@ -109,10 +108,16 @@ struct Bundle {
       guard let other = twin.members[host] else { return false }
       return instance.priority == other.priority && instance.interface == other.interface
         && instance.keepsOthersMaster == other.keepsOthersMaster
-        && Set(instance.trackers.map(\.name)) == Set(other.trackers.map(\.name))
+        && instance.startsAsMaster == other.startsAsMaster && instance.preemptDelay == other.preemptDelay
+        && Set(instance.trackers.map(\.meaning)) == Set(other.trackers.map(\.meaning))
         && instance.notifications.commands == other.notifications.commands
     }
   }
+}
+
+extension Tracker {
+  /// What it says, wherever it stands.
+  fileprivate var meaning: String { "\(kind) \(name) \(weight.map { "\($0)" } ?? "") \(isReversed)" }
 }
 
 extension Notifications {

@@ -24,6 +24,7 @@ extension HostFile {
       }
     }
     findings = reader.findings + LooseEnds(in: self, statements).findings
+    Adjustments.apply(to: &self)
   }
 
   private mutating func readGlobals(_ block: Statement, _ outer: inout BlockReader) {

@@ -50,11 +50,18 @@ struct Instance {
   var interface: String?
   var routerNumber: Int?
   var priority = 100
+  var statesPriority: Bool = false
+  /// Whether keepalived starts it as backup in spite of `state MASTER`.
+  var isStateOverruled: Bool = false
   var advertInterval: Duration = .seconds(1)
   var packets: PacketWords = PacketWords()
   var addresses: [Address] = []
   var routes: [VirtualRoute] = []
   var rules: [VirtualRule] = []
+  /// Which of the rules have no priority of their own.
+  var unnumberedRules: [Int] = []
+  /// The interfaces that routes and rules name without `no_track`.
+  var routedInterfaces: [String] = []
   var virtualMAC: VirtualMAC?
   var saysNoPreempt = false
   var preemptDelay: Duration?
@@ -89,8 +96,8 @@ struct Instance {
   /// The owner of an address outranks everybody and is never lowered.
   var isOwner: Bool { priority == 255 }
 
-  /// keepalived forgets `nopreempt` and `preempt_delay` where the state is MASTER.
-  var keepsOthersMaster: Bool { saysNoPreempt && !startsAsMaster && !isOwner }
+  /// keepalived forgets `nopreempt` where the state is MASTER.
+  var keepsOthersMaster: Bool { saysNoPreempt && (!startsAsMaster || isStateOverruled) && !isOwner }
 }
 
 /// `vrrp_sync_group`

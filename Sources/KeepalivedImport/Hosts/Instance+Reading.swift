@@ -25,7 +25,7 @@ extension Instance {
       case "virtual_ipaddress", "virtual_ipaddress_excluded":
         readAddresses(statement, &reader)
       case "virtual_routes": routes += statement.body.compactMap { RoutingLine.route($0, &reader) }
-      case "virtual_rules": rules += statement.body.compactMap { RoutingLine.rule($0, &reader) }
+      case "virtual_rules": readRules(statement, &reader)
       case "use_vmac": readVirtualMAC(statement, &reader)
       case "garp_master_repeat": announcement.count = reader.number(statement, in: 0...1_000_000)
       case "garp_master_refresh": announcement.refresh = reader.seconds(statement)
@@ -36,7 +36,8 @@ extension Instance {
       }
     }
     outer.add(reader.findings)
-    noteOddities(&outer)
+    statesPriority = block.body.contains { $0.name == "priority" }
+    routedInterfaces = GroupTrackers.routedInterfaces(in: block)
   }
 
   private mutating func readAddresses(_ block: Statement, _ reader: inout BlockReader) {
@@ -46,6 +47,16 @@ extension Instance {
         address.isAdvertised = position == 0 && block.name == "virtual_ipaddress"
         addresses.append(address)
       }
+    }
+  }
+
+  private mutating func readRules(_ block: Statement, _ reader: inout BlockReader) {
+    for line in block.body {
+      guard let rule = RoutingLine.rule(line, &reader) else { continue }
+      if !line.words.contains(where: { ["priority", "preference", "order"].contains($0) }) {
+        unnumberedRules.append(rules.count)
+      }
+      rules.append(rule)
     }
   }
 
@@ -87,40 +98,6 @@ extension Instance {
       reader.add(.warning, statement, "only the first 8 bytes of the password ever counted; Baton's key is made anew")
     }
     outer.add(reader.findings)
-  }
-
-  /// What keepalived silently does otherwise than the file says.
-  private func noteOddities(_ reader: inout BlockReader) {
-    let note = { (word: String, text: String, advice: String) in
-      Finding(.warning, at: place, word: word, "\(quoted(name)) \(text)", advice: advice)
-    }
-    if saysNoPreempt, startsAsMaster {
-      reader.add([
-        note(
-          "nopreempt",
-          "has `nopreempt` beside `state MASTER`, where keepalived ignores it",
-          "write `preempt: false` if the addresses shall stay when this host returns"
-        )
-      ])
-    }
-    if preemptDelay != nil, startsAsMaster {
-      reader.add([
-        note(
-          "preempt_delay",
-          "has `preempt_delay` beside `state MASTER`, where keepalived ignores it",
-          "write `preempt-delay` if this host shall wait"
-        )
-      ])
-    }
-    if isOwner {
-      reader.add([
-        note(
-          "priority",
-          "has priority 255, which is for the owner of an address; keepalived then ignores checks with a weight",
-          "Baton's priorities end at 254"
-        )
-      ])
-    }
   }
 }
 

@@ -61,13 +61,18 @@ extension ClusterFile.Group {
       )
     }
     lines.append("    priority: " + Value.mapping(priorities.map { Setting($0.node, .number($0.value)) }).text)
-    if !preempts { lines.append("    preempt: false  # was: nopreempt") }
+    if !preempts { lines.append("    preempt: false  # was: \(reasonAgainstPreemption)") }
     if let preemptDelay { lines.append("    preempt-delay: \(DurationText.format(preemptDelay))") }
     if !announcement.isEmpty { lines.append("    announce: " + Value.mapping(announcement).text) }
     if !probes.isEmpty { lines.append("    probes:") }
     for probe in probes {
       if let remark = probe.remark { lines.append("      # " + Remark.line(remark)) }
       lines += ["      \(probe.name):"] + probe.settings.map { "        \($0.key): \($0.value.text)" }
+    }
+    if dropsWhenAllFail {
+      lines.append(
+        "    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere"
+      )
     }
     if isDirectReturn { lines.append("    direct-return: true  # these hosts are servers, too") }
     if !services.isEmpty { lines.append("    services:") }

@@ -1,0 +1,84 @@
+// A check passes and fails after an import as it did before, or the report says how it differs.
+
+import Testing
+
+@Test func `a timeout beyond the interval is kept`() throws {
+  let pair = try ImportedPair(script: "/bin/up", "interval 2§timeout 7")
+  #expect(pair.has("interval: 7s", "fast-interval: 2s", "timeout: 7s") && pair.says("up to 5s later"))
+}
+
+@Test func `so is that of a real server's check`() throws {
+  let server: String = """
+    virtual_server 192.0.2.10 80 {§protocol TCP§delay_loop 2§real_server 10.0.0.1 80 {§TCP_CHECK { connect_timeout 8 }§}§}
+    """
+  let pair = try ImportedPair(outside: [server])
+  #expect(pair.mentions("timeout: 8s") && pair.says("when all servers have failed"))
+}
+
+@Test(arguments: [("-m 9", "timeout: 3s"), ("-m 2", "timeout: 2s")])
+private func `the shorter of two timeouts counts`(option: String, line: String) throws {
+  #expect(try ImportedPair(script: "curl -f \(option) http://127.0.0.1/", "interval 10§timeout 3").has(line))
+}
+
+@Test(arguments: [
+  ("/bin/sh -c 'state | grep -q up'", "[/bin/sh, \"-c\", \"state | grep -q up\"]", false),
+  ("/bin/sh -c \\\"state | grep -q up\\\"", "[/bin/sh, \"-c\", \"state | grep -q up\"]", false),
+  ("/bin/timeout 2 sh -c 'a | b'", "[/bin/timeout, 2, sh, \"-c\", \"a | b\"]", false),
+  ("/bin/grep -E 'a|b' /run/state", "[/bin/grep, \"-E\", \"a|b\", /run/state]", false),
+  ("state|grep -q up", "[/bin/sh, \"-c\", \"state|grep -q up\"]", true),
+])
+private func `a shell is added only where none is named`(script: String, command: String, isAdded: Bool) throws {
+  let pair = try ImportedPair(script: script)
+  #expect(pair.has("exec: " + command) && pair.says("needs a shell") == isAdded)
+}
+
+@Test(arguments: ["systemctl stop keepalived", "killall keepalived 2>/dev/null", "/etc/init.d/keepalived stop"])
+private func `a check that stopped keepalived fails instead`(stop: String) throws {
+  let pair = try ImportedPair(script: "/bin/sh -c '/bin/up || \(stop)'", "weight -60§fall 3")
+  #expect(pair.has("exec: [/bin/sh, \"-c\", /bin/up]", "fall: 1") && !pair.mentions("weight:"))
+}
+
+@Test(
+  arguments: [
+    ("if ! pidof nginx; then\n  service keepalived stop\nfi", "fails over by stopping keepalived"),
+    ("pidof nginx || kill `cat /run/keepalived.pid`", "fails over by stopping keepalived"),
+    ("systemctl is-active keepalived", "looks for keepalived"),
+    ("# pkill keepalived\npidof nginx || logger 'stop keepalived'", nil),
+  ] as [(String, String?)]
+)
+private func `a script beside the file is read`(text: String, remark: String?) throws {
+  let pair = try ImportedPair(script: "/etc/keepalived/up.sh", scripts: ["lb1/up.sh": text, "lb2/up.sh": text])
+  #expect(remark.map(pair.says) ?? pair.remarks.isEmpty)
+}
+
+@Test func `a script that is not at hand is named`() throws {
+  #expect(try ImportedPair(script: "/etc/keepalived/up.sh").says("was not found here"))
+}
+
+@Test func `checks of different kinds may have one name`() throws {
+  let pair = try ImportedPair(
+    "track_script { up }§track_process { up }",
+    outside: ["vrrp_script up { script /bin/up }§vrrp_track_process up { process upd }"]
+  )
+  #expect(pair.has("up:", "exec: [/bin/up]", "up-2:", "process: upd"))
+}
+
+@Test(arguments: ["interval 9", "timeout 9", "rise 9", "fall 9", "weight -99", "user www"])
+private func `any setting in which hosts differ is named`(setting: String) throws {
+  let pair = try ImportedPair(
+    "track_script { up }",
+    outside: ["", setting].map { "vrrp_script up {§script /bin/up§\($0)§}" }
+  )
+  #expect(pair.remarks.contains { $0.contains("differs in") && $0.contains("`\(setting.prefix { $0 != " " })`") })
+}
+
+@Test(arguments: ["test ! -f ", "/bin/sh -c 'cat <", "/bin/up --state="], ["/tmp", "/var/tmp", "/root"])
+private func `a path that the service cannot see is named`(start: String, folder: String) throws {
+  let script: String = start + folder + "/pause" + (start.contains("'") ? "'" : "")
+  #expect(try ImportedPair(script: script).says("`\(folder)/pause` is where"))
+}
+
+@Test func `a tracked file without a weight is a fault`() throws {
+  let pair = try ImportedPair("track_file { down weight 0 }", outside: ["track_file down { file /run/down }"])
+  #expect(pair.mentions("[1-9]' /run/down") && pair.has("when-all-fail: drop"))
+}
