@@ -48,7 +48,8 @@ struct ClusterBuilder {
   /// A group speaks as one virtual router. As several groups, the members would end up on different hosts.
   private mutating func refuseSyncGroups(_ files: [HostFile]) {
     for file in files {
-      for group in file.syncGroups where file.instances.count(where: { group.members.contains($0.name) }) > 1 {
+      let names: Set<String> = Set(file.instances.map(\.name))
+      for group in file.syncGroups where Set(group.members).count(where: names.contains) > 1 {
         findings.append(
           Finding(
             .mistake,
@@ -122,7 +123,8 @@ struct ClusterBuilder {
   private mutating func noteUntracked() {
     for file in hosts.compactMap(\.file) {
       let trackers = file.instances.flatMap(\.trackers) + file.syncGroups.flatMap(\.trackers)
-      for check in file.checks where !trackers.contains(where: { $0.finds(check) }) {
+      let byName: [String: [Tracker]] = Dictionary(grouping: trackers, by: \.name)
+      for check in file.checks where !byName[check.name, default: []].contains(where: { $0.finds(check) }) {
         findings.append(
           Finding(
             .warning,

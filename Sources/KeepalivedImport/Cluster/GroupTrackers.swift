@@ -51,7 +51,7 @@ struct GroupTrackers {
   }
 
   private func makeEntry(_ tracker: Tracker, ignored: String?) -> Entry {
-    let check: Check? = file?.checks.first { tracker.finds($0) }
+    let check: Check? = file?.checksByName[tracker.name]?.first { tracker.finds($0) }
     let weight: Int = tracker.weight ?? check?.weight ?? 0
     return Entry(tracker: tracker, check: check, weight: weight, ignored: weight == 0 ? nil : ignored)
   }

@@ -5,10 +5,10 @@ import Vocabulary
 /// Collects the programs of all servers, and makes one hook of those for the same event.
 struct ServerHooks {
   private(set) var findings: [Finding] = []
-  private var entries: [Entry] = []
+  /// By the number of the group.
+  private var entries: [Int: [Entry]] = [:]
 
   private struct Entry {
-    let group: Int
     /// As a hook hears of it: `http 10.0.0.11:80`.
     let server: String
     let hook: String
@@ -26,9 +26,8 @@ struct ServerHooks {
         if let program, let path = Program.hidden(in: program.arguments) {
           findings.append(Program.complaint(about: path, at: program.place))
         }
-        entries.append(
+        entries[group, default: []].append(
           Entry(
-            group: group,
             server: "\(service) \(text.name(of: member))",
             hook: hook,
             command: program.map { Program.command($0.arguments) } ?? [],
@@ -44,7 +43,7 @@ struct ServerHooks {
   /// - Parameter others: Those that it has already: their user is not that of these.
   func settings(for group: Int, beside others: [Setting]) -> [Setting] {
     ["server-up", "server-down"].compactMap { hook in
-      let entries = entries.filter { $0.group == group && $0.hook == hook }
+      let entries = entries[group, default: []].filter { $0.hook == hook }
       let commands = entries.map(\.command).uniqued()
       guard let user = entries.first(where: { !$0.command.isEmpty })?.user else { return nil }
       let command = commands.count == 1 ? commands[0] : ["/bin/sh", "-c", Self.choice(entries, commands)]

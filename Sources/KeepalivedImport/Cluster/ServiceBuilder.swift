@@ -10,6 +10,8 @@ struct ServiceBuilder {
   /// What was built, and on which host it was found first.
   private var known: [Key: (settings: [Setting], hooks: [[String: [String]]], host: Int, name: String)] = [:]
   private var seen: [Int: Set<Key>] = [:]
+  /// The groups that have each address.
+  private var homes: [IPAddress: [Int]] = [:]
 
   /// What no two services may share.
   private struct Key: Hashable {
@@ -19,6 +21,9 @@ struct ServiceBuilder {
 
   init(hosts: [Host], groups: [ClusterFile.Group]) {
     (self.hosts, self.groups) = (hosts, groups)
+    for (index, group) in groups.enumerated() {
+      for address in group.addresses { homes[address.address, default: []].append(index) }
+    }
   }
 
   mutating func build() {
@@ -144,7 +149,10 @@ struct ServiceBuilder {
     var result: [(Int, ServiceText.Traffic)] = []
     for port in traffic.filter({ $0.mark == nil }).map(\.port).uniqued() {
       let spans = AddressSpans(spans: traffic.filter { $0.port == port }.compactMap(\.addresses))
-      let found = groups.indices.flatMap { index in
+      let candidates: [Int] = spans.spans.flatMap { span -> [Int] in
+        span.lowerBound == span.upperBound ? homes[span.lowerBound] ?? [] : Array(groups.indices)
+      }
+      let found = Set(candidates).sorted().flatMap { index in
         let addresses = groups[index].addresses.map(\.address).filter(spans.contains)
         return addresses.map(\.family).uniqued().map { family in (index, addresses.filter { $0.family == family }) }
       }

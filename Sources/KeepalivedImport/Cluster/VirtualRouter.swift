@@ -22,15 +22,20 @@ struct VirtualRouter {
 
   static func all(on hosts: [Host]) -> [VirtualRouter] {
     var routers: [VirtualRouter] = []
+    // Only these can be alike, and looking at all others would take quadratic time.
+    var byAddress: [IPAddress: [Int]] = [:]
+    var byName: [String: [Int]] = [:]
     for (number, host) in hosts.enumerated() {
       for instance in host.file?.instances ?? [] {
-        let free = routers.indices.filter { routers[$0].members[number] == nil }
-        let best = free.max { routers[$0].likeness(to: instance) < routers[$1].likeness(to: instance) }
-        if let best, routers[best].likeness(to: instance) > 0 {
-          routers[best].members[number] = instance
-        } else {
-          routers.append(VirtualRouter(members: [number: instance]))
-        }
+        let known: [Int] = instance.addresses.flatMap { byAddress[$0.address] ?? [] } + (byName[instance.name] ?? [])
+        let fits: [(index: Int, likeness: Int)] = Set(known).sorted().filter { routers[$0].members[number] == nil }
+          .map { (index: $0, likeness: routers[$0].likeness(to: instance)) }
+        let best = fits.filter { $0.likeness > 0 }.max { $0.likeness < $1.likeness }
+        let index: Int = best?.index ?? routers.count
+        if best == nil { routers.append(VirtualRouter()) }
+        routers[index].members[number] = instance
+        for address in instance.addresses { byAddress[address.address, default: []].append(index) }
+        byName[instance.name, default: []].append(index)
       }
     }
     return routers
@@ -64,60 +69,70 @@ struct Bundle {
 
   /// - Parameter isApart: Whether each router stays by itself, as VRRP moves it. Only a sync group of one counts then.
   static func all(on hosts: [Host], isApart: Bool) -> [Bundle] {
-    var bundles = VirtualRouter.all(on: hosts).map { Bundle(routers: [$0]) }
+    let routers: [VirtualRouter] = VirtualRouter.all(on: hosts)
+    // Nil for one that has joined another, whose number `homes` has.
+    var bundles: [Bundle?] = routers.map { Bundle(routers: [$0]) }
+    var homes: [Int] = Array(routers.indices)
     for (number, host) in hosts.enumerated() {
+      let byName: [String?: [Int]] = Dictionary(grouping: routers.indices) { routers[$0].members[number]?.name }
       for group in host.file?.syncGroups ?? [] {
-        let members = bundles.indices.filter { index in
-          bundles[index].instances(on: number).contains { group.members.contains($0.name) }
+        let found: [Int] = group.members.flatMap { byName[$0] ?? [] }.map { router in
+          var home: Int = router
+          while homes[home] != home { home = homes[home] }
+          return home
         }
-        if isApart, members.count > 1 { continue }
-        merge(members, in: &bundles, by: number, group)
+        let members: [Int] = Set(found).sorted()
+        guard let target = members.first, !isApart || members.count == 1 else { continue }
+        bundles[target]?.syncGroups[number] = group
+        for member in members.dropFirst().reversed() {
+          guard let other = bundles[member] else { continue }
+          bundles[target]?.routers += other.routers
+          bundles[target]?.syncGroups.merge(other.syncGroups) { first, _ in first }
+          (bundles[member], homes[member]) = (nil, target)
+        }
       }
     }
-    if !isApart { mergeTwins(in: &bundles) }
-    return bundles
-  }
-
-  private static func merge(_ members: [Int], in bundles: inout [Bundle], by host: Int, _ group: SyncGroup) {
-    guard let target = members.first else { return }
-    bundles[target].syncGroups[host] = group
-    for member in members.dropFirst().reversed() {
-      let other = bundles.remove(at: member)
-      bundles[target].routers += other.routers
-      bundles[target].syncGroups.merge(other.syncGroups) { first, _ in first }
-    }
+    let apart: [Bundle] = bundles.compactMap(\.self)
+    return isApart ? apart : mergingTwins(apart)
   }
 
   /// VRRP needs one instance for IPv4 and another one for IPv6. Where nothing else sets them apart, they are one group.
-  private static func mergeTwins(in bundles: inout [Bundle]) {
-    var index = 0
-    while index < bundles.count {
-      if let twin = bundles[(index + 1)...].firstIndex(where: { bundles[index].isTwin(of: $0) }) {
-        bundles[index].routers += bundles.remove(at: twin).routers
+  private static func mergingTwins(_ bundles: [Bundle]) -> [Bundle] {
+    var result: [Bundle] = []
+    var waiting: [IPAddress.Family: [[Int: Behaviour]: ArraySlice<Int>]] = [:]
+    for bundle in bundles {
+      let families: Set<IPAddress.Family> = Set(bundle.routers.flatMap(\.addresses).map(\.family))
+      if bundle.syncGroups.isEmpty, families.count == 1, let family = families.first, let router = bundle.routers.first
+      {
+        let behaviour: [Int: Behaviour] = router.members.mapValues(Behaviour.init)
+        if let twin = waiting[family == .v4 ? .v6 : .v4]?[behaviour]?.popFirst() {
+          result[twin].routers.append(router)
+          continue
+        }
+        waiting[family, default: [:]][behaviour, default: []].append(result.count)
       }
-      index += 1
+      result.append(bundle)
     }
-  }
-
-  private func isTwin(of other: Bundle) -> Bool {
-    guard syncGroups.isEmpty, other.syncGroups.isEmpty, routers.count == 1, other.routers.count == 1,
-      let own = routers.first, let twin = other.routers.first, own.members.keys == twin.members.keys,
-      Set(own.addresses.map(\.family)).isDisjoint(with: twin.addresses.map(\.family))
-    else { return false }
-    return own.members.allSatisfy { host, instance in
-      guard let other = twin.members[host] else { return false }
-      return instance.priority == other.priority && instance.interface == other.interface
-        && instance.keepsOthersMaster == other.keepsOthersMaster
-        && instance.startsAsMaster == other.startsAsMaster && instance.preemptDelay == other.preemptDelay
-        && Set(instance.trackers.map(\.meaning)) == Set(other.trackers.map(\.meaning))
-        && instance.notifications.commands == other.notifications.commands
-    }
+    return result
   }
 }
 
-extension Tracker {
-  /// What it says, wherever it stands.
-  fileprivate var meaning: String { "\(kind) \(name) \(weight.map { "\($0)" } ?? "") \(isReversed)" }
+/// What decides when an instance moves, and what happens then.
+private struct Behaviour: Hashable {
+  let priority: Int
+  let interface: String?
+  let startsAsMaster: Bool
+  let keepsOthersMaster: Bool
+  let preemptDelay: Duration?
+  let trackers: Set<String>
+  let commands: [Notifications.Event: [String]]
+
+  init(_ instance: Instance) {
+    (priority, interface, preemptDelay) = (instance.priority, instance.interface, instance.preemptDelay)
+    (startsAsMaster, keepsOthersMaster) = (instance.startsAsMaster, instance.keepsOthersMaster)
+    trackers = Set(instance.trackers.map { "\($0.kind) \($0.name) \($0.weight?.description ?? "") \($0.isReversed)" })
+    commands = instance.notifications.commands
+  }
 }
 
 extension Notifications {

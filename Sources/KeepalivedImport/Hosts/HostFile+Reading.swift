@@ -24,6 +24,7 @@ extension HostFile {
       }
     }
     findings = reader.findings + LooseEnds(in: self, statements).findings
+    checksByName = Dictionary(grouping: checks, by: \.name)
     Adjustments.apply(to: &self)
   }
 

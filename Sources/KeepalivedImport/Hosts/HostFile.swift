@@ -20,6 +20,8 @@ struct HostFile {
   var carrierDelay: Duration?
   var announcement = Announcement()
   var checks: [Check] = []
+  /// The same, for a quick look-up.
+  var checksByName: [String: [Check]] = [:]
   var instances: [Instance] = []
   var syncGroups: [SyncGroup] = []
   var virtualServers: [VirtualServer] = []
