@@ -72,7 +72,8 @@ extension Reader where Value == DraftHeartbeat {
     section("the heartbeat's settings", example: "{ interval: 100ms }") { map in
       DraftHeartbeat(
         interval: map.located("interval", .duration(in: Settings.intervalRange)),
-        port: map.optional("port", .port)
+        port: map.optional("port", .port),
+        pingsVIP: map.located("ping-vip", .bool)
       )
     }
   }

@@ -30,6 +30,7 @@ struct ConsistencyCheck {
     ServicesCheck(draft: draft, diagnostics: diagnostics).check()
     VirtualMACCheck(draft: draft, diagnostics: diagnostics).check()
     checkLease()
+    checkPing()
     VRRPCheck(draft: draft, diagnostics: diagnostics).check()
     AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
@@ -56,10 +57,23 @@ struct ConsistencyCheck {
       ArbiterSettings(prefix: arbiter.prefix(of: cluster), onLoss: draft.arbiterLoss?.value ?? .keep)
     }
     settings.isGated = draft.gate
+    settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
     settings.startupDelay = draft.startupDelay
     settings.carrierDelay = draft.carrierDelay
     settings.serviceSync = draft.connectionSync.flatMap { settings.serviceSync(on: settings.node.ownName(of: $0)) }
     return settings
+  }
+
+  /// Without a gate, a host whose agent is dead answers pings too.
+  private func checkPing() {
+    guard let ping = draft.heartbeat.pingsVIP, ping.value, !diagnostics.hasErrors else { return }
+    let hasUse: Bool = draft.groups.contains { group($0).isPingable }
+    guard !draft.gate || !hasUse else { return }
+    diagnostics.error(
+      at: ping.position,
+      "`ping-vip` needs the gate, and a group with `safety: available` that uses neither VRRP nor `direct-return`",
+      draft.gate ? "remove it" : "remove it, or `gate: off`"
+    )
   }
 
   /// A gate that closes before the next heartbeat is due can never stay open.

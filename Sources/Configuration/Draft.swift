@@ -45,6 +45,7 @@ struct Draft {
 struct DraftHeartbeat {
   var interval: Located<Duration>?
   var port: UInt16?
+  var pingsVIP: Located<Bool>?
 }
 
 /// One entry of `nodes:`.

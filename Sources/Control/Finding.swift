@@ -46,7 +46,10 @@ extension StatusReport {
   private var hostFindings: [Finding] {
     var findings: [Finding] = []
     for node in nodes where !node.isHere {
-      if let text = node.trouble { findings.append(Finding(gravity: .warning, text: text)) }
+      let isServing: Bool = groups.contains { $0.heartbeatsBlocked == true && $0.master == node.name }
+      if let text = isServing ? "\(node.name) is not heard" : node.trouble {
+        findings.append(Finding(gravity: .warning, text: text))
+      }
       for path in node.paths where node.state == .alive {
         let name = "path \(path.index) to \(node.name)"
         if let problem = path.problem {

@@ -32,6 +32,12 @@ extension GroupReport {
     return "no live node may hold it" + (holder.map { ", so \($0.node) keeps it" } ?? "")
   }
 
+  /// What status and log say of a master that is not heard and yet answers pings.
+  package static func blockedHeartbeats(of node: String) -> String {
+    "heartbeats from \(node) are blocked, but it still serves the VIP, so this node does not take over; "
+      + "check the firewalls for the heartbeat port, and that key, cluster name and port are the same on all nodes"
+  }
+
   /// What other nodes' configurations say otherwise of the group.
   package var disagreementNotes: [String] {
     nodes.compactMap { node in
@@ -71,6 +77,9 @@ extension StatusReport {
 extension StatusReport {
   /// What would happen to a group if the node that holds it died now.
   package func forecast(for group: GroupReport) -> String {
+    if group.heartbeatsBlocked == true {
+      return "heartbeats are blocked: a takeover waits until the VIP stops answering"
+    }
     guard let master = group.master else { return "no node holds it" }
     guard let next = group.standbys.first else {
       return "if \(master) died now, nobody would answer: there is no standby"

@@ -50,6 +50,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var hooks: [HookReport]?
   /// The share of the time in which somebody should answer, in percent; nil when the configuration names none.
   @Nullable package var availabilityTarget: Double?
+  /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
+  @Nullable package var heartbeatsBlocked: Bool?
 
   package init(
     name: String,
@@ -68,8 +70,10 @@ package struct GroupReport: Codable, Hashable, Sendable {
     warnings: [String] = [],
     probes: [ProbeReport],
     hooks: [HookReport]? = nil,
-    availabilityTarget: Double? = nil
+    availabilityTarget: Double? = nil,
+    heartbeatsBlocked: Bool? = nil
   ) {
+    self.heartbeatsBlocked = heartbeatsBlocked
     self.availabilityTarget = availabilityTarget
     self.name = name
     self.state = state

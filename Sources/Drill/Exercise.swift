@@ -160,6 +160,7 @@ package struct Exercise {
       bench.expect([beta])
     case .partition:
       return try part(bench)
+    case .heartbeatsBlocked: try blockHeartbeats(bench)
     case .preemptiveReturn:
       narrate("starting \(agent.name) on alpha")
       try bench.restartAgent(on: alpha)
@@ -179,6 +180,12 @@ package struct Exercise {
       try stress(bench)
     }
     return nil
+  }
+
+  private func blockHeartbeats(_ bench: Bench) throws(DrillError) {
+    narrate("dropping the heartbeats between the hosts")
+    try bench.lab.inject(.heartbeatsBlocked)
+    MonotonicClock.sleep(for: interval * 6 + .seconds(1))
   }
 
   private func killGuardian(_ bench: Bench, of master: ChildProcess) {

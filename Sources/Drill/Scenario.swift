@@ -19,6 +19,7 @@ package enum Scenario: String, CaseIterable, Sendable {
   case cableOfTwo = "cable-of-two"
   case powerOff = "power-off"
   case partition
+  case heartbeatsBlocked = "heartbeats-blocked"
   case preemptiveReturn = "return"
   case handover
   case loss30 = "loss-30"
@@ -42,6 +43,7 @@ package enum Scenario: String, CaseIterable, Sendable {
     case .cableOfTwo: "the master's cable to the clients is pulled; a second network joins the hosts"
     case .powerOff: "the master's host loses power: all its frames are dropped"
     case .partition: "the hosts cannot hear each other, clients reach both; then the network heals"
+    case .heartbeatsBlocked: "a firewall drops the heartbeats between the hosts, and nothing else"
     case .preemptiveReturn: "the better host's agent starts again and takes the address back"
     case .handover: "the operator moves the address to the other host"
     case .loss30: "30 % of all frames between the hosts are lost, in both directions"
@@ -66,7 +68,7 @@ package enum Scenario: String, CaseIterable, Sendable {
     switch self {
     case .handover, .killAgent, .killGuardian, .kill, .hangAgent, .hang: false
     case .quiet, .stop, .serviceCrash, .failedProbe, .cable, .cableOfTwo, .powerOff, .partition, .preemptiveReturn,
-      .loss30, .loss50, .attack, .stress:
+      .heartbeatsBlocked, .loss30, .loss50, .attack, .stress:
       true
     }
   }
@@ -93,7 +95,7 @@ package enum Scenario: String, CaseIterable, Sendable {
     let standstill = interval / 2
     let untouched = Budget(median: .milliseconds(3), takeovers: 0, standstill: standstill)
     switch self {
-    case .quiet, .killGuardian, .attack: return untouched
+    case .quiet, .killGuardian, .attack, .heartbeatsBlocked: return untouched
     case .stop, .failedProbe, .preemptiveReturn, .handover: return planned
     case .serviceCrash, .cableOfTwo: return Budget(median: .milliseconds(10))
     case .cable, .powerOff: return unannounced

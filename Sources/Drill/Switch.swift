@@ -7,6 +7,8 @@ package enum Fault: Hashable, Sendable {
   case powerOff(Host)
   /// Frames between the hosts are dropped, on all paths; clients reach both.
   case partition
+  /// Baton's heartbeats and VRRP's advertisements between the hosts are dropped, and nothing else.
+  case heartbeatsBlocked
   /// Frames from one host to the other are dropped, on all paths; the other direction works.
   case oneWay(from: Host, to: Host)
   /// Each frame between the hosts is dropped with this chance, in both directions, on all paths.
@@ -66,6 +68,9 @@ package struct Switch: Sendable {
       try drop(["iifname \(ports)", "oifname \(ports)"])
     case .partition:
       try drop(Self.ordered(hosts).map(Self.crossing))
+    case .heartbeatsBlocked:
+      let heartbeats: [String] = ["udp dport 7112", "meta l4proto 112"]
+      try drop(Self.ordered(hosts).flatMap { pair in heartbeats.map { "\(Self.crossing(pair)) \($0)" } })
     case .oneWay(let from, let to):
       try drop([Self.crossing((from, to))])
     case .loss(let percent):

@@ -20,13 +20,29 @@ enum Packets {
       let message = (frame ?? []).dropFirst(ethernetHeader + ipv6Header)
       try promise(claim, readsBackAs: ClaimListener.discoveryClaim(message))
     }
+    let isReply: Bool = try feed(frame: bytes)
     let packet = IPv4Packet(bytes)
     if let packet {
       let header = bytes.count - packet.payload.count
       try promise((20...60).contains(header) && bytes[header...] == packet.payload[...], "a header of \(header) bytes")
     }
     // The version is left to the kernel.
-    return arp != nil || discovery != nil || packet != nil && bytes[0] >> 4 == 4
+    return isReply || arp != nil || discovery != nil || packet != nil && bytes[0] >> 4 == 4
+  }
+
+  /// Promises that a reply to a ping reads the same wherever it lies in a buffer, and that the request for it is no reply.
+  private static func feed(frame bytes: [UInt8]) throws(BrokenPromise) -> Bool {
+    let reply: PingFrame.Reply? = PingFrame.reply(in: bytes[...])
+    let buffer: [UInt8] = [0xff] + bytes
+    try promise(reply == PingFrame.reply(in: buffer.dropFirst()), "a reply depends on its place in the buffer")
+    let request: [UInt8]
+    switch reply {
+    case nil: return false
+    case .resolved(let station)?: request = PingFrame.resolution(of: station.address, from: station)
+    case .echoed(let station, let token)?: request = PingFrame.echo(to: station, from: station, token: token)
+    }
+    try promise(PingFrame.reply(in: request[...]) == nil, "a request reads as a reply")
+    return true
   }
 
   private static let ethernetHeader = 14

@@ -52,6 +52,8 @@ package enum Command: Hashable, Sendable {
 
   // The network.
   case cut([Int], [Int], path: Int?, bothWays: Bool)
+  /// A cut of heartbeats alone, on all paths, as by a firewall: pings get through.
+  case block([Int], [Int], bothWays: Bool)
   case heal
   /// Sets the weather, of all routes, of those from one host to another, or of one path's.
   case weather(from: Int?, to: Int?, path: Int?, Weather)
@@ -200,7 +202,7 @@ package enum Command: Hashable, Sendable {
       .upgrade(let host, _), .attack(_, let host, _):
       host
     case .reload(let host, _): host
-    case .advance, .skip, .arbiter, .cut, .heal, .weather, .calm, .mark, .expect, .await: nil
+    case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .calm, .mark, .expect, .await: nil
     }
   }
 }

@@ -98,6 +98,7 @@ extension Command {
     case "mark": .mark
     case "weather": weather(&words)
     case "cut": cut(&words)
+    case "block": block(&words)
     case "arbiter": ArbiterFault(&words).map { .arbiter($0) }
     case "reload": reload(&words)
     case "expect": Expectation(&words).map { .expect($0) }
@@ -156,6 +157,11 @@ extension Command {
     let others = words.hosts()
     let path = words.take("path") ? words.number() : nil
     return others.isEmpty ? nil : .cut(some, others, path: path, bothWays: arrow == "|")
+  }
+
+  private static func block(_ words: inout Words) -> Command? {
+    guard case .cut(let some, let others, nil, let bothWays)? = cut(&words) else { return nil }
+    return .block(some, others, bothWays: bothWays)
   }
 
   private static func weather(_ words: inout Words) -> Command? {

@@ -33,6 +33,7 @@ extension Command: CustomStringConvertible {
         + (asker.map { " seen \(name($0))" } ?? "")
     case .cut(let some, let others, let path, let bothWays):
       "cut \(names(some)) \(bothWays ? "|" : ">") \(names(others))" + (path.map { " path \($0)" } ?? "")
+    case .block(let some, let others, let bothWays): "block \(names(some)) \(bothWays ? "|" : ">") \(names(others))"
     case .heal: "heal"
     case .arbiter(.cut(let host)): "arbiter cut \(name(host))"
     case .arbiter(.heal): "arbiter heal"

@@ -76,6 +76,8 @@ struct Network {
   private struct RouteState {
     var weather = Weather()
     var isCut = false
+    /// Whether the cut is one of heartbeats alone.
+    var passesPings = false
     var burstEnds: Int64 = 0
     var dice: Dice
   }
@@ -95,7 +97,23 @@ struct Network {
     change(&ledgers[from * hosts + to])
   }
 
-  mutating func setCut(_ isCut: Bool, on route: Route) { routes[index(route)].isCut = isCut }
+  mutating func setCut(_ isCut: Bool, on route: Route) {
+    routes[index(route)].isCut = isCut
+    routes[index(route)].passesPings = false
+  }
+
+  /// Cuts the heartbeats of all paths that are not cut altogether.
+  mutating func block(from: Int, to: Int) {
+    for route in (0..<paths).map({ Route(from: from, to: to, path: $0) }) where !isCut(route) {
+      routes[index(route)].isCut = true
+      routes[index(route)].passesPings = true
+    }
+  }
+
+  /// What a route does to pings; nil when none gets through.
+  func weatherOfPings(on route: Route) -> Weather? {
+    isCut(route) && !routes[index(route)].passesPings ? nil : routes[index(route)].weather
+  }
 
   /// Whether neither host can reach the other over any path, whatever is sent.
   func isPartitioned(_ a: Int, _ b: Int) -> Bool {

@@ -35,6 +35,8 @@ package struct Plan: Hashable, Sendable {
   package var whenAllFail: GroupSettings.WhenAllFail = .keep
   /// Whether the kernel keeps a lease gate.
   package var hasGate = true
+  /// Whether a host that hears no master pings the VIPs.
+  package var pingsVIP = false
   /// Whether a master needs a majority of the hosts, and whether the last of them is a mere witness.
   package var hasQuorum = false
   package var hasWitness = false
@@ -109,7 +111,8 @@ package struct Plan: Hashable, Sendable {
 
   /// The configuration file of a host.
   func text(for host: Int) -> String {
-    var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(interval.spelled) }"]
+    let ping: String = pingsVIP ? "" : ", ping-vip: false"
+    var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(interval.spelled)\(ping) }"]
     if startupDelay > .zero { lines.append("startup-delay: \(startupDelay.spelled)") }
     if carrierDelay > .zero { lines.append("carrier-delay: \(carrierDelay.spelled)") }
     lines.append("safety: \(hasQuorum && !isMixed ? "quorum" : "available")")

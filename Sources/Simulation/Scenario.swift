@@ -77,6 +77,7 @@ package struct Scenario: Hashable, Sendable {
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
     case "when-all-fail": plan.whenAllFail = words.choice(GroupSettings.WhenAllFail.self) ?? plan.whenAllFail
     case "gate": plan.hasGate = words.isOn() ?? plan.hasGate
+    case "ping-vip": plan.pingsVIP = words.isOn() ?? plan.pingsVIP
     case "hooks": plan.hasHooks = words.isOn() ?? plan.hasHooks
     case "quorum": plan.hasQuorum = words.isOn() ?? plan.hasQuorum
     case "mixed": plan.isMixed = words.isOn() ?? plan.isMixed
@@ -108,6 +109,7 @@ package struct Scenario: Hashable, Sendable {
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }
     if plan.whenAllFail != standard.whenAllFail { lines.append("when-all-fail \(plan.whenAllFail.rawValue)") }
     if !plan.hasGate { lines.append("gate off") }
+    if plan.pingsVIP { lines.append("ping-vip on") }
     if plan.hasHooks { lines.append("hooks on") }
     if plan.hasQuorum { lines.append("quorum on") }
     if plan.isMixed { lines.append("mixed on") }

@@ -226,6 +226,7 @@ package struct Swarm {
     drawCalm(size)
     drawSickness()
     scenario.commands += FinalFault.commands(after: scenario)
+    BlockedHeartbeats.draw(into: &scenario)
   }
 
   private mutating func drawPlan(_ size: Size) {

@@ -112,6 +112,8 @@ package func text(of event: Event) -> String {
   case .masterSeen(let group, let node, let term): "\(group): \(node) is master, term \(term)"
   case .vacant(let group, _): "\(group): no node holds it"
   case .rivalSeen(let group, let node): "\(group): \(node) is master too"
+  case .heartbeatsBlocked(let group, let node): "\(group): \(node) is not heard, and answers pings"
+  case .vipUnanswered(let group, let node, _): "\(group): \(node) answers pings no more"
   case .termRefused(let group, let node, let term): "\(group): refuses term \(term) of \(node)"
   case .addressRepaired(let group, let address): "\(group): puts \(address) back"
   case .addressClaimed(let group, let claim, _): "\(group): \(claim.owner) has \(claim.address), too"

@@ -116,6 +116,13 @@ extension World {
           if bothWays { setCut(true, b, a, path) }
         }
       }
+    case .block(let some, let others, let bothWays):
+      for a in some where a < hosts.count {
+        for b in others where a != b && b < hosts.count {
+          network.block(from: a, to: b)
+          if bothWays { network.block(from: b, to: a) }
+        }
+      }
     case .heal: heal()
     case .arbiter(let fault): apply(fault)
     case .weather(let from, let to, let path, let weather):

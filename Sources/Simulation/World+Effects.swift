@@ -94,6 +94,7 @@ extension World {
       pursueClaims(host)
     case .announce(let group, let addresses, _): checks.nodes.announced(group, addresses, host, self)
     case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
+    case .pingVIPs(let group, let addresses, let time): ping(addresses, of: group, askedAt: time, host)
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
       if change.hook == .master { runMasterHook(group, host) }
@@ -326,7 +327,7 @@ extension Command.EffectKind {
       case .obituary: .obituary
       case .addAddresses: .add
       case .removeAddresses: .remove
-      case .claimVotes, .announce, .askForOwners, .notifyHook, .runHook, .cancelHook: .announce
+      case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook: .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat:
         .keep
       case .answer: .answer

@@ -38,6 +38,7 @@ package final class World {
   var network: Network
   var queue = EventQueue()
   var dice: Dice
+  var pingDice: Dice
   /// All hosts have the same key.
   let codec: HeartbeatCodec
   package internal(set) var transcript: Transcript
@@ -65,6 +66,7 @@ package final class World {
     plan = scenario.plan
     intervals = plan.interval...plan.interval
     dice = Dice(seed: scenario.seed, for: "world")
+    pingDice = Dice(seed: scenario.seed, for: "pings")
     transcript = Transcript(keepsLines: keepsLines)
     network = Network(hosts: plan.nodes, paths: plan.paths, seed: scenario.seed)
     var secret = Dice(seed: scenario.seed, for: "key")

@@ -24,6 +24,8 @@ private let events: [Event] = [
   .kept(group: "web", though: .maintenance),
   .masterSeen(group: "web", node: "beta", term: 1),
   .vacant(group: "web", for: .seconds(1)),
+  .heartbeatsBlocked(group: "web", node: "beta"),
+  .vipUnanswered(group: "web", node: "beta", for: .seconds(2)),
   .termRefused(group: "web", node: "beta", term: .max),
   .addressClaimed(group: "web", AddressClaim(address: address, owner: "02:00:00:00:00:01"), yields: true),
   .addressBarred(group: "web", virtual, .ownAddress),

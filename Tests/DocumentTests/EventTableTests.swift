@@ -43,7 +43,9 @@ private func event(after event: Event) -> Event? {
   case .kept: .masterSeen(group: "web", node: "beta", term: 1)
   case .masterSeen: .vacant(group: "web", for: .seconds(1))
   case .vacant: .rivalSeen(group: "web", node: "beta")
-  case .rivalSeen: .termRefused(group: "web", node: "beta", term: .max)
+  case .rivalSeen: .heartbeatsBlocked(group: "web", node: "beta")
+  case .heartbeatsBlocked: .vipUnanswered(group: "web", node: "beta", for: .seconds(2))
+  case .vipUnanswered: .termRefused(group: "web", node: "beta", term: .max)
   case .termRefused:
     .addressRepaired(group: "web", virtual)
   case .addressRepaired:

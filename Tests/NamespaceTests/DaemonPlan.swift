@@ -14,6 +14,8 @@ struct DaemonPlan {
   /// Written only when set.
   var realtime = false
   var isGated = true
+  /// Off unless a test is about it, so that it hides no other fault.
+  var pingsVIP = false
   /// The addresses of each host; nil for those that the lab gave it.
   var nodeAddresses: [[String]]?
   /// What the first host is bound to in place of its address, where it is.
@@ -58,7 +60,7 @@ struct DaemonPlan {
       key-file: key
       realtime: \(realtime)
       gate: \(isGated)
-      heartbeat: { interval: \(interval), port: \(port) }
+      heartbeat: { interval: \(interval), port: \(port)\(pingsVIP ? "" : ", ping-vip: false") }
       nodes:
       \(nodes.joined(separator: "\n"))
       groups:

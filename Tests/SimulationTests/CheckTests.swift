@@ -26,6 +26,13 @@ struct CheckTests {
     #expect(outcome.violation?.check == "Expectation")
   }
 
+  @Test("a takeover from a host that answers pings is noticed")
+  func blocked() throws {
+    let (start, block) = ("ping-vip on\nstart a\nstart b\n", "advance 3s\nblock a | b\nadvance 1s\n")
+    #expect(try outcome(start + block).violation == nil)
+    #expect(try outcome(start + "unknown-macs b on\n" + block).violation?.check == "Blocked")
+  }
+
   @Test("addresses that are left behind a closed gate are noticed")
   func leftovers() throws {
     let crash = "start a\nstart b\nadvance 3s\ncrash-guardian a\ncrash a\nadvance 1s\nexpect web on b\n"

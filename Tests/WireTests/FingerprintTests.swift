@@ -109,13 +109,14 @@ struct FingerprintTests {
     let rule = try VirtualRule("from 10.0.0.5 table 100")
     check(
       settings(),
-      own: ["here", "isGated", "startupDelay", "carrierDelay", "serviceSync"],
+      own: ["here", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync"],
       [
         "cluster": { $0.cluster = "other" },
         "interval": { $0.interval = .milliseconds(101) },
         "port": { $0.port = 7113 }, "nodes": { $0.nodes[0].name = "gamma" }, "here": { $0.here = 1 },
         "isGated": { $0.isGated = false }, "startupDelay": { $0.startupDelay = .seconds(1) },
         "carrierDelay": { $0.carrierDelay = .seconds(1) },
+        "pingsVIP": { $0.pingsVIP.toggle() },
         "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) },
         "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") },
         "groups": { $0.groups.removeLast() },

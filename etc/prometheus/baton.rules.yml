@@ -30,6 +30,14 @@ groups:
           summary: "{{ $value }} nodes hold {{ $labels.group }} of {{ $labels.cluster }}"
           description: "They do not hear each other. Look at the paths between them: baton status"
 
+      - alert: BatonHeartbeatsBlocked
+        expr: baton_group_heartbeats_blocked == 1
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not hear the master of {{ $labels.group }}, which still serves the VIP"
+          description: "Check firewall, key, cluster name and port on both hosts: baton diagnose"
+
       - alert: BatonNoStandby
         expr: baton_group_master == 1 and baton_group_standbys == 0
         for: 5m

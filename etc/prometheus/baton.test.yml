@@ -30,6 +30,20 @@ tests:
       - { eval_time: 6m, alertname: BatonGateMissing }
       - { eval_time: 6m, alertname: BatonAgentSilent }
 
+  - name: a firewall blocks the heartbeats
+    interval: 5s
+    input_series:
+      - { series: 'baton_group_heartbeats_blocked{cluster="shop",group="web",instance="beta"}', values: "0x12 1x24" }
+    alert_rule_test:
+      - { eval_time: 70s, alertname: BatonHeartbeatsBlocked }
+      - eval_time: 2m
+        alertname: BatonHeartbeatsBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: web, instance: beta }
+            exp_annotations:
+              summary: "beta does not hear the master of web, which still serves the VIP"
+              description: "Check firewall, key, cluster name and port on both hosts: baton diagnose"
+
   - name: groups of the same name in two clusters are two groups
     interval: 5s
     input_series:

@@ -55,6 +55,7 @@ extension Event {
     switch self {
     case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
     case .masterSeen(_, let node, _): "\(node) is master"
+    case .vipUnanswered(_, let node, _): "\(node) no longer answers pings of the VIP"
     case .addressRepaired: "somebody removed addresses; they are put back"
     default: String(message.dropFirst((group ?? "").count + 2))
     }

@@ -29,7 +29,7 @@ extension Event {
       .nearMiss, .peerRestarted:
       .warning
     case .addressesFailed, .defect: .error
-    case .vacant: .warning
+    case .vacant, .heartbeatsBlocked, .vipUnanswered: .warning
     case .promotionRefused, .kept, .termRefused, .configurationsDisagree: .warning
     case .peerDead, .peerObituary: .warning
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
@@ -51,6 +51,7 @@ extension Event {
       .promotionRefused(let group, _), .probeChanged(let group, _, _, _, _),
       .probeSeen(let group, _, _, _), .probeWeighs(let group, _, _), .termRefused(let group, _, _):
       group
+    case .heartbeatsBlocked(let group, _), .vipUnanswered(let group, _, _): group
     case .configurationsDisagree(let disagreement, _): disagreement.group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
@@ -69,6 +70,7 @@ extension Event {
     case .termRefused: "term"
     case .addressRepaired, .addressBarred, .addressesFailed: "addresses"
     case .addressClaimed: "conflict"
+    case .heartbeatsBlocked, .vipUnanswered: "blocked"
     case .promotionRefused: "promotion"
     case .peerAlive, .peerRestarted, .peerDead, .peerLeft, .peerObituary: "peer"
     case .nearMiss: "near-miss"
@@ -96,6 +98,9 @@ extension Event {
     case .masterSeen(let group, let node, let term): "\(group): \(node) is master (term \(term))"
     case .vacant(let group, _): "\(group): no node holds it"
     case .rivalSeen(let group, let node): "\(group): \(node) is master too"
+    case .heartbeatsBlocked(let group, let node): "\(group): \(GroupReport.blockedHeartbeats(of: node))"
+    case .vipUnanswered(let group, let node, let span):
+      "\(group): \(node) has not answered pings of the VIP for \(span.readable)"
     case .termRefused(let group, let node, let term):
       "\(group): \(node) names term \(term), which no changes of masters can have led to; it is ignored"
     case .addressRepaired(let group, let address):
@@ -157,6 +162,8 @@ extension Event {
     case .masterSeen(_, let node, let term), .termRefused(_, let node, let term): ["node": node, "term": "\(term)"]
     case .vacant(_, let span): ["vacantMicroseconds": "\(span.nanoseconds / 1000)"]
     case .rivalSeen(_, let node): ["node": node]
+    case .heartbeatsBlocked(_, let node): ["node": node]
+    case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
     case .addressBarred(_, let address, let bar):
       ["address": "\(address.address)", "interface": address.interface]

@@ -12,6 +12,7 @@ final class HostEffects: EffectHandler {
   let transport: HeartbeatTransport
   let network: HostNetwork
   let neighbours: Neighbours
+  let pinger: VIPPinger
   let routers: VirtualRouters
   let lease: HostLease
   let guardian: GuardianLink
@@ -44,6 +45,7 @@ final class HostEffects: EffectHandler {
     self.didLeave = didLeave
     events = EventBatch { services.journal.note($0) }
     neighbours = Neighbours(kernel, services.journal)
+    pinger = VIPPinger(kernel, services.journal)
     routers = VirtualRouters(kernel, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
   }
@@ -88,6 +90,7 @@ final class HostEffects: EffectHandler {
       neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
+    case .pingVIPs(let group, let addresses, let time): pinger.ping(addresses, of: group, askedAt: time, for: driver)
     case .notifyHook(let group, let transition): services.hooks.notify(group, transition)
     case .runHook(let group, let operation, let hook, let transition):
       runHook(hook, group, operation, transition, for: driver)
@@ -111,6 +114,7 @@ final class HostEffects: EffectHandler {
   func drain(into driver: NodeDriver) {
     transport.drain(into: driver)
     routers.drain()
+    pinger.drain(into: driver)
   }
 
   private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {
@@ -143,6 +147,7 @@ final class HostEffects: EffectHandler {
   func reconfigure(_ settings: Settings, _ keys: KeyRing) {
     transport.reconfigure(settings, keys)
     neighbours.configure(settings)
+    pinger.configure(settings)
     routers.configure(settings)
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()

@@ -40,6 +40,7 @@ final class LocalNode: DrivenNode {
     host.transport.listen(driver)
     host.neighbours.take(links)
     host.neighbours.listen(for: driver)
+    host.pinger.take(links: links, addresses: addresses)
     host.watchHooks(for: driver)
     host.routers.listen(for: driver)
     host.network.configure(driver.settings)
@@ -64,6 +65,7 @@ final class LocalNode: DrivenNode {
   func networkChanged(_ events: [NetworkEvent]) {
     host.network.changed(events, for: driver)
     host.neighbours.changed(events, for: driver)
+    host.pinger.changed(events, for: driver)
     host.routers.changed(events, for: driver)
   }
 

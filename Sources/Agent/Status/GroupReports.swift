@@ -11,10 +11,15 @@ extension Snapshot {
   func report(group: GroupStatus, _ probeChanges: [ProbeName: Timestamp]) -> GroupReport {
     let name = group.settings.name
     let ofRouters: [String] = routerWarnings[WireID(name: name)] ?? []
+    let suspects: [String] = group.unheardMasters.map { settings.nodes[$0].name }
+    let unheard: String? = suspects.isEmpty ? nil : suspects.joined(separator: " or ")
+    let master: String? = group.master.map { settings.nodes[$0].name } ?? group.router.map { "\($0)" }
+    let blocked: [String] = unheard.map { [GroupReport.blockedHeartbeats(of: $0)] } ?? []
+    let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
     return GroupReport(
       name: name,
       state: GroupReport.State(group.state),
-      master: group.master.map { settings.nodes[$0].name } ?? group.router.map { "\($0)" },
+      master: master ?? unheard,
       term: group.term,
       priority: group.settings.priorities[settings.here] ?? 0,
       effectivePriority: group.effectivePriority,
@@ -33,7 +38,7 @@ extension Snapshot {
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
       votes: group.votes.map(report(votes:)),
       nodes: settings.nodes.indices.compactMap { report(node: $0, in: group) },
-      warnings: missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
+      warnings: blocked + ofHost
         + group.claims.map { "address conflict: \($0)" }
         + RealServerCheck.problems(of: group.settings, in: settings, quiet: quietAddresses)
         .map { "\($0): \(RealServerCheck.suggestion)" } + ofRouters,
@@ -41,7 +46,8 @@ extension Snapshot {
         report(probe, since: probeChanges[ProbeName(group: name, probe: probe.specification.name)])
       },
       hooks: hooks[name],
-      availabilityTarget: group.settings.availabilityTarget
+      availabilityTarget: group.settings.availabilityTarget,
+      heartbeatsBlocked: unheard != nil
     )
   }
 

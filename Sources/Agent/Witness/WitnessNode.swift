@@ -88,7 +88,8 @@ final class WitnessEffects: EffectHandler {
     // For who holds a group.
     case .advertise, .limit, .answer, .allowAddresses, .beat, .obituary, .beginLease, .renewLease, .beginMandate,
       .renewMandate,
-      .openGate, .closeGate, .addAddresses, .refreshAddresses, .announce, .askForOwners, .notifyHook, .runHook,
+      .openGate, .closeGate, .addAddresses, .refreshAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook,
+      .runHook,
       .cancelHook, .claimVotes:
       break
     }

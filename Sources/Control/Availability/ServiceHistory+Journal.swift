@@ -47,6 +47,10 @@ extension EventRecord {
       if let span = microseconds("vacantMicroseconds") { return [(.vacant(for: span), time)] }
       // A rival is no successor.
       return level == .info ? fields["node"].map { [(.held(by: $0), time)] } ?? [] : []
+    case "blocked":
+      guard let node = fields["node"] else { return [] }
+      guard let silence = microseconds("silenceMicroseconds") else { return [(.held(by: node), time)] }
+      return [(.lost(node, silence: silence, OutageCause(.unknown, "\(node) stopped answering pings")), time)]
     case "peer":
       guard let node = fields["node"] else { return [] }
       switch fields["became"] {

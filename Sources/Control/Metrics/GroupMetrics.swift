@@ -20,6 +20,12 @@ extension Metrics {
       labels: ["group"]
     ) { $0.groups { $0.master == nil ? 0 : 1 } },
     Definition(
+      "baton_group_heartbeats_blocked",
+      .gauge,
+      "Whether the group's VIPs answer pings though this node hears no master.",
+      labels: ["group"]
+    ) { $0.groups { $0.heartbeatsBlocked == true ? 1 : 0 } },
+    Definition(
       "baton_group_standbys",
       .gauge,
       "How many nodes are heard that do not hold the group and could take it.",

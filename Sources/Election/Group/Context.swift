@@ -51,6 +51,9 @@ package struct Context: Sendable {
 
   /// What a voter needs to know; nil in a pair without an arbiter.
   package var ballot: Ballot?
+  /// Whether VIPs are pinged while their master is not heard, and the peers that are being challenged.
+  package var pingsVIP: Bool = false
+  package var suspects: [Int] = []
 
   /// This node's position among the nodes.
   package var here: Int { members.here }
@@ -102,6 +105,8 @@ package struct Outbox: Sendable {
   package var isDirty = false
   /// When further groups may move.
   var pacer = Pacer()
+  /// When further groups may ping.
+  var pings: PingBudget = PingBudget()
 
   mutating func journal(_ event: Event) { effects.append(.journal(event)) }
 }

@@ -35,6 +35,13 @@ extension Group {
       return false
     }
     if handover?.phase == .request { handover = nil }
+    if ping?.isBlocked == true {
+      // There is a master. Once it is gone, the ranks take their turns from the beginning.
+      dropPermits(&outbox)
+      earlyClaim = nil
+      updateBackup { $0.masterlessSince = nil }
+      return false
+    }
     if isAble, leaveToOwner(context, &outbox) { return true }
     return isAble ? considerTakeover(context, &outbox) : noteMasterless(context)
   }
@@ -53,7 +60,7 @@ extension Group {
     backup.masterlessSince = start
     state = .backup(backup)
     // While a successor has our release, the group is on its way.
-    guard handover?.phase != .release else { return false }
+    guard handover?.phase != .release, ping?.holdsBack != true else { return false }
     if let end = context.drainingUntil, wait(for: .draining, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.

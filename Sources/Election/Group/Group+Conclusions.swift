@@ -12,10 +12,12 @@ extension Group {
       alarms = Alarms()
       inquiry.takesAnyReport = false
       noteCandidacy(context, &outbox)
+      reviewPing(context, &outbox)
       castVote(context, &outbox)
       resolveRequest(context, &outbox)
       if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
         settleSlot(context)
+        sendPing(context, &outbox)
         settleMasterHook(context, &outbox)
         router == nil ? noteTenure(context, &outbox) : noteRouterTenure(context, &outbox)
         return cancelUnneededHooks(&outbox)

@@ -66,6 +66,8 @@ package struct Group: Hashable, Codable, Sendable {
   var foreignOwner: ForeignOwner?
   /// What this node stands with in the election; nil while something forbids it to hold the group.
   var candidacy: Candidacy?
+  /// The pings of the VIPs; nil while the master is heard.
+  var ping: VIPPing?
   /// What a promotion waits for.
   var permits = Permits()
   /// Whether the others are asked to report on the group.

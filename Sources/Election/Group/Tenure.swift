@@ -29,8 +29,8 @@ extension Group {
       outbox.journal(.masterSeen(group: settings.name, node: context.names[holder], term: term))
       return
     }
-    // Another node, out of hearing, may have the votes.
-    guard !permits.isRefused else {
+    // Another node, out of hearing, may have the votes, or answer pings.
+    guard !permits.isRefused, ping?.isBlocked != true else {
       tenure = .unknown
       return
     }

@@ -47,6 +47,8 @@ package enum Effect: Hashable, Sendable {
   case announce(group: WireID, [VirtualAddress], isFirst: Bool)
   /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.
   case askForOwners(group: WireID, [VirtualAddress])
+  /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves them.
+  case pingVIPs(group: WireID, [VirtualAddress], askedAt: Instant)
   /// Run the hook that is notified of this.
   case notifyHook(group: WireID, Transition)
   /// Run this hook, which is waited for; answered by `Input.hookFinished` with the same operation.
@@ -78,7 +80,8 @@ extension Effect {
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .beginMandate, .closeGate, .refreshAddresses, .obituary,
       .addAddresses,
-      .removeAddresses, .announce, .askForOwners, .notifyHook, .runHook, .cancelHook, .journal, .answer, .keepTerm,
+      .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
+      .keepTerm,
       .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left:
       false
     }

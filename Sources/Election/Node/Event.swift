@@ -19,6 +19,10 @@ package enum Event: Hashable, Sendable {
   case vacant(group: String, for: Duration)
   /// Two nodes are master: this one and another.
   case rivalSeen(group: String, node: String)
+  /// A node that is not heard answers pings of the VIPs, so they are not taken over. Several are named where it may be any of them.
+  case heartbeatsBlocked(group: String, node: String)
+  /// It has stopped answering them.
+  case vipUnanswered(group: String, node: String, for: Duration)
   /// A peer named a term that no changes of masters can have led to; it is ignored. Noted once for each incarnation of the
   /// peer.
   case termRefused(group: String, node: String, term: UInt64)

@@ -39,6 +39,8 @@ package enum Input: Hashable, Codable, Sendable {
   case addressesLost(group: WireID, [VirtualAddress])
   /// Another host, which is none of the cluster's, says that it has an address of this group.
   case addressClaimed(group: WireID, AddressClaim)
+  /// Another node has answered a ping of an address of this group.
+  case vipAnswered(group: WireID, VIPAnswer)
   /// What the neighbours know of this group's addresses is outdated, such as a MAC address.
   case neighboursOutdated(group: WireID)
   /// The arbiter outside of the cluster has said something.

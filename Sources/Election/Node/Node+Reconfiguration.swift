@@ -72,6 +72,7 @@ extension Node {
     }
     for group in gone { remove(group, staying, context, &turn.outbox) }
     removed.forget { [present = directory.groups] in present[$0] != nil }
+    turn.outbox.pings.dismiss { [present = directory.groups] in present[$0] == nil }
     census = Census(&groups, on: settings.here)
   }
 

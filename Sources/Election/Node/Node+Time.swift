@@ -30,10 +30,25 @@ extension Node {
         let nonce = generator.nonce()
         send([], to: index, path: path, challenge: nonce, &turn)
       }
+      if case .suspect(let suspicion) = sessions[index].liveness, suspicion.challengesSent == 1 {
+        wakeScouts(of: sessions[index].node, &turn)
+      }
     case .dead(let silence, let challenges):
       let name = directory.members.names[sessions[index].node]
       turn.outbox.journal(.peerDead(node: name, silence: silence, challenges: challenges))
       noteStatus(of: index, since: before, &turn)
     }
+  }
+
+  /// Has a few of the groups that a suspect holds ping their VIPs.
+  private mutating func wakeScouts(of node: Int, _ turn: inout Turn) {
+    guard settings.pingsVIP, settings.isGated else { return }
+    var scouts: [Int] = []
+    for index in groups.indices where groups[index].peers[node].record?.state == .master {
+      guard settings.groups[index].isPingable, settings.groups[index].priorities[settings.here] != nil else { continue }
+      scouts.append(index)
+      if scouts.count == PingBudget.mostScouts { break }
+    }
+    if !scouts.isEmpty { update(scouts, &turn) }
   }
 }

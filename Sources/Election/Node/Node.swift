@@ -56,6 +56,8 @@ package struct Node: Hashable, Codable, Sendable {
   var arbiterStore: ArbiterStore?
   /// What the journal was told last.
   var notedDispute: ArbiterDispute?
+  /// What the groups' pings of their VIPs share.
+  var pings: PingBudget = PingBudget()
   /// Whether the agent is to end.
   var departure = Departure.none
   /// Heartbeats that were authentic and yet not for us, or not fresh.
@@ -160,7 +162,8 @@ package struct Node: Hashable, Codable, Sendable {
     guard !hasLeft else { return [] }
     var turn = Turn(at: now, under: lease)
     turn.outbox.pacer = polling.pacer
-    defer { polling.pacer = turn.outbox.pacer }
+    turn.outbox.pings = pings
+    defer { (polling.pacer, pings) = (turn.outbox.pacer, turn.outbox.pings) }
     noticeLateness(&turn)
     noticeLossOfMandate(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
@@ -212,6 +215,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .leaseLost(let loss): leaseLost(loss, &turn)
     case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, $1, &$2) }
     case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, $1, &$2) }
+    case .vipAnswered(let id, let answer): update(id, &turn) { $0.hear(answer, $1, &$2) }
     case .neighboursOutdated(let id): update(id, &turn) { group, context, _ in group.announceAnew(context) }
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
@@ -253,7 +257,11 @@ package struct Node: Hashable, Codable, Sendable {
   /// What groups are told of this node at one moment.
   package func context(at now: Instant) -> Context {
     var peers = Array(repeating: PeerStatus.none, count: settings.nodes.count)
-    for session in sessions { peers[session.node] = PeerStatus(session) }
+    var suspects: [Int] = []
+    for session in sessions {
+      peers[session.node] = PeerStatus(session)
+      if session.isSuspect { suspects.append(session.node) }
+    }
     return Context(
       now: now,
       members: directory.members,
@@ -278,7 +286,9 @@ package struct Node: Hashable, Codable, Sendable {
       // What others have said of addresses is worked out before anything is taken over.
       drainingUntil: agreement.reviewAt.map { max($0, health.drainingUntil ?? $0) } ?? health.drainingUntil,
       contactUntil: sessions.compactMap(\.contactUntil).max(),
-      ballot: ballot
+      ballot: ballot,
+      pingsVIP: settings.pingsVIP && settings.isGated,
+      suspects: suspects
     )
   }
 

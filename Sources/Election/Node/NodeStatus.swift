@@ -57,6 +57,8 @@ package struct GroupStatus: Sendable {
   package let hindrance: Ineligibility?
   /// Hosts outside the cluster that answer for an address of the group.
   package let claims: [AddressClaim]
+  /// The positions of the nodes of which one serves the VIPs though it is not heard; none while nobody is known to.
+  package let unheardMasters: [Int]
   /// The probes and their verdicts.
   package let health: GroupHealth
   /// How the voters stand; nil where no master needs them.
@@ -107,6 +109,7 @@ extension Group {
       gaps: shortage(context) == nil ? coverage.reasons(settings) : [],
       hindrance: publicState == .backup ? ineligibility(context) : nil,
       claims: claims(at: context.now),
+      unheardMasters: unheardMasters(context),
       health: health,
       votes: votes(context),
       records: peers.indices.map { node in

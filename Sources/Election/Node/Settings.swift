@@ -143,6 +143,8 @@ package struct Settings: Hashable, Codable, Sendable {
   package var here: Int
   /// Whether the kernel closes a gate when the lease runs out.
   package var isGated = true
+  /// Whether a node that hears no master pings the VIPs before it takes them. A file says so unless it says otherwise.
+  package var pingsVIP: Bool = false
   /// How long a node that has just begun, or got its link back, only listens while it has not heard everybody.
   package var startupDelay: Duration = .zero
   /// How long an interface may be without a carrier before that counts.

@@ -26,6 +26,9 @@ extension PeerSession {
     }
   }
 
+  /// Whether the peer is being challenged.
+  var isSuspect: Bool { if case .suspect = liveness { true } else { false } }
+
   /// When the peer was last heard; nil for never in this incarnation of the agent.
   package var lastHeard: Instant? {
     switch liveness {

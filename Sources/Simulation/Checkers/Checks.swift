@@ -21,6 +21,7 @@ struct Checks {
   let terms: TermCheck
   let reasons = ReasonCheck()
   let sickness = SicknessCheck()
+  let blocked = BlockedCheck()
   let authenticity = AuthenticityCheck()
 
   init(hosts: Int) {
@@ -40,6 +41,7 @@ struct Checks {
     answers.willApply(command, world)
     wire.willApply(command, world)
     sickness.disturb(command, world)
+    blocked.willApply(command, world)
   }
 
   /// A host puts something onto the wire.

@@ -20,6 +20,7 @@ final class EventCheck {
       let index = world.plan.position(of: group)
     else { return }
     world.checks.answers.promoted(host, index, because: reason, world)
+    world.checks.blocked.promoted(host, index, world)
     // Whoever is behind with its mail may believe what was true when that was sent: the gate, not the node, knows better.
     let state = world.hosts[host]
     let isPrompt =

@@ -45,11 +45,11 @@ final class HandoverCheck {
 
   func willApply(_ command: Command, _ world: World) {
     switch command {
-    case .cut, .heal, .weather, .link, .calm: networkChangedAt = world.now
+    case .cut, .block, .heal, .weather, .link, .calm: networkChangedAt = world.now
     default: break
     }
     switch command {
-    case .handover, .attack, .upgrade, .cut, .heal, .weather: break
+    case .handover, .attack, .upgrade, .cut, .block, .heal, .weather: break
     default:
       for host in world.hosts.indices where command.host == nil || command.host == host { touchedAt[host] = world.now }
     }

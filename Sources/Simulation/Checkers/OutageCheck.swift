@@ -96,14 +96,16 @@ final class OutageCheck {
     guard report.groups.indices.contains(group) else { return }
     let asking = (world.plan.hasHooks ? Plan.hookTimeout : .zero) + answerTime(world)
     let promise = world.arbiter.hasHolder(of: Plan.groupName(group)) ? Arbiter.longestPromise : .zero
+    // A host that is still there answers the first pings, so one more is waited for.
+    let ping: Duration = world.plan.pingsVIP && command != .powerOff(host) ? Timing.pingTimeout : .zero
     switch command {
     case .powerOff, .pause(_, nil):
-      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise
+      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise + ping
       begin(group, host, command, within: outage, world)
     case .crash where world.hosts[host].guardian?.isStopped == false:
       begin(group, host, command, within: asking, world)
     case .crash:
-      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise
+      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise + ping
       begin(group, host, command, within: outage, world)
     case .stop:
       begin(group, host, command, within: asking * 2, silentFor: answerTime(world), world)

@@ -3,7 +3,7 @@
 cluster: every-key
 node: alpha
 key-file: /etc/baton/key
-heartbeat: { interval: 250ms, port: 7200 }
+heartbeat: { interval: 250ms, port: 7200, ping-vip: false }
 startup-delay: 3s
 carrier-delay: 2s
 safety: quorum

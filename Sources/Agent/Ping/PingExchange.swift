@@ -1,0 +1,147 @@
+// The packets behind one ping of a VIP, without I/O: resolve the VIP, find out whose MAC address answered, and send it an echo.
+//
+// The kernel's neighbour table cannot say which MAC addresses are those of nodes: their heartbeats may never have arrived, or take
+// another link. So the nodes' configured addresses are asked for on the VIP's own link, in two ways, since each fails somewhere:
+// by ARP or neighbour discovery, and by an echo to that MAC address, which a Linux host answers for any address that it has.
+
+import Election
+import LinuxNetwork
+import Vocabulary
+
+/// The pings that are under way, and the MAC addresses that they have shown to be those of nodes.
+struct PingExchange {
+  /// An interface to ask on.
+  struct Port: Hashable {
+    let index: Int32
+    let hardwareAddress: HardwareAddress
+    /// This host's own addresses on it.
+    let addresses: [IPAddress]
+
+    /// The own address that is nearest to another one.
+    func source(for target: IPAddress) -> PingFrame.Station? {
+      addresses.filter { $0.family == target.family }.min { $0.number ^ target.number < $1.number ^ target.number }
+        .map { PingFrame.Station($0, at: hardwareAddress) }
+    }
+  }
+
+  /// One ping of one VIP.
+  struct Question {
+    let group: WireID
+    let address: VirtualAddress
+    let virtualMAC: HardwareAddress?
+    let port: Port
+    let askedAt: Instant
+  }
+
+  /// What is to be done.
+  enum Step: Hashable {
+    case send([UInt8], interface: Int32)
+    case report(WireID, VIPAnswer)
+  }
+
+  private struct Place: Hashable {
+    let interface: Int32
+    let address: IPAddress
+  }
+
+  private struct Neighbour: Hashable {
+    let interface: Int32
+    let hardwareAddress: HardwareAddress
+  }
+
+  /// The names of the other nodes, by their configured addresses.
+  private let peers: [IPAddress: String]
+  /// The questions whose VIP no node has answered for yet, with the unknown MAC addresses that have.
+  private var unresolved: [Place: (question: Question, strangers: [HardwareAddress])] = [:]
+  private var echoes: [UInt64: (question: Question, node: String?)] = [:]
+  private var nodes: [Neighbour: String] = [:]
+  /// When the nodes' addresses were last asked for on each interface.
+  private var inquiries: [Int32: Instant] = [:]
+  private let inquiryToken: UInt64 = .random(in: .min ... .max)
+  private var sweptAt: Instant?
+
+  /// How long an answer is waited for.
+  static let lifetime: Duration = .seconds(1)
+  /// Anybody on the link can make up MAC addresses.
+  private static let mostStrangers: Int = 4
+  private static let mostNodes: Int = 1024
+  private static let inquirySpacing: Duration = .milliseconds(4)
+
+  init(peers: [IPAddress: String]) { self.peers = peers }
+
+  /// Whether any answer is missing.
+  var isWaiting: Bool { !unresolved.isEmpty || !echoes.isEmpty }
+
+  /// Begins a ping; none where this host has no address to send from.
+  mutating func ask(_ question: Question) -> [Step] {
+    sweep(at: question.askedAt)
+    let target: IPAddress = question.address.address
+    guard let source = question.port.source(for: target) else { return [] }
+    unresolved[Place(interface: question.port.index, address: target)] = (question, [])
+    return [.send(PingFrame.resolution(of: target, from: source), interface: question.port.index)]
+  }
+
+  /// Takes a reply that has arrived on an interface.
+  mutating func take(_ reply: PingFrame.Reply, on interface: Int32, at now: Instant) -> [Step] {
+    switch reply {
+    case .resolved(let station) where peers[station.address] != nil: return learn(station, on: interface, at: now)
+    case .resolved(let station): return resolve(station, on: interface, at: now)
+    case .echoed(let station, inquiryToken): return learn(station, on: interface, at: now)
+    case .echoed(let station, let token):
+      guard let (question, node) = echoes[token], question.address.address == station.address else { return [] }
+      echoes[token] = nil
+      return [report(.echoed, question, node)]
+    }
+  }
+
+  private mutating func resolve(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
+    let place: Place = Place(interface: interface, address: station.address)
+    guard let (question, strangers) = unresolved[place], let source = question.port.source(for: station.address)
+    else { return [] }
+    let node: String? = nodes[Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)]
+    guard node != nil || station.hardwareAddress == question.virtualMAC else {
+      guard strangers.count < Self.mostStrangers, !strangers.contains(station.hardwareAddress) else { return [] }
+      unresolved[place] = (question, strangers + [station.hardwareAddress])
+      return inquire(about: station.hardwareAddress, on: question.port, at: now)
+    }
+    unresolved[place] = nil
+    let token: UInt64 = .random(in: .min ... .max)
+    echoes[token] = (question, node)
+    let echo: [UInt8] = PingFrame.echo(to: station, from: source, token: token)
+    return [.send(echo, interface: interface), report(.resolved, question, node)]
+  }
+
+  /// Asks whether a MAC address is that of a node.
+  private mutating func inquire(about stranger: HardwareAddress, on port: Port, at now: Instant) -> [Step] {
+    if let last = inquiries[port.index], now - last < Self.inquirySpacing { return [] }
+    inquiries[port.index] = now
+    return peers.keys.flatMap { (address: IPAddress) -> [Step] in
+      guard let source = port.source(for: address) else { return [] }
+      let echo: [UInt8] = PingFrame.echo(to: .init(address, at: stranger), from: source, token: inquiryToken)
+      return [PingFrame.resolution(of: address, from: source), echo].map { .send($0, interface: port.index) }
+    }
+  }
+
+  /// Takes that a node is at a MAC address, and goes on with the pings that have waited for that.
+  private mutating func learn(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
+    let neighbour: Neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
+    guard let node = peers[station.address], nodes[neighbour] != node else { return [] }
+    if nodes.count >= Self.mostNodes { nodes.removeAll() }
+    nodes[neighbour] = node
+    let waiting: [Place] = unresolved.compactMap { place, entry in
+      place.interface == interface && entry.strangers.contains(station.hardwareAddress) ? place : nil
+    }
+    return waiting.flatMap { resolve(.init($0.address, at: station.hardwareAddress), on: interface, at: now) }
+  }
+
+  private func report(_ kind: VIPAnswer.Kind, _ question: Question, _ node: String?) -> Step {
+    .report(question.group, VIPAnswer(kind, on: question.address.interface, askedAt: question.askedAt, by: node))
+  }
+
+  private mutating func sweep(at now: Instant) {
+    if let sweptAt, now - sweptAt < Self.lifetime { return }
+    sweptAt = now
+    unresolved = unresolved.filter { now - $0.value.question.askedAt < Self.lifetime }
+    echoes = echoes.filter { now - $0.value.question.askedAt < Self.lifetime }
+  }
+}

@@ -1,0 +1,173 @@
+// Pings VIPs for a node. The replies are read on the heartbeat loop, shortly after each packet and before each of the node's
+// timers: no other thread's delay can make a served VIP look silent.
+
+import Election
+import LinuxNetwork
+import NIOCore
+import System
+import Vocabulary
+
+/// Carries out `Effect.pingVIPs`. Used on the heartbeat loop only.
+final class VIPPinger {
+  private let kernel: Kernel
+  private let journal: JournalService
+  /// The interfaces with neighbours, by all their names.
+  private var ports: [String: PingExchange.Port] = [:]
+  /// How many changes of the interfaces have come since their reading began; nil while they are not being read.
+  private var changes: Int?
+  private var session: Session?
+  private var warnedAt: Instant?
+
+  /// What there is while anything is pinged.
+  private struct Session {
+    let socket: PingSocket
+    var exchange: PingExchange
+    var sentAt: Instant
+    var poll: Scheduled<Void>?
+  }
+
+  private static let firstPoll: Duration = .microseconds(250)
+  /// How long the socket stays open after the last packet.
+  private static let linger: Duration = .seconds(2)
+
+  init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
+
+  // MARK: The host
+
+  /// Takes the interfaces as they are at the start.
+  func take(links: [Link], addresses: [InstalledAddress]) { ports = Self.ports(links, addresses) }
+
+  /// Reads the interfaces anew, on the kernel's thread, if these events may have changed them.
+  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+    let matters: Bool = events.contains { event in
+      switch event {
+      case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
+      case .link(let link): link.mark == nil
+      case .linkRemoved, .overflow: true
+      case .routingRemoved: false
+      }
+    }
+    if matters { readPorts(for: driver) }
+  }
+
+  private func readPorts(for driver: NodeDriver) {
+    guard changes == nil else { return changes = 1 }
+    changes = 0
+    let bound = NIOLoopBound((pinger: self, driver: driver), eventLoop: driver.eventLoop)
+    kernel.perform { [kernel] in
+      let ports: [String: PingExchange.Port]? = try? Self.ports(kernel.links(), kernel.addresses())
+      bound.execute { (pinger, _) in pinger.ports = ports ?? pinger.ports }
+      // Not more often than this, however much changes.
+      bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
+        let (pinger, driver) = bound.value
+        let isOutdated: Bool = pinger.changes != 0 || ports == nil
+        pinger.changes = nil
+        if isOutdated { pinger.readPorts(for: driver) }
+      }
+    }
+  }
+
+  private static func ports(_ links: [Link], _ addresses: [InstalledAddress]) -> [String: PingExchange.Port] {
+    let own: [Int32: [InstalledAddress]] = Dictionary(grouping: addresses.filter { !$0.isOurs }, by: \.interfaceIndex)
+    var ports: [String: PingExchange.Port] = [:]
+    for link in links where link.hasNeighbours {
+      guard let hardwareAddress = link.hardwareAddress, let addresses = own[link.index]?.map(\.address) else {
+        continue
+      }
+      for name in link.names {
+        ports[name] = PingExchange.Port(index: link.index, hardwareAddress: hardwareAddress, addresses: addresses)
+      }
+    }
+    return ports
+  }
+
+  /// Forgets the nodes of the former configuration.
+  func configure(_ settings: Settings) { session?.exchange = Self.exchange(settings) }
+
+  private static func exchange(_ settings: Settings) -> PingExchange {
+    var peers: [IPAddress: String] = [:]
+    for node in settings.peers.map({ settings.nodes[$0] }) where !node.isWitness {
+      for address in node.addresses + node.bind { peers[address] = node.name }
+    }
+    return PingExchange(peers: peers)
+  }
+
+  // MARK: Pings
+
+  /// Pings those of the addresses that are on a link with neighbours.
+  func ping(_ addresses: [VirtualAddress], of group: WireID, askedAt: Instant, for driver: NodeDriver) {
+    for address in addresses {
+      guard let port = ports[address.interface], open(for: driver) else { continue }
+      let virtualMAC: HardwareAddress? = driver.settings(of: group)?.virtualMAC?.address(for: address.address.family)
+      let question = PingExchange.Question(
+        group: group,
+        address: address,
+        virtualMAC: virtualMAC,
+        port: port,
+        askedAt: askedAt
+      )
+      _ = perform(session?.exchange.ask(question) ?? [])
+    }
+    poll(in: Self.firstPoll, for: driver)
+  }
+
+  /// Hands the node the answers that have arrived.
+  func drain(into driver: NodeDriver) {
+    guard let replies = session?.socket.read(), !replies.isEmpty else { return }
+    let now: Instant = BootClock.now
+    let answers: [Input] = replies.flatMap {
+      perform(session?.exchange.take($0.reply, on: $0.interface, at: now) ?? [])
+    }
+    if let sentAt = session?.sentAt, sentAt >= now { poll(in: Self.firstPoll, for: driver) }
+    if !answers.isEmpty { driver.handleTogether(answers) }
+  }
+
+  /// Sends the frames; what is left is for the node.
+  private func perform(_ steps: [PingExchange.Step]) -> [Input] {
+    steps.compactMap { (step: PingExchange.Step) -> Input? in
+      switch step {
+      case .report(let group, let answer): return .vipAnswered(group: group, answer)
+      case .send(let frame, let interface):
+        // What cannot be sent is not answered, and that a link is down is reported elsewhere.
+        _ = kernel.transmit(frame, on: interface)
+        session?.sentAt = BootClock.now
+        return nil
+      }
+    }
+  }
+
+  private func open(for driver: NodeDriver) -> Bool {
+    guard session == nil else { return true }
+    let now: Instant = BootClock.now
+    do throws(SystemError) {
+      session = Session(socket: try PingSocket(), exchange: Self.exchange(driver.settings), sentAt: now)
+      return true
+    } catch {
+      if let warnedAt, now - warnedAt < .seconds(60) { return false }
+      warnedAt = now
+      journal.warn("\(error): VIPs cannot be pinged, so blocked heartbeats will cause a split brain")
+      return false
+    }
+  }
+
+  private func poll(in delay: Duration, for driver: NodeDriver) {
+    guard session != nil else { return }
+    session?.poll?.cancel()
+    let bound = NIOLoopBound((pinger: self, driver: driver), eventLoop: driver.eventLoop)
+    session?.poll = driver.eventLoop.scheduleTask(in: .nanoseconds(delay.nanoseconds)) {
+      bound.value.pinger.look(for: bound.value.driver)
+    }
+  }
+
+  /// Reads, and does so again after as long as the last packet is old.
+  private func look(for driver: NodeDriver) {
+    drain(into: driver)
+    guard let (socket, sentAt, isWaiting) = session.map({ ($0.socket, $0.sentAt, $0.exchange.isWaiting) }) else {
+      return
+    }
+    let age: Duration = BootClock.now - sentAt
+    guard age >= Self.linger else { return poll(in: isWaiting ? max(age, Self.firstPoll) : Self.linger, for: driver) }
+    session = nil
+    if !SideThread.start({ socket.close() }) { socket.close() }
+  }
+}

@@ -1,0 +1,72 @@
+// Whose answers to a ping count.
+
+import Election
+import LinuxNetwork
+import Testing
+import Vocabulary
+
+@testable import Agent
+
+@Suite("The packets of a ping")
+struct PingExchangeTests {
+  private static let peer: IPAddress = IPAddress(v4: 0x0a09_0002)
+  private let vip: IPAddress = DriverStage.address.address
+  private let now: Instant = Instant(nanoseconds: 1)
+  private let other: HardwareAddress = HardwareAddress(virtualRouter: 2, .v4)
+  private let virtual: HardwareAddress = HardwareAddress(virtualRouter: 3, .v4)
+
+  private func asked() -> PingExchange {
+    var exchange: PingExchange = PingExchange(peers: [Self.peer: "beta"])
+    let port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [IPAddress(v4: 0x0a00_0001)])
+    let question = PingExchange.Question(
+      group: DriverStage.group,
+      address: DriverStage.address,
+      virtualMAC: virtual,
+      port: port,
+      askedAt: now
+    )
+    let steps: [PingExchange.Step] = exchange.ask(question)
+    #expect(steps.count == 1)
+    return exchange
+  }
+
+  private func answers(in steps: [PingExchange.Step]) -> [VIPAnswer] {
+    steps.compactMap { if case .report(_, let answer) = $0 { answer } else { nil } }
+  }
+
+  /// The token of the first echo request.
+  private func token(in steps: [PingExchange.Step]) throws -> UInt64 {
+    let frames: [[UInt8]] = steps.compactMap { if case .send(let frame, _) = $0 { frame } else { nil } }
+    return try #require(frames.first { $0[13] == 0 }).suffix(8).reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  @Test(arguments: [true, false])
+  func `a MAC address counts once it has answered for a node's address`(byEcho: Bool) throws {
+    var exchange: PingExchange = asked()
+    let inquiry: [PingExchange.Step] = exchange.take(.resolved(.init(vip, at: other)), on: 2, at: now)
+    #expect(answers(in: inquiry).isEmpty)
+    let node: PingFrame.Station = PingFrame.Station(Self.peer, at: other)
+    let proof: PingFrame.Reply = byEcho ? .echoed(node, token: try token(in: inquiry)) : .resolved(node)
+    let echo: [PingExchange.Step] = exchange.take(proof, on: 2, at: now)
+    #expect(answers(in: echo) == [VIPAnswer(.resolved, on: "eth0", askedAt: now, by: "beta")])
+    let last = exchange.take(.echoed(.init(vip, at: other), token: try token(in: echo)), on: 2, at: now)
+    #expect(answers(in: last) == [VIPAnswer(.echoed, on: "eth0", askedAt: now, by: "beta")])
+  }
+
+  @Test func `a foreign host does not count, though a node is on the link`() {
+    var exchange: PingExchange = asked()
+    var steps: [PingExchange.Step] = exchange.take(.resolved(.init(vip, at: other)), on: 2, at: now)
+    steps += exchange.take(.resolved(.init(Self.peer, at: HardwareAddress(virtualRouter: 9, .v4))), on: 2, at: now)
+    #expect(answers(in: steps).isEmpty)
+  }
+
+  @Test func `the virtual MAC address counts, with the right token and once`() throws {
+    var exchange: PingExchange = asked()
+    let station: PingFrame.Station = PingFrame.Station(vip, at: virtual)
+    let right: UInt64 = try token(in: exchange.take(.resolved(station), on: 2, at: now))
+    let counts: [Int] = [right &+ 1, right, right].map {
+      exchange.take(.echoed(station, token: $0), on: 2, at: now).count
+    }
+    #expect(counts == [0, 1, 0])
+  }
+}
