@@ -20,6 +20,8 @@ package struct LeaseReport: Codable, Hashable, Sendable {
   package var gate: Gate
   /// Why there is none that was wanted.
   @Nullable package var gateProblem: String?
+  /// Why the lease is renewed by transactions of nf_tables, and not by packets.
+  @Nullable package var renewalProblem: String?
   /// How long the kernel keeps an address that nobody refreshes.
   package var addressLifetimeSeconds: Int
   /// The process that watches the agent; nil when there is none at the moment.
@@ -33,6 +35,7 @@ package struct LeaseReport: Codable, Hashable, Sendable {
     remainingMilliseconds: Double?,
     gate: Gate,
     gateProblem: String?,
+    renewalProblem: String? = nil,
     addressLifetimeSeconds: Int,
     guardian: Int?,
     agent: Int,
@@ -41,6 +44,7 @@ package struct LeaseReport: Codable, Hashable, Sendable {
     self.remainingMilliseconds = remainingMilliseconds
     self.gate = gate
     self.gateProblem = gateProblem
+    self.renewalProblem = renewalProblem
     self.addressLifetimeSeconds = addressLifetimeSeconds
     self.guardian = guardian
     self.agent = agent

@@ -12,6 +12,8 @@ package struct GuardedAddresses: Hashable, Sendable {
   package let elected: Set<VirtualAddress>
   /// Those of them that have a virtual MAC address; nil when none has.
   package var virtual: Virtual?
+  /// The timeouts with which packets can renew the lease; nil for a gate that only transactions renew.
+  package var timeouts: RenewalTimeouts?
   /// All, to look one up among thousands.
   private let known: Set<VirtualAddress>
   /// How many there are of each kind.
@@ -64,6 +66,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   func only(_ some: [VirtualAddress]) -> GuardedAddresses {
     var part = GuardedAddresses(some, elected: Set(some.filter(elected.contains)))
     let isKept = part.known.contains
+    part.timeouts = timeouts
     part.direct = direct.filter(isKept)
     part.virtual = virtual.map { Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup) }
     return part
@@ -95,9 +98,13 @@ package struct GuardedAddresses: Hashable, Sendable {
     case .elected, .electedLink: elected.isEmpty ? [] : held.filter(elected.contains)
     case .direct: direct
     case .virtual: virtual?.addresses ?? []
-    case .lease, .mandate: []
+    case .lease, .mandate, .ticket: []
     }
   }
+
+  /// The tables whose lease decides anything. Many hosts without IPv6 addresses have it disabled on `lo`, where no packet could
+  /// renew that table.
+  var tablesInUse: [LeaseGateTable] { counts.v6 > 0 || virtual != nil ? [.ip, .ip6, .arp] : [.ip, .arp] }
 
   /// The sets of held addresses that are ever used: each costs every packet a look.
   func openings(_ sets: LeaseGateSet...) -> [LeaseGateSet] {

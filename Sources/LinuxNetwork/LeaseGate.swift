@@ -1,7 +1,7 @@
 // The first layer of the lease: the kernel lets the virtual addresses be answered for only as long as somebody keeps
 // saying so. When the agent dies, hangs or is late, nobody says so, and the gate closes by itself, to the kernel's tick,
 // with no process needed. (The tables are described in LeaseGateTable.swift, the transactions in LeaseGateChanges.swift.
-// LeaseGateSetup.swift puts them up.)
+// LeaseGateSetup.swift puts them up. RenewalSender.swift renews the lease without a transaction.)
 //
 // There is one lease for all addresses, and a list of those that are held, that is, open while the lease lives. So to
 // renew costs the same however many they are. And the lease is a chain: each renewal stands on the one before, and fails
@@ -25,7 +25,7 @@ import Synchronization
 
 /// Decides in the kernel, by tables of nf_tables, whether this host answers for its virtual addresses.
 ///
-/// Every call is one transaction, all or nothing (`end` is one for each table), carried out when it returns. None waits for
+/// Every call but `renewByPackets` is one transaction, all or nothing (`end` is one for each table), carried out when it returns. None waits for
 /// anything but the kernel's own work on it; a call that comes while another runs waits for that. The gate stays as it is,
 /// and closes in time, when this value or its process goes away.
 ///
@@ -33,10 +33,15 @@ import Synchronization
 package final class LeaseGate: Sendable {
   let changes: LeaseGateChanges
   let state: Mutex<State>
+  /// Whether there is a socket for `renewByPackets`.
+  package let sendsPackets: Bool
+  /// Why there is none that was wanted.
+  package let packetProblem: Errno?
 
   /// The socket, and what is known of the tables.
   struct State: ~Copyable, Sendable {
     var socket: NetfilterSocket
+    var sender: RenewalSender?
     /// The last renewals of lease and mandate: the next one differs in its time alone.
     var renewals: [LeaseGateSet: NetfilterBatch] = [:]
     /// What is guarded, as far as this value knows.
@@ -56,16 +61,27 @@ package final class LeaseGate: Sendable {
 
   /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
   ///
-  /// - Parameter name: The name of the gate's tables, one each of the families `ip`, `ip6` and `arp`.
+  /// - Parameters:
+  ///   - name: The name of the gate's tables, one each of the families `ip`, `ip6` and `arp`.
+  ///   - sendingPackets: Whether `renewByPackets` will be used. Its socket takes the kernel milliseconds to close.
   /// - Throws: `LeaseGateError.unavailable`.
-  package init(name: String = "baton") throws(LeaseGateError) {
+  package init(name: String = "baton", sendingPackets: Bool = false) throws(LeaseGateError) {
     changes = LeaseGateChanges(name: name)
+    var sender: RenewalSender?
+    var problem: Errno?
+    do throws(Errno) {
+      if sendingPackets { sender = try RenewalSender(LeaseGateChanges(name: name)) }
+    } catch {
+      problem = error
+    }
+    sendsPackets = sender != nil
+    packetProblem = problem
     do throws(NetfilterRefusal) {
       var socket = try NetfilterSocket()
       // The kernel's answer shows that it knows nf_tables and that this process may use it.
       var question = NetfilterBatch.question(NFT_MSG_GETGEN, flags: NLM_F_ACK)
       _ = try socket.ask(&question) { _ in nil as Never? }
-      state = Mutex(State(socket: socket))
+      state = Mutex(State(socket: socket, sender: sender))
     } catch {
       throw .unavailable(error.first.cause)
     }
@@ -116,6 +132,29 @@ extension LeaseGate {
   /// - Throws: As `renew`, but for the mandate.
   package func renewMandate(for time: Duration) throws(LeaseGateError) { try renew(.mandate, for: time) }
 
+  /// Lets the lease or the mandate live for this time at most, without a transaction, if that can be done. After anything but
+  /// `renewed` no packet can change the gate any more, and the caller goes on with `renew` or `renewMandate`.
+  ///
+  /// - Throws: `notInstalled`, `refused`.
+  package func renewByPackets(isMandate: Bool, within time: Duration) throws(LeaseGateError) -> PacketRenewal {
+    do throws(NetfilterRefusal) {
+      return try state.withLock { state throws(NetfilterRefusal) -> PacketRenewal in
+        guard let sender = state.sender else { return .notSent }
+        let outcome: PacketRenewal = sender.renew(isMandate ? .mandate : .lease, within: time, &state.socket)
+        // The counters come with the generation, which saves the question.
+        let known: UInt32? = state.generation
+        state.isConfirmed = outcome == .renewed && known.map { UInt16(truncatingIfNeeded: $0) } == sender.generation
+        guard sender.needsTicket else { return outcome }
+        state.generation = nil
+        try sender.replaceTicket(&state.socket)
+        state.generation = known.map { $0 &+ 1 }
+        return outcome
+      }
+    } catch {
+      throw LeaseGateError(error, .renew)
+    }
+  }
+
   private func renew(_ set: LeaseGateSet, for time: Duration) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .renew)
     let refusal = state.withLock { state -> NetfilterRefusal? in
@@ -130,6 +169,7 @@ extension LeaseGate {
         do throws(NetfilterRefusal) {
           try state.socket.commit(&batch)
           (state.generation, state.isConfirmed) = (known.map { $0 &+ 1 }, known != nil)
+          state.sender?.noteRenewal(of: set, for: .milliseconds(milliseconds))
           return nil
         } catch {
           // Then once more, for any generation.
@@ -208,7 +248,7 @@ extension LeaseGate {
 
   private func remainingTime(of set: LeaseGateSet) throws(LeaseGateError) -> Duration? {
     var shortest: Duration?
-    for table in LeaseGateTable.allCases {
+    for table in addresses.tablesInUse {
       guard let remaining = try list(set, in: table).first?.remaining else { return nil }
       shortest = min(shortest ?? remaining, remaining)
     }
@@ -243,6 +283,7 @@ extension LeaseGate {
   ) throws(LeaseGateError) {
     do throws(NetfilterRefusal) {
       try state.withLock { state throws(NetfilterRefusal) in
+        state.sender?.noteChange()
         try state.socket.commit(&batch)
         (state.generation, state.isConfirmed) = (isCounted ? state.generation.map { $0 &+ 1 } : nil, false)
       }

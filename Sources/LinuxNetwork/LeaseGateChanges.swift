@@ -34,6 +34,7 @@ struct LeaseGateChanges {
           create(set, size: nil, number: UInt32(number), in: table, &batch)
           if let time { add(set, table, time, &batch) }
         }
+        if addresses.timeouts != nil { prepareForPackets(table, &batch) }
         fill(table, addresses, first, holding, &batch)
       }
     }
@@ -155,6 +156,24 @@ struct LeaseGateChanges {
     }
   }
 
+  /// Lets only packets with this mark renew anything.
+  func replaceTicket(by ticket: UInt32) -> NetfilterBatch {
+    let key: [UInt8] = withUnsafeBytes(of: ticket) { Array($0) }
+    return .transaction { batch in
+      for table in LeaseGateTable.allCases {
+        clear(.ticket, in: table, &batch)
+        change([key], of: .ticket, in: table, NFT_MSG_NEWSETELEM, &batch)
+      }
+    }
+  }
+
+  /// Asks how many packets have renewed something in each of these tables.
+  func readCounters(of tables: [LeaseGateTable]) -> NetfilterBatch {
+    var batch: NetfilterBatch = NetfilterBatch()
+    for table in tables { batch.add(NFT_MSG_GETOBJ, family: table.family) { putCounter(into: &$0) } }
+    return batch
+  }
+
   /// Asks for the tables of everybody.
   static func listTables() -> NetfilterBatch { .question(NFT_MSG_GETTABLE, flags: NLM_F_DUMP) }
 
@@ -192,13 +211,29 @@ extension LeaseGateChanges {
     batch.add(NFT_MSG_NEWCHAIN, family: table.family, flags: NLM_F_CREATE) { message in
       message.put(NFTA_CHAIN_TABLE, name)
       message.put(NFTA_CHAIN_NAME, chain.name)
+      guard let hook = chain.hook else { return }
       message.nest(NFTA_CHAIN_HOOK) { message in
-        message.put(NFTA_HOOK_HOOKNUM, chain.hook)
+        message.put(NFTA_HOOK_HOOKNUM, hook)
         message.put(NFTA_HOOK_PRIORITY, LeaseGateChain.priority)
       }
       message.put(NFTA_CHAIN_POLICY, UInt32(NF_ACCEPT))
       message.put(NFTA_CHAIN_TYPE, "filter")
     }
+  }
+
+  /// Creates the set for the ticket, empty, and the counter.
+  private func prepareForPackets(_ table: LeaseGateTable, _ batch: inout NetfilterBatch) {
+    create(.ticket, size: 4, number: UInt32(table.addressSets.count + 2), in: table, &batch)
+    batch.add(NFT_MSG_NEWOBJ, family: table.family, flags: NLM_F_CREATE) { message in
+      putCounter(into: &message)
+      message.nest(NFTA_OBJ_DATA) { $0.put(NFTA_COUNTER_PACKETS, UInt64(0)) }
+    }
+  }
+
+  private func putCounter(into message: inout NetfilterMessage) {
+    message.put(NFTA_OBJ_TABLE, name)
+    message.put(NFTA_OBJ_NAME, RenewalPacket.counter)
+    message.put(NFTA_OBJ_TYPE, UInt32(NFT_OBJECT_COUNTER))
   }
 
   /// Gives a table its sets of addresses, and its chains the rules.
@@ -252,7 +287,7 @@ extension LeaseGateChanges {
     batch.add(NFT_MSG_NEWSET, family: table.family, flags: NLM_F_CREATE) { message in
       message.put(NFTA_SET_TABLE, name)
       message.put(NFTA_SET_NAME, set.rawValue)
-      message.put(NFTA_SET_FLAGS, size == nil ? NFT_SET_TIMEOUT.rawValue : 0)
+      message.put(NFTA_SET_FLAGS, size == nil ? NFT_SET_TIMEOUT.rawValue | NFT_SET_EVAL.rawValue : 0)
       message.put(NFTA_SET_KEY_TYPE, key.type)
       message.put(NFTA_SET_KEY_LEN, key.length)
       message.put(NFTA_SET_ID, number)
@@ -264,14 +299,19 @@ extension LeaseGateChanges {
 // MARK: - Elements
 
 extension LeaseGateChanges {
-  /// Fails when the lease, or the mandate, does not live.
+  /// Fails when the lease, or the mandate, does not live. The other two tables vouch for that of IPv6, which packets renew only
+  /// where it is in use.
   private func renew(
     _ set: LeaseGateSet,
     _ table: LeaseGateTable,
     _ milliseconds: UInt64,
     _ batch: inout NetfilterBatch
   ) {
-    change([table.packetProtocol], of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+    if table == .ip6 {
+      clear(set, in: table, &batch)
+    } else {
+      change([table.packetProtocol], of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+    }
     add(set, table, milliseconds, &batch)
   }
 

@@ -123,6 +123,7 @@ extension LeaseGate {
     backlog: ArraySlice<VirtualAddress>
   ) {
     state.withLock { ($0.addresses, $0.room, $0.backlog) = (addresses, room ?? addresses.counts.room, Array(backlog)) }
+    state.withLock { $0.sender?.follow(addresses) }
     noteMarks()
   }
 }

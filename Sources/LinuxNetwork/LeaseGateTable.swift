@@ -50,6 +50,8 @@
 //         iifgroup 7112 icmpv6 type nd-router-advert drop
 //         arp operation reply arp saddr ip @virtual oifgroup != 7112 drop
 //
+// RenewalPacket.swift has the rules by which a packet renews the lease.
+//
 // Traffic over the loopback interface passes: a host's talk to itself makes nobody else believe anything. Packet
 // sockets pass too, they lie below these hooks: what Baton announces itself is for the agent to withhold.
 
@@ -102,7 +104,11 @@ enum LeaseGateTable: CaseIterable {
 
   /// Those that it has around some addresses.
   func chains(around addresses: GuardedAddresses) -> [LeaseGateChain] {
-    self == .ip && addresses.virtual != nil ? [.arriving, .leaving] : chains
+    let usual: [LeaseGateChain] = self == .ip && addresses.virtual != nil ? [.arriving, .leaving] : chains
+    guard addresses.timeouts != nil else { return usual }
+    // A chain must be there before a rule leads to it.
+    let renewing: [LeaseGateChain] = self == .arp ? [.renewing, .arriving] : [.renewing]
+    return renewing + usual
   }
 
   /// What stands in a set of this table for these addresses, each once.
@@ -140,6 +146,8 @@ enum LeaseGateSet: String {
   /// The lease and the mandate: one timed element each, or none.
   case lease
   case mandate
+  /// The mark that a packet needs to renew them.
+  case ticket
 
   /// Whether its elements are addresses that are open.
   var isHeld: Bool { self == .held || self == .heldLink || isElected }
@@ -151,11 +159,12 @@ enum LeaseGateSet: String {
   /// The type of the set's keys in a table, in nft's numbering of types, which the kernel only keeps, and their length in
   /// bytes.
   func key(in table: LeaseGateTable) -> (type: UInt32, length: UInt32) {
-    // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, ifname 41; a concatenation has six bits for each.
+    // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, mark 19, ifname 41; a concatenation has six bits for each.
     switch self {
     case .guarded, .held, .elected, .direct, .virtual: table == .ip6 ? (8, 16) : (7, 4)
     case .guardedLink, .heldLink, .electedLink: (41 << 6 | 8, 32)
     case .lease, .mandate: (10, 2)
+    case .ticket: (19, 4)
     }
   }
 
@@ -169,7 +178,7 @@ enum LeaseGateSet: String {
       // IFNAMSIZ with its closing zero.
       let name = Array(virtual.interface.utf8.prefix(15))
       return name + repeatElement(0, count: 16 - name.count) + virtual.address.bytes
-    case .lease, .mandate: return nil
+    case .lease, .mandate, .ticket: return nil
     }
   }
 }
@@ -179,12 +188,15 @@ enum LeaseGateChain {
   case arriving
   case leaving
   case resolving
+  case renewing
 
-  var name: String { self == .arriving ? "arriving" : "leaving" }
+  var name: String { self == .arriving ? "arriving" : self == .renewing ? "renewing" : "leaving" }
 
-  /// The number of the hook in the table's family.
-  var hook: UInt32 {
+  /// The number of the hook in the table's family; nil for a chain that rules lead to.
+  var hook: UInt32? {
     switch self {
+    case .renewing: nil
+    // NF_ARP_IN has the same number.
     case .arriving: UInt32(NF_INET_PRE_ROUTING.rawValue)
     case .leaving: UInt32(NF_INET_LOCAL_OUT.rawValue)
     // NF_ARP_OUT, whose header clashes with others.
@@ -197,11 +209,18 @@ enum LeaseGateChain {
 
   func rules(in table: LeaseGateTable, around addresses: GuardedAddresses) -> [[NetfilterExpression]] {
     switch self {
+    case .renewing: return RenewalPacket.rules(in: table, around: addresses)
+    case .arriving where table == .arp: return [RenewalPacket.entrance(to: table)]
     case .arriving:
       let direct = [Self.address(table, at: table == .ip ? 16 : 24), .lookup(.direct, isMember: true)]
       let offset: UInt32 = table == .ip ? 16 : 24
       let silent = table == .ip6 ? addresses.virtual.map { Self.withoutRouters($0.interfaceGroup) } : nil
-      return [silent].compactMap(\.self) + Self.passing(table, addresses, at: offset, interface: NFT_META_IIFNAME) + [
+      var passing: [[NetfilterExpression]] = Self.passing(table, addresses, at: offset, interface: NFT_META_IIFNAME)
+      if addresses.timeouts != nil {
+        // Behind what is open, so that the traffic of the virtual addresses does not pay for it.
+        passing.insert(RenewalPacket.entrance(to: table), at: addresses.openings(.held, .elected).count)
+      }
+      return [silent].compactMap(\.self) + passing + [
         .meta(NFT_META_IIF, NFT_CMP_EQ, Self.loopbackIndex) + [.accept],
         direct + [.destinationKind(onArrival: true), .compare(NFT_CMP_NEQ, Self.localKind), .accept],
         direct + .meta(NFT_META_IFTYPE, NFT_CMP_NEQ, UInt16(ARPHRD_ETHER)) + [.accept],
@@ -303,7 +322,7 @@ enum LeaseGateChain {
     [0xfe, 0x80] + [UInt8](repeating: 0, count: 14), [0xff, 0xc0] + [UInt8](repeating: 0, count: 14)
   )
   /// The loopback interface has this index in every network namespace (LOOPBACK_IFINDEX).
-  private static let loopbackIndex: UInt32 = 1
+  static let loopbackIndex: UInt32 = 1
   /// RFC 4861, section 4.2.
   private static let routerAdvertisement: UInt8 = 134
   /// RFC 4861, section 4.4.

@@ -20,6 +20,12 @@ enum NetfilterExpression {
   case compare(nft_cmp_ops, [UInt8])
   /// Goes on when what was loaded is in the set, or is not.
   case lookup(String, isMember: Bool)
+  /// Gives the element that was loaded this timeout from now, and adds it if it is not there.
+  case update(String, milliseconds: UInt64)
+  /// Counts the packets in a counter of the table, which can be read by its name.
+  case namedCounter(String)
+  /// Goes on in another chain of the table, and does not come back.
+  case goTo(String)
   /// Counts the packets that come this far.
   case counter
   /// Lets the packet go on to the next chain, of somebody else.
@@ -46,7 +52,9 @@ enum NetfilterExpression {
     case .compare: "cmp"
     case .lookup: "lookup"
     case .counter: "counter"
-    case .accept, .drop: "immediate"
+    case .update: "dynset"
+    case .namedCounter: "objref"
+    case .accept, .drop, .goTo: "immediate"
     }
   }
 
@@ -78,16 +86,28 @@ enum NetfilterExpression {
       message.put(NFTA_LOOKUP_SET, set)
       message.put(NFTA_LOOKUP_SREG, NFT_REG_1.rawValue)
       if !isMember { message.put(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
+    case .update(let set, let milliseconds):
+      message.put(NFTA_DYNSET_SET_NAME, set)
+      message.put(NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE.rawValue)
+      message.put(NFTA_DYNSET_SREG_KEY, NFT_REG_1.rawValue)
+      message.put(NFTA_DYNSET_TIMEOUT, milliseconds)
+    case .namedCounter(let name):
+      message.put(NFTA_OBJREF_IMM_TYPE, UInt32(NFT_OBJECT_COUNTER))
+      message.put(NFTA_OBJREF_IMM_NAME, name)
+    case .goTo(let chain): Self.put(verdict: NFT_GOTO.rawValue, chain: chain, into: &message)
     case .counter: break
     case .accept: Self.put(verdict: NF_ACCEPT, into: &message)
     case .drop: Self.put(verdict: NF_DROP, into: &message)
     }
   }
 
-  private static func put(verdict: Int32, into message: inout NetfilterMessage) {
+  private static func put(verdict: Int32, chain: String? = nil, into message: inout NetfilterMessage) {
     message.put(NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT.rawValue)
     message.nest(NFTA_IMMEDIATE_DATA) { message in
-      message.nest(NFTA_DATA_VERDICT) { $0.put(NFTA_VERDICT_CODE, UInt32(verdict)) }
+      message.nest(NFTA_DATA_VERDICT) { message in
+        message.put(NFTA_VERDICT_CODE, verdict)
+        if let chain { message.put(NFTA_VERDICT_CHAIN, chain) }
+      }
     }
   }
 }

@@ -107,6 +107,21 @@ struct NetfilterSocket: ~Copyable, Sendable {
     return nil
   }
 
+  /// Sends questions that have one answer each, or one error, and hands those over in order. Unlike a list, these are not
+  /// disturbed by another program's transaction.
+  mutating func askEach(_ questions: inout NetfilterBatch, count: Int, _ read: (NetlinkMessage) -> Void) {
+    sequence &+= 1
+    questions.setSequence(sequence)
+    guard (try? send(questions.bytes)) != nil else { return }
+    var missing: Int = count
+    while missing > 0, case .success(let size) = receiveNetlink(socket.number, into: &buffer) {
+      for message in NetlinkMessage.all(in: buffer[..<(size ?? 0)]) where message.sequence == sequence {
+        read(message)
+        missing -= 1
+      }
+    }
+  }
+
   private func send(_ bytes: [UInt8]) throws(NetfilterRefusal) {
     while Glibc.send(socket.number, bytes, bytes.count, 0) < 0 {
       guard errno == EINTR else { throw NetfilterRefusal(.current) }

@@ -2,7 +2,8 @@
 // is a chain: what has run out cannot be renewed, only begun anew, with nothing open.
 //
 // The kernel counts in ticks, from the last tick that it has seen and in whole ones: a lease ends up to two ticks early
-// and never late. It does not count while the host sleeps.
+// and never late. It does not count while the host sleeps. A packet renews it with the longest of the gate's timeouts that fits, and
+// a transaction where none does.
 
 import Vocabulary
 import Election
@@ -28,11 +29,14 @@ struct Gate {
   func nextEnd(after now: Int64) -> Int64? { [ends, mandateEnds].compactMap { $0 }.filter { $0 > now }.min() }
 
   /// The moment of the world's time at which the kernel ends a lease that is to end then.
-  private static func end(_ until: Instant, _ clock: Clock, at now: Int64) -> Int64? {
+  private static func end(_ until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil)
+    -> Int64?
+  {
     let tick = Timing.kernelTick.nanoseconds
     let time = clock.time(at: now)
     // One tick more than the agent reckons with, since two may be lost.
-    let span = (until - time).nanoseconds + tick
+    let asked: Duration = until - time + Timing.kernelTick
+    let span: Int64 = (timeouts?.longest(within: asked)?.timeout ?? asked).nanoseconds
     guard span > 0 else { return nil }
     return clock.moment(of: Instant(nanoseconds: time.nanoseconds / tick * tick + span / tick * tick))
   }
@@ -44,8 +48,8 @@ struct Gate {
   }
 
   /// Whether the lease was still alive, and is for longer now.
-  mutating func renew(until: Instant, _ clock: Clock, at now: Int64) -> Bool {
-    guard isAlive(at: now), let end = Self.end(until, clock, at: now) else { return false }
+  mutating func renew(until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil) -> Bool {
+    guard isAlive(at: now), let end = Self.end(until, clock, at: now, by: timeouts) else { return false }
     ends = end
     return true
   }
@@ -56,8 +60,11 @@ struct Gate {
   }
 
   /// Whether the mandate was still alive, and is for longer now.
-  mutating func renewMandate(until: Instant, _ clock: Clock, at now: Int64) -> Bool {
-    guard let mandateEnds, now < mandateEnds, let end = Self.end(until, clock, at: now) else { return false }
+  mutating func renewMandate(until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil) -> Bool
+  {
+    guard let mandateEnds, now < mandateEnds, let end = Self.end(until, clock, at: now, by: timeouts) else {
+      return false
+    }
     self.mandateEnds = end
     return true
   }

@@ -65,11 +65,16 @@ extension World {
     case .beginLease(let until):
       return changeGate(host, until) { gate, until, clock, now in gate.begin(until: until, clock, at: now) }
     case .renewLease(let until):
-      return changeGate(host, until) { gate, until, clock, now in gate.renew(until: until, clock, at: now) }
+      let timeouts: RenewalTimeouts? = renewalTimeouts(of: host)
+      return changeGate(host, until) { gate, until, clock, now in gate.renew(until: until, clock, at: now, by: timeouts)
+      }
     case .beginMandate(let until):
       return changeMandate(host, until) { gate, until, clock, now in gate.beginMandate(until: until, clock, at: now) }
     case .renewMandate(let until):
-      return changeMandate(host, until) { gate, until, clock, now in gate.renewMandate(until: until, clock, at: now) }
+      let timeouts: RenewalTimeouts? = renewalTimeouts(of: host)
+      return changeMandate(host, until) { gate, until, clock, now in
+        gate.renewMandate(until: until, clock, at: now, by: timeouts)
+      }
     case .openGate(let addresses, let until):
       let loss = changeGate(host, until) { gate, until, clock, now in
         guard gate.renew(until: until, clock, at: now) else { return false }
@@ -196,6 +201,11 @@ extension World {
     (agent.gateChange, agent.gateSpan) = (change, span)
     stall(host, for: hosts[host].luck.span(.zero...hosts[host].kernel.gateDelay))
     return true
+  }
+
+  private func renewalTimeouts(of host: Int) -> RenewalTimeouts? {
+    guard let interval = hosts[host].agent?.node.settings.interval else { return nil }
+    return RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: Timing.kernelTick)
   }
 
   private func changeMandate(

@@ -58,6 +58,7 @@ private func leaseLine(_ lease: LeaseReport, _ canvas: Canvas) -> String {
   case .off: parts.append(canvas.paint("gate: off", .warning))
   case .unavailable: parts.append(canvas.paint("no gate: \(lease.gateProblem ?? "unavailable")", .bad))
   }
+  if let cause = lease.renewalProblem { parts.append(canvas.paint("renewed by transactions: \(cause)", .warning)) }
   parts.append(
     lease.guardian.map { canvas.paint("guardian alive (pid \($0))", .faint) } ?? canvas.paint("no guardian", .bad)
   )

@@ -74,6 +74,7 @@ extension Settings {
     if !virtual.isEmpty {
       addresses.virtual = .init(addresses: virtual, interfaceGroup: LeaseGate.interfaceGroup(of: gateName))
     }
+    addresses.timeouts = RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: LeaseGate.tick)
     return addresses
   }
 }

@@ -30,6 +30,7 @@ final class HostLease {
   }
 
   let state: Gate
+  let renewer: LeaseRenewer
   private let gate: LeaseGate?
   private var others: OtherGates?
   private let journal: JournalService
@@ -57,17 +58,20 @@ final class HostLease {
     _ settings: Settings,
     _ journal: JournalService,
     timePerAddress: Duration = .microseconds(50),
-    open: ((String) throws(LeaseGateError) -> LeaseGate) = { name throws(LeaseGateError) in try LeaseGate(name: name) }
+    open: ((String) throws(LeaseGateError) -> LeaseGate) = { name throws(LeaseGateError) in
+      try LeaseGate(name: name, sendingPackets: true)
+    }
   ) {
     (self.journal, self.timePerAddress) = (journal, timePerAddress)
+    let renewer: LeaseRenewer = LeaseRenewer(journal)
+    self.renewer = renewer
     guard settings.isGated else {
       (state, gate) = (.off, nil)
       return
     }
-    let addresses = settings.guardedAddresses
     do throws(LeaseGateError) {
       let gate = try open(settings.gateName)
-      try gate.install(addresses)
+      let addresses: GuardedAddresses = try renewer.install(gate, around: settings.guardedAddresses)
       (state, self.gate, configured) = (.on, gate, addresses)
       others = OtherGates(gate)
     } catch {
@@ -86,7 +90,9 @@ final class HostLease {
 
   /// Renews the lease; nil when it was still alive.
   func renew(until: Instant) -> LeaseLoss? {
-    attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.renew(for: time) }
+    attempt(until: until) { (gate, time) throws(LeaseGateError) in
+      try renewer.renew(gate, isMandate: false, for: time)
+    }
   }
 
   /// Begins a mandate: what is open and needs one stays open for as long. Nil when that was done in time.
@@ -99,7 +105,9 @@ final class HostLease {
 
   /// Renews the mandate; nil when it was still alive.
   func renewMandate(until: Instant) -> LeaseLoss? {
-    attemptMandate(until: until) { (gate, time) throws(LeaseGateError) in try gate.renewMandate(for: time) }
+    attemptMandate(until: until) { (gate, time) throws(LeaseGateError) in
+      try renewer.renew(gate, isMandate: true, for: time)
+    }
   }
 
   /// Opens the gate; nil when the lease was still alive.
@@ -134,7 +142,9 @@ final class HostLease {
   ///
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func reconfigure(_ addresses: GuardedAddresses, until: Instant?) -> LeaseLoss? {
+    let hasTimeouts: Bool = configured.timeouts != nil
     configured = addresses
+    if !hasTimeouts { configured.timeouts = nil }
     others = gate.map(OtherGates.init)
     return guardAnew(until: until)
   }

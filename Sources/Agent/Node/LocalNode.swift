@@ -98,6 +98,7 @@ final class LocalNode: DrivenNode {
       routerWarnings: host.routers.warnings,
       isRealtime: isRealtime,
       gate: host.lease.state,
+      renewalProblem: host.lease.renewer.problem,
       guardian: host.guardian.isAlive ? host.guardian.pid : nil,
       measurements: Measurements(
         lateness: driver.lateness,

@@ -26,6 +26,8 @@ struct Snapshot: Sendable {
   var routerWarnings: [WireID: [String]] = [:]
   let isRealtime: Bool
   let gate: HostLease.Gate
+  /// Why the lease is renewed by transactions.
+  var renewalProblem: String?
   /// The process that watches this one; nil while there is none.
   let guardian: pid_t?
   var measurements = Measurements()
@@ -70,6 +72,7 @@ struct Snapshot: Sendable {
       remainingMilliseconds: node.leaseEnds.map(milliseconds),
       gate: LeaseReport.Gate(gate),
       gateProblem: gate.problem,
+      renewalProblem: renewalProblem,
       addressLifetimeSeconds: Int(settings.addressLifetime.valid.components.seconds),
       guardian: guardian.map(Int.init),
       agent: Int(getpid()),

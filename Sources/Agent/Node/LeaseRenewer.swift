@@ -1,0 +1,76 @@
+// A renewal is a few packets on `lo` where that works, and a transaction of nf_tables where it does not. Transactions are as
+// safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads its rules.
+
+import LinuxNetwork
+import System
+import Vocabulary
+
+/// Chooses how each renewal reaches the kernel, and reports when packets do not work. Used on the heartbeat loop only.
+final class LeaseRenewer {
+  /// Why every renewal is a transaction; nil while packets work.
+  private(set) var problem: String?
+  private let journal: JournalService
+  private var misses: Int = 0
+  private var nextAttempt: Instant = Instant(nanoseconds: .min)
+
+  /// A busy kernel may put off a packet now and then. So many in a row are a fault.
+  private static let mostMisses: Int = 3
+  /// How long no packets are tried after a fault: each miss costs a second transaction.
+  private static let pause: Duration = .seconds(10)
+
+  init(_ journal: JournalService) {
+    self.journal = journal
+  }
+
+  /// Puts the gate up, without the rules for packets where they cannot be used.
+  ///
+  /// - Returns: What it was put up with.
+  /// - Throws: As `LeaseGate.install`.
+  func install(_ gate: LeaseGate, around addresses: GuardedAddresses) throws(LeaseGateError) -> GuardedAddresses {
+    var cause: String? = gate.packetProblem.map { "open a packet socket: \($0)" }
+    if gate.sendsPackets {
+      do throws(LeaseGateError) {
+        try gate.install(addresses)
+        return addresses
+      } catch {
+        cause = "the kernel refuses the rules for packets, which need nft_objref (\(error))"
+      }
+    }
+    var plain: GuardedAddresses = addresses
+    plain.timeouts = nil
+    try gate.install(plain)
+    if let cause { fallBack(because: cause) }
+    return plain
+  }
+
+  /// Lets the lease or the mandate live for this time at most.
+  ///
+  /// - Throws: As `LeaseGate.renew`.
+  func renew(_ gate: LeaseGate, isMandate: Bool, for time: Duration) throws(LeaseGateError) {
+    var outcome: PacketRenewal = .notSent
+    if problem == nil || BootClock.now >= nextAttempt {
+      outcome = try gate.renewByPackets(isMandate: isMandate, within: time)
+    }
+    guard outcome != .renewed else { return noteSuccess() }
+    if isMandate { try gate.renewMandate(for: time) } else { try gate.renew(for: time) }
+    // The lease was alive, so it was the packets that failed.
+    guard case .missed(let cause) = outcome else { return }
+    misses += 1
+    if misses >= Self.mostMisses { fallBack(because: cause) }
+  }
+
+  private func fallBack(because cause: String) {
+    if problem == nil {
+      journal.warn(
+        "the lease is renewed by nf_tables transactions, which fill the audit log and wait for other programs' rules: "
+          + "\(cause); packets need CAP_NET_RAW, lo up and unfiltered, and for IPv6 addresses IPv6 on lo"
+      )
+    }
+    (problem, nextAttempt) = (cause, BootClock.now + Self.pause)
+  }
+
+  private func noteSuccess() {
+    if problem != nil { journal.inform("the lease is renewed by packets again") }
+    (problem, misses) = (nil, 0)
+  }
+}

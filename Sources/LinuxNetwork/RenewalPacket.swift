@@ -1,0 +1,107 @@
+// The packets that renew a lease without a transaction, and the rules that take them. Each table of the gate sees only its own
+// protocol, so each gets a packet of its own, sent to `lo` by a packet socket. This is IPv4, as nft(8) lists it:
+//
+//     counter renewed { packets 4711 bytes 94220 }
+//     set ticket { type mark; size 4; elements = { 0x5e1f07a3 } }
+//     chain arriving { …; iif "lo" meta mark @ticket ip protocol 253 goto renewing; … }
+//     chain renewing {
+//       ip ttl 100 meta protocol @lease update @lease { meta protocol timeout 176ms } counter name "renewed" drop
+//       ip ttl 101 meta protocol @lease update @lease { meta protocol timeout 172ms } counter name "renewed" drop
+//       drop
+//     }
+//
+// - `update` alone would add an element that has expired. The lookup before it keeps a late packet from doing so. (The two are
+//   adjacent steps in one softirq, not one atomic step. A lease that is ended between them lives on in that one table; the
+//   packet for the next table then fails, and the agent steps down.)
+// - The ticket is a random mark, which only a privileged program can set. A packet needs that, `lo`, and the right content.
+// - A packet socket passes no output chain, and these chains come before the usual ones on the way in. So the host's firewall
+//   neither drops the packets nor changes their marks, and never sees them.
+// - The counter is the receipt. The kernel usually handles a packet before send(2) returns, but may leave it to another thread.
+
+import CLinux
+import CNetfilter
+import Glibc
+import Vocabulary
+
+/// What asks one table of the gate for a renewal.
+struct RenewalPacket {
+  let table: LeaseGateTable
+  /// The lease or the mandate.
+  let set: LeaseGateSet
+  /// Which of the timeouts it asks for.
+  let position: Int
+
+  /// The name of the counter of packets that have renewed something.
+  static let counter: String = "renewed"
+  /// All frames are as long as the longest, that of IPv6, so that one call sends them.
+  static let frameSize: Int = 54
+
+  /// For experiments (RFC 3692), and "no next header" (RFC 8200): without a gate, nothing answers them.
+  private static let ipProtocol: UInt8 = 253
+  private static let nextHeader: UInt8 = 59
+
+  /// Selects the rule. It stands in the TTL, the hop limit or the ARP operation, where no real operation is that high.
+  private var code: UInt8 { UInt8(truncatingIfNeeded: (set == .mandate ? 200 : 100) + position) }
+
+  /// The Ethernet frame.
+  var frame: [UInt8] {
+    var packet: [UInt8]
+    switch table {
+    case .ip:
+      packet = [0x45, 0, 0, 20, 0, 0, 0, 0, code, Self.ipProtocol, 0, 0, 127, 0, 0, 1, 127, 0, 0, 1]
+      let checksum: UInt16 = InternetChecksum.of(packet)
+      (packet[10], packet[11]) = (UInt8(checksum >> 8), UInt8(checksum & 0xff))
+    case .ip6:
+      packet = [0x60, 0, 0, 0, 0, 0, Self.nextHeader, code]
+      for _ in 0..<2 { packet += IPAddress(v6: 1).bytes }
+    case .arp: packet = [0, 1, 0x08, 0x00, 6, 4, 0, code]
+    }
+    // To everybody, since somebody may have given `lo` a MAC address.
+    var frame: [UInt8] = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0]
+    frame += table.packetProtocol
+    frame += packet
+    frame += [UInt8](repeating: 0, count: Self.frameSize - frame.count)
+    return frame
+  }
+
+  /// The rule that leads such packets, and no others, to the chain `renewing`.
+  static func entrance(to table: LeaseGateTable) -> [NetfilterExpression] {
+    var rule: [NetfilterExpression] = .meta(NFT_META_IIF, NFT_CMP_EQ, LeaseGateChain.loopbackIndex)
+    rule += [.meta(NFT_META_MARK), .lookup(LeaseGateSet.ticket.rawValue, isMember: true)]
+    switch table {
+    case .ip: rule += [.network(9, count: 1), .compare(NFT_CMP_EQ, [ipProtocol])]
+    case .ip6: rule += [.network(6, count: 1), .compare(NFT_CMP_EQ, [nextHeader])]
+    case .arp: rule += [.network(2, count: 2), .compare(NFT_CMP_EQ, LeaseGateTable.ip.packetProtocol)]
+    }
+    rule.append(.goTo(LeaseGateChain.renewing.name))
+    return rule
+  }
+
+  /// The rules of that chain.
+  static func rules(in table: LeaseGateTable, around addresses: GuardedAddresses) -> [[NetfilterExpression]] {
+    let sets: [LeaseGateSet] = addresses.elected.isEmpty ? [.lease] : [.lease, .mandate]
+    var rules: [[NetfilterExpression]] = []
+    for set in sets {
+      for (position, timeout) in (addresses.timeouts?.all ?? []).enumerated() {
+        rules.append(RenewalPacket(table: table, set: set, position: position).rule(timeout: timeout))
+      }
+    }
+    rules.append([.drop])
+    return rules
+  }
+
+  private func rule(timeout: Duration) -> [NetfilterExpression] {
+    var rule: [NetfilterExpression]
+    switch table {
+    case .ip: rule = [.network(8, count: 1), .compare(NFT_CMP_EQ, [code])]
+    case .ip6: rule = [.network(7, count: 1), .compare(NFT_CMP_EQ, [code])]
+    case .arp: rule = [.network(6, count: 2), .compare(NFT_CMP_EQ, [0, code])]
+    }
+    let milliseconds: UInt64 = UInt64(clamping: timeout.nanoseconds / 1_000_000)
+    rule += [.meta(NFT_META_PROTOCOL), .lookup(set.rawValue, isMember: true)]
+    // Loaded again, since nft(8) can list a value only where it is used once.
+    rule += [.meta(NFT_META_PROTOCOL), .update(set.rawValue, milliseconds: milliseconds)]
+    rule += [.namedCounter(Self.counter), .drop]
+    return rule
+  }
+}

@@ -1,0 +1,35 @@
+// Renewal falls back to transactions by itself, and says why.
+
+import Glibc
+import LinuxNetwork
+import NIOEmbedded
+import System
+import Testing
+import Vocabulary
+
+@testable import Agent
+
+@Suite("Lease renewer", .enabled(if: geteuid() == 0, "needs root"))
+struct LeaseRenewerTests {
+  private let loop: EmbeddedEventLoop = EmbeddedEventLoop()
+
+  @Test func `while lo is down transactions keep the lease, and the cause is named`() throws {
+    let recorder = Recorder(logger: LogLines().logger(), stateDirectory: "/nowhere")
+    let journal = JournalService(recorder, Archive(stateDirectory: "/nowhere") { _ in }, on: loop)
+    // `lo` is down in a new namespace.
+    let gate: LeaseGate = try inNetworkOfItsOwn { try LeaseGate(sendingPackets: true) }
+    let long: Duration = .seconds(600)
+    var addresses: GuardedAddresses = GuardedAddresses([DriverStage.address])
+    addresses.timeouts = RenewalTimeouts(longest: long, tick: LeaseGate.tick)
+    let renewer: LeaseRenewer = LeaseRenewer(journal)
+    #expect(try renewer.install(gate, around: addresses) == addresses)
+    try gate.begin(for: long / 2)
+    for _ in 0..<3 { try renewer.renew(gate, isMandate: false, for: long) }
+    #expect(renewer.problem == nil, "single misses are no fault")
+    try renewer.renew(gate, isMandate: false, for: long)
+    #expect(renewer.problem?.contains("ENETDOWN") == true)
+    #expect(try #require(try gate.remainingTime()) > long / 2)
+    try gate.end()
+    #expect(throws: LeaseGateError.expired(.renew)) { try renewer.renew(gate, isMandate: false, for: long) }
+  }
+}
