@@ -145,7 +145,8 @@ place:
 	install -D -m 755 etc/keepalived/keepalived-notify $(DESTDIR)$(PREFIX)/lib/baton/keepalived-notify
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/baton LICENSE NOTICE
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/baton/examples etc/examples/* \
-	  etc/prometheus/baton.rules.yml etc/grafana/baton.json
+	  etc/prometheus/baton.rules.yml etc/grafana/baton.json etc/audit/baton-audit.rules
+	sed -i 's|@PREFIX@|$(PREFIX)|g' $(DESTDIR)$(PREFIX)/share/doc/baton/examples/baton-audit.rules
 
 # The Debian package, and the one with the debug symbols, in .build.
 deb:

@@ -32,7 +32,7 @@ package struct HostCheck {
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
       + neighbourAnswers() + virtualMACs()
-      + foreignAddresses() + platform()
+      + foreignAddresses() + audit(processes) + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
     )
@@ -97,6 +97,24 @@ package struct HostCheck {
         "see that it leaves those of this file alone, or stop it"
       )
     }
+  }
+
+  /// Renewals of the lease that auditd would log, one with each heartbeat.
+  private func audit(_ processes: [RunningProcess]) -> [Diagnostic] {
+    guard settings.isGated, !groups.isEmpty, processes.contains(where: { $0.name == "auditd" }) else { return [] }
+    let cause: String? = AuditCheck().cause(
+      needsIPv6: groups.contains { $0.virtualMAC != nil || $0.virtualAddresses.contains { $0.address.family == .v6 } },
+      lease: Timing(interval: settings.interval).lease,
+      etcdLease: configuration.etcd?.span
+    )
+    guard let cause else { return [] }
+    return [
+      warning(
+        "auditd runs, and will log an nf_tables transaction with each heartbeat, about 1 GB a day at 100 ms: \(cause)",
+        "change that, or copy baton-audit.rules from Baton's examples (/usr/share/doc/baton/examples) to /etc/audit/rules.d "
+          + "and run `augenrules --load`"
+      )
+    ]
   }
 
   /// Probes that find a process by its name, where `/proc` shows each user its own alone (`hidepid`, proc(5)).
