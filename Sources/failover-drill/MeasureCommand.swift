@@ -25,7 +25,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, probes, services, flood, scale, web, quorum, witness, vrrp, files
+    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files
   }
 
   static let configuration = CommandConfiguration(
@@ -35,6 +35,9 @@ struct MeasureCommand: ParsableCommand {
       lease: a TCP connection to the virtual address lives through a thousand renewals; wrk, if installed, asks as fast as it \
       can with the gate on and off in turns; the processor time and the memory of the agents, guardians included, are \
       taken while nothing happens.
+
+      renewal: another program loads and lists a set of 60,000 addresses on the master, which must keep its lease; then the \
+      processor time of idle agents, beside another build with --baseline, and beside keepalived at half the interval.
 
       probes: the processor time and the memory of agents that ask their service a thousand times a second, over HTTP \
       and by TCP handshakes, and of agents that ask nothing.
@@ -86,6 +89,9 @@ struct MeasureCommand: ParsableCommand {
 
   @Option(help: "How long the use of resources is measured.")
   var duration = Span(duration: .seconds(60))
+
+  @Option(help: "With renewal: the directory of another build of Baton to compare with.")
+  var baseline: String?
 
   @Option(help: "How many probes each agent has, each asking once a second.")
   var probes = 1_000
@@ -162,6 +168,7 @@ struct MeasureCommand: ParsableCommand {
       let findings =
         switch subject {
         case .lease: try lease(site, narrate)
+        case .renewal: try renewal(site, narrate)
         case .probes: try manyProbes(site, narrate)
         case .services: try services(site, narrate)
         case .flood: try floods(site, narrate)
@@ -272,6 +279,16 @@ struct MeasureCommand: ParsableCommand {
     measurement.renewals = renewals
     measurement.rounds = rounds
     measurement.round = round.duration
+    measurement.duration = duration.duration
+    measurement.fallbackService = site.fallbackService
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func renewal(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: RenewalMeasurement = RenewalMeasurement(agent: try Baton(directory: site.programs))
+    if let baseline { measurement.baseline = try Baton(directory: baseline) }
+    measurement.keepalived = try? Keepalived()
+    measurement.interval = interval.duration
     measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)

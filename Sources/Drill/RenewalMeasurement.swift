@@ -1,0 +1,112 @@
+// What renewing the lease costs an idle host, and whether it survives another program's large ruleset.
+
+import Election
+import Vocabulary
+
+/// Measures the renewal of the lease.
+package struct RenewalMeasurement: Sendable {
+  package let agent: Baton
+  /// Another build of Baton, to compare the idle cost with.
+  package var baseline: Baton?
+  /// keepalived, where it is installed.
+  package var keepalived: Keepalived?
+  package var interval: Duration = Settings.defaultInterval
+  /// How long each idle agent is measured.
+  package var duration: Duration = .seconds(60)
+  /// The server to use where nginx is not installed; see `Service`.
+  package var fallbackService: [String]?
+
+  private static let addresses: Int = 60_000
+  private static let rounds: Int = 5
+
+  package init(agent: Baton) {
+    self.agent = agent
+  }
+
+  /// Measures everything.
+  package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    narrate("renewal: a set of \(Self.addresses) addresses is loaded and listed \(Self.rounds) times")
+    var findings: [Finding] = [try largeRuleset(workspace)]
+    var others: [(name: String, agent: any FailoverAgent, interval: Duration)] = []
+    if let baseline { others.append(("baseline", baseline, interval)) }
+    // It waits for more than three advertisements, so it detects a death as soon at half the interval.
+    if let keepalived { others.append(("keepalived", keepalived, interval / 2)) }
+    findings.append(try idle("baton", agent, interval, workspace, narrate))
+    for other in others { findings.append(try idle(other.name, other.agent, other.interval, workspace, narrate)) }
+    return findings
+  }
+
+  private func largeRuleset(_ workspace: Workspace) throws(DrillError) -> Finding {
+    let path: String = workspace.directory + "/blocklist.nft"
+    let elements: [String] = (0..<Self.addresses).map { (number: Int) -> String in
+      "\(IPAddress(v4: 0x6440_0000 + UInt32(number) * 2))"
+    }
+    try Files.write(
+      """
+      add table ip blocklist
+      delete table ip blocklist
+      table ip blocklist { set blocked { type ipv4_addr; elements = { \(elements.joined(separator: ", ")) }; }; }
+
+      """,
+      to: path
+    )
+    let bench: Bench = try settledBench(agent, interval, workspace)
+    defer { bench.tearDown() }
+    let nft: [String] = ["ip", "netns", "exec", bench.alpha.namespace, "timeout", "20", "nft"]
+    let before: Int = lostLeases(bench)
+    var listed: Int = 0
+    for _ in 0..<Self.rounds {
+      try Tool.run(nft + ["-f", path])
+      if (try? Tool.run(nft + ["list", "ruleset"])) != nil { listed += 1 }
+    }
+    MonotonicClock.sleep(for: interval * 3)
+    let lost: Int = lostLeases(bench) - before
+    return Finding(
+      subject: "another table with \(Self.addresses) addresses",
+      measured: "\(lost) leases lost, \(listed) of \(Self.rounds) listings ended",
+      budget: "none lost, all end",
+      passed: lost == 0 && listed == Self.rounds,
+      figures: ["lostLeases": Double(lost), "listings": Double(listed)]
+    )
+  }
+
+  private func lostLeases(_ bench: Bench) -> Int {
+    (Files.text(of: agent.logPath(on: bench.alpha)) ?? "").split(separator: "\n").count { $0.contains("master -> ") }
+  }
+
+  private func idle(
+    _ name: String,
+    _ agent: any FailoverAgent,
+    _ interval: Duration,
+    _ workspace: Workspace,
+    _ narrate: (String) -> Void
+  ) throws(DrillError) -> Finding {
+    narrate("renewal: \(name) is idle for \(duration.readable)")
+    let bench: Bench = try settledBench(agent, interval, workspace)
+    defer { bench.tearDown() }
+    let uses: [ResourceUse] = ResourceUse.measure(on: bench, for: duration)
+    let parts: [String] = uses.map { "\($0.role) \(ResourceUse.hundredths($0.processorPercent)) %" }
+    return Finding(
+      subject: "idle, \(name) at \(interval.readable)",
+      measured: parts.joined(separator: ", ") + " of a core",
+      budget: "",
+      passed: nil,
+      figures: Dictionary(uses.map { ($0.role + "Percent", $0.processorPercent) }) { first, _ in first }
+    )
+  }
+
+  private func settledBench(_ agent: any FailoverAgent, _ interval: Duration, _ workspace: Workspace) throws(DrillError)
+    -> Bench
+  {
+    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    plan.probes = false
+    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    do throws(DrillError) {
+      try bench.settle()
+    } catch {
+      bench.tearDown()
+      throw error
+    }
+    return bench
+  }
+}
