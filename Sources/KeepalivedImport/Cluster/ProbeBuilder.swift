@@ -15,6 +15,9 @@ struct ProbeBuilder {
   /// In the order of the probes.
   private var known: [Known] = []
 
+  /// Comparing each unknown name with every check would take quadratic time in a generated file.
+  private static let mostSuggestions: Int = 100
+
   private struct Known {
     let key: GroupTrackers.Key
     let settings: [Setting]
@@ -104,7 +107,7 @@ struct ProbeBuilder {
         .warning,
         at: tracker.place,
         "the check \(quoted(tracker.name)) is tracked and defined nowhere, so keepalived ignores it",
-        advice: didYouMean(tracker.name, among: hosts[host].file?.checks.map(\.name) ?? [])
+        advice: didYouMean(tracker.name, among: hosts[host].file?.checks.prefix(Self.mostSuggestions).map(\.name) ?? [])
           ?? "define it, or remove the line"
       )
     )

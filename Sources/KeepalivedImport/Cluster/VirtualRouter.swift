@@ -25,20 +25,17 @@ struct VirtualRouter {
     // Only these can be alike, and looking at all others would take quadratic time.
     var byAddress: [IPAddress: [Int]] = [:]
     var byName: [String: [Int]] = [:]
-    // Only a router with one of its addresses or with its name can be like an instance.
-    var byAddress: [IPAddress: Set<Int>] = [:]
-    var byName: [String: Set<Int>] = [:]
     for (number, host) in hosts.enumerated() {
       for instance in host.file?.instances ?? [] {
-        var near: Set<Int> = byName[instance.name] ?? []
-        for address in instance.addresses { near.formUnion(byAddress[address.address] ?? []) }
-        let free: [Int] = near.sorted().filter { routers[$0].members[number] == nil }
-        let best: Int? = free.max { routers[$0].likeness(to: instance) < routers[$1].likeness(to: instance) }
-        let index: Int = best.flatMap { routers[$0].likeness(to: instance) > 0 ? $0 : nil } ?? routers.count
-        if index == routers.count { routers.append(VirtualRouter()) }
+        let known: [Int] = instance.addresses.flatMap { byAddress[$0.address] ?? [] } + (byName[instance.name] ?? [])
+        let fits: [(index: Int, likeness: Int)] = Set(known).sorted().filter { routers[$0].members[number] == nil }
+          .map { (index: $0, likeness: routers[$0].likeness(to: instance)) }
+        let best = fits.filter { $0.likeness > 0 }.max { $0.likeness < $1.likeness }
+        let index: Int = best?.index ?? routers.count
+        if best == nil { routers.append(VirtualRouter()) }
         routers[index].members[number] = instance
-        byName[instance.name, default: []].insert(index)
-        for address in instance.addresses { byAddress[address.address, default: []].insert(index) }
+        for address in instance.addresses { byAddress[address.address, default: []].append(index) }
+        byName[instance.name, default: []].append(index)
       }
     }
     return routers

@@ -36,6 +36,7 @@ extension Instance {
       }
     }
     outer.add(reader.findings)
+    // For `priority 0` keepalived takes 100, not the 255 of `state MASTER`.
     statesPriority = block.body.contains { $0.name == "priority" }
     routedInterfaces = GroupTrackers.routedInterfaces(in: block)
   }

@@ -90,7 +90,7 @@ struct Screening {
     guard let value = statement.value else { return true }
     if Grammar.refusingZero.contains(statement.name), Double(value) == 0 {
       let meansNone: Bool = ["persistence_timeout", "quorum", "timeout", "misc_timeout"].contains(statement.name)
-      add(meansNone ? .dropped : .warning, statement, "keepalived takes 0 as if the line were not there")
+      add(meansNone ? .dropped : .warning, statement, "keepalived refuses 0 and takes its default")
       return false
     }
     guard let choices = Grammar.choices(of: statement.name), !choices.contains(value) else { return true }

@@ -17,7 +17,7 @@ extension ServerCheck {
 
   /// The words that only some kinds of check have.
   private static let owners: [String: [Kind]] = [
-    "url": [.http, .https], "virtualhost": [.http, .https], "enable_sni": [.https], "sni_name": [.https],
+    "url": [.http, .https], "virtualhost": [.http, .https], "sni_name": [.https],
     "host": [.smtp], "misc_path": [.program], "misc_timeout": [.program], "user": [.program], "name": [.dns],
     "type": [.dns], "payload": [.udp], "require_reply": [.udp],
     "connect_ip": [.tcp, .http, .https, .smtp, .dns, .udp, .ping],

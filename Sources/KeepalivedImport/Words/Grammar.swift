@@ -78,8 +78,8 @@ enum Grammar {
     case "sorry_server": return 1...2
     case _ where hooks.contains(word): return 1...2
     case _ where block(of: word, in: section) != .none: return 0...0
-    case "nopreempt", "preempt", "dont_track_primary", "use_vmac_addr", "vrrp_no_swap": return 0...0
-    case "persistence_timeout", "inhibit_on_failure", "max_auto_priority", "enable_sni": return 0...1
+    case "nopreempt", "preempt", "dont_track_primary", "vrrp_no_swap": return 0...0
+    case "persistence_timeout", "inhibit_on_failure", "max_auto_priority": return 0...1
     case "use_vmac", "require_reply": return 0...Int.max
     case "script", "process", "misc_path", "status_code", "payload", "key": return 1...Int.max
     case "lb_kind", "lvs_method", "sorry_server_lvs_method": return statement.value == "TUN" ? 1...Int.max : 1...1
@@ -133,7 +133,7 @@ enum Grammar {
     case _ where checks.contains(word): [.server]
     case "delay_loop", "connect_timeout", "retry", "nb_get_retry", "delay_before_retry": [.service, .server, .check]
     case "url", "host", "connect_ip", "connect_port", "misc_path", "misc_timeout", "payload", "require_reply", "name",
-      "type", "user", "enable_sni", "sni_name":
+      "type", "user", "sni_name":
       [.check]
     case "path", "status_code": [.page]
     default: [.service, .server, .check, .page]

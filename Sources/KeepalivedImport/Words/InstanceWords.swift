@@ -63,7 +63,8 @@ extension KnownWords {
       ),
       ["no_virtual_ipaddress"]
     ),
-    (.translated("`virtual-mac`"), ["use_vmac", "use_vmac_addr"]),
+    (.translated("`virtual-mac`"), ["use_vmac"]),
+    (.lost("only `use_vmac` gives the addresses of a group a virtual MAC address"), ["use_vmac_addr"]),
     (.dropped("heartbeats always go through the host's own interfaces"), ["vmac_xmit_base"]),
     (.dropped("it has the MAC address of the interface below, which neighbours see in Baton anyway"), ["use_ipvlan"]),
     (.decision("heartbeats go through the main routing table", advice: "route the nodes' addresses there"), ["vrf"]),
