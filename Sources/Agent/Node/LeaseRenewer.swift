@@ -33,7 +33,7 @@ final class LeaseRenewer {
         try gate.install(addresses)
         return addresses
       } catch {
-        cause = "the kernel refuses the rules for packets, which need nft_objref (\(error))"
+        cause = "the kernel refuses the rules for packets, which need the module nft_objref"
       }
     }
     var plain: GuardedAddresses = addresses
