@@ -21,3 +21,4 @@ groups:
         process: { name: nginx, minimum: 2 }
         debounce: 500ms
         rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere

@@ -31,6 +31,7 @@ groups:
       eth2:
         interface: eth2
         rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
     hooks:
       master: [/bin/sh, "-c", "/etc/conntrackd/primary-backup.sh primary; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
       backup: [/usr/lib/baton/keepalived-notify, GROUP, gateway, fw1=150 fw2=100, /usr/local/bin/tell, the team]

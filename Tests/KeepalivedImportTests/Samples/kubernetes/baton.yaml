@@ -22,8 +22,9 @@ groups:
       check_apiserver:
         exec: [/etc/keepalived/check_apiserver.sh]
         user: nobody
-        interval: 3s
-        timeout: 3s
+        interval: 10s
+        fast-interval: 3s
+        timeout: 10s
         rise: 2
         fall: 10
         weight: -2
@@ -31,3 +32,4 @@ groups:
       no_maintenance:
         file: { path: /etc/keepalived/down, must: not-exist }
         rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere

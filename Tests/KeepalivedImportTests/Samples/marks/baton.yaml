@@ -24,14 +24,14 @@ groups:
         address: [192.0.2.21, 192.0.2.22]
         forwarding: dr
         servers: [192.0.2.31, 192.0.2.32]
-        probe: { tcp: server, interval: 3s, fast-interval: 1s, timeout: 3s, rise: 1, fall: 2 }
+        probe: { tcp: server, interval: 5s, fast-interval: 1s, timeout: 5s, rise: 1, fall: 2 }
       # was: virtual_server group shop
       https:
         port: 443
         address: [192.0.2.21, 192.0.2.22]
         forwarding: dr
         servers: [192.0.2.31, 192.0.2.32]
-        probe: { tcp: server, interval: 3s, fast-interval: 1s, timeout: 3s, rise: 1, fall: 2 }
+        probe: { tcp: server, interval: 5s, fast-interval: 1s, timeout: 5s, rise: 1, fall: 2 }
       # was: virtual_server fwmark 7
       mark-7:
         mark: 7
@@ -39,8 +39,8 @@ groups:
         probe:
           tcp: "server:25"
           expect: 220
-          interval: 3s
+          interval: 5s
           fast-interval: 1s
-          timeout: 3s
+          timeout: 5s
           rise: 1
           fall: 2

@@ -23,6 +23,7 @@ groups:
         timeout: 2s
         rise: 1
         fall: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
     hooks:
       master: [/bin/sh, "-c", "/etc/keepalived/role.sh 'read write' db; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]
       backup: [/bin/sh, "-c", "/etc/keepalived/role.sh 'read only' db; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]

@@ -22,5 +22,6 @@ groups:
       haproxy:
         process: haproxy
         debounce: 6s
+        interval: 3s
         rise: 2
         on-failure: ignore

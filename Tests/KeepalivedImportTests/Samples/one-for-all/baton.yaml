@@ -25,3 +25,4 @@ groups:
         timeout: 5s
         rise: 1
         fall: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere

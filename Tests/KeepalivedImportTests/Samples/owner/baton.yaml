@@ -14,7 +14,7 @@ groups:
     interface: eth0
     virtual-addresses:
       - 192.0.2.10/24
-    priority: { o1: 254, o2: 253 }
+    priority: { o1: 254, o2: 250 }
     probes:
       # keepalived ignores its weight beside priority 255, so this is only shown. To have it count, remove `on-failure`.
       web:

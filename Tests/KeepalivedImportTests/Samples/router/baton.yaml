@@ -18,7 +18,15 @@ groups:
     routes:
       - default via 198.51.100.1 dev eth0
     rules:
-      - from 192.0.2.0/24 table 100
+      - from 192.0.2.0/24 table 100 priority 16384
     virtual-mac: true
     virtual-router: 1
     priority: { r1: 150, r2: 100 }
+    probes:
+      eth1:
+        interface: eth1
+        rise: 1
+      eth0:
+        interface: eth0
+        rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere

@@ -9,7 +9,22 @@ nodes:
 
 groups:
   VI_1:
-    # was: vrrp_instance VI_1 and VI_2
+    # was: vrrp_instance VI_1
+    interface: eth0
+    virtual-addresses:
+    priority: { NAME-1: 254 }
+    probes:
+      eth0:
+        interface: eth0
+        rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
+  VI_2:
+    # was: vrrp_instance VI_2
     interface: eth0
     virtual-addresses:
     priority: { NAME-1: 100 }
+    probes:
+      eth0:
+        interface: eth0
+        rise: 1
+    when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
