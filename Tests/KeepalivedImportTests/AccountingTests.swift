@@ -88,8 +88,6 @@ private let parts: [String] = [
   virtual_router_id <41|42>
   nopreempt
   dont_track_primary
-  garp_master_repeat <2|3>
-  garp_master_refresh <20|30>
   virtual_ipaddress {
   192.0.2.<10|20>/24
   }
@@ -111,6 +109,8 @@ private let parts: [String] = [
   interface <eth1|eth2>
   virtual_router_id <41|42>
   use_vmac
+  garp_master_repeat <2|3>
+  garp_master_refresh <20|30>
   lvs_sync_daemon_interface <eth3|eth4>
   virtual_ipaddress {
   192.0.2.10/24
@@ -237,7 +237,14 @@ private enum Edit: CaseIterable {
 private let strangers: [String] = ["connect_port 7", "path /x", "uthreshold 777", "misc_path /x", "lb_algo sh"]
 
 /// Whether an edit of a line leaves a trace; nil when the edit does not apply to the line.
-private func isNoticed(_ edit: Edit, at index: Int, in lines: [Line], _ base: Outcome, _ stranger: String) -> Bool? {
+private func isNoticed(
+  _ edit: Edit,
+  at index: Int,
+  in lines: [Line],
+  _ unedited: (one: Outcome, pair: Outcome),
+  _ stranger: String
+) -> Bool? {
+  let (base, pair): (Outcome, Outcome) = unedited
   let texts: [String] = lines.map(\.text)
   let line: Line = lines[index]
   let isBlock: Bool = line.text.hasSuffix("{")
@@ -246,7 +253,7 @@ private func isNoticed(_ edit: Edit, at index: Int, in lines: [Line], _ base: Ou
   case .remove: return isBlock ? nil : Outcome(with("")) != base || base.speaks(of: index)
   case .change: return line.changed.map { Outcome(with($0)) != base || base.speaks(of: index) }
   case .changeOnOneHost:
-    return line.changed.map { Outcome(texts, second: with($0)) != Outcome(texts, second: texts) }
+    return line.changed.map { Outcome(texts, second: with($0)) != pair }
   case .appendWord: return Outcome(with(isBlock ? line.text.dropLast() + "zebra {" : line.text + " zebra")) != base
   case .appendBlock: return isBlock ? nil : Outcome(with(line.text + " { zebra }")) != base
   case .addAgain:
@@ -262,12 +269,13 @@ func `every edit of a file changes the result or the report`(part: Int, seed: In
   var generator: Generator = Generator(state: UInt64(seed))
   let lines: [Line] = parts[part].split(separator: "\n").map { Line($0, &generator) }
   let base: Outcome = Outcome(lines.map(\.text))
+  let pair: Outcome = Outcome(lines.map(\.text), second: lines.map(\.text))
   #expect(base.remarks.filter { $0.kind == .mistake }.map(\.text) == [])
   for index in lines.indices where lines[index].text != "}" {
     // Over all seeds, each line gets each edit.
     let edit: Edit = Edit.allCases[(index + seed) % Edit.allCases.count]
     let stranger: String = strangers.randomElement(using: &generator) ?? ""
-    let noticed: Bool? = isNoticed(edit, at: index, in: lines, base, stranger)
+    let noticed: Bool? = isNoticed(edit, at: index, in: lines, (base, pair), stranger)
     #expect(noticed != false, "\(edit) of `\(lines[index].text)` in line \(index + 1) (stranger: \(stranger))")
   }
 }

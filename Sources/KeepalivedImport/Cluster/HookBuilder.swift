@@ -112,6 +112,11 @@ struct HookBuilder {
       )
       return stops + faults + anyway
     }
+    if Set((stops + faults).map(\.user)).count > 1 {
+      let text: String = "the scripts for a stop and for a fault run as different users, and are one `fault` hook now"
+      let advice: String = "see that both work as \(min(stop.user, fault.user))"
+      findings.append(Finding(.warning, at: bundle.instances(on: host).first?.place, text, advice: advice))
+    }
     let line =
       "case $BATON_REASON in *\"shutting down\"*) \(Self.line(stops.map(\.arguments)));; "
       + "*) \(Self.line(faults.map(\.arguments)));; esac"

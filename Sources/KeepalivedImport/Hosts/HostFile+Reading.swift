@@ -60,6 +60,9 @@ extension HostFile {
         reader.add(.mistake, line, "expected an interface and one or two numbers of seconds")
         continue
       }
+      reader.add([
+        Finding(.warning, at: line.place, word: block.name, "in Baton the longest delays hold for all interfaces")
+      ])
       carrierDelay = max(carrierDelay ?? .zero, down)
       if let up = delays.last { startupDelay = max(startupDelay ?? .zero, up) }
     }
