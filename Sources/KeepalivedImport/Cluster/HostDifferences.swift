@@ -33,13 +33,14 @@ enum HostDifferences {
   }
 
   static func inGroup(_ bundle: Bundle, hosts: [Host]) -> [Finding] {
-    let announcements: [Announcement] = bundle.members.flatMap { host -> [Announcement] in
+    let announcements: [[Announcement]] = bundle.members.map { host -> [Announcement] in
       let defaults: Announcement = hosts[host].file?.announcement ?? Announcement()
       return bundle.instances(on: host).map { $0.announcement.completed(by: defaults) }
     }
     let macs: [Instance.VirtualMAC] = bundle.instances.compactMap(\.virtualMAC)
     var settings: [Compared] = [
-      Compared("gratuitous ARP", announcements, "`announce` has the first value that a file gives"),
+      Compared("gratuitous ARP of the hosts", announcements, "`announce` has the first value that a file gives"),
+      Compared("gratuitous ARP of the instances", announcements.first ?? [], "`announce` has the first value"),
       Compared("the MAC address of `use_vmac`", macs, "`virtual-mac` has the first one"),
       Compared(
         "`vrrp_sync_group`",
