@@ -69,10 +69,10 @@ struct ConsistencyCheck {
     guard let ping = draft.heartbeat.pingsVIP, ping.value, !diagnostics.hasErrors else { return }
     let hasUse: Bool = draft.groups.contains { group($0).isPingable }
     guard !draft.gate || !hasUse else { return }
-    diagnostics.error(
+    diagnostics.warning(
       at: ping.position,
-      "`ping-vip` needs the gate, and a group with `safety: available` that uses neither VRRP nor `direct-return`",
-      draft.gate ? "remove it" : "remove it, or `gate: off`"
+      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses neither VRRP nor `direct-return`",
+      draft.gate ? "remove it" : "remove either it or `gate: off`"
     )
   }
 

@@ -1,10 +1,10 @@
-// `ping-vip` is on by default, each node's own, and refused where it could do nothing.
+// `ping-vip` is on by default, each node's own, and warned of where it could do nothing.
 
 import Configuration
 import Election
 import Testing
 
-private func settings(_ top: String, group: String = "") throws -> Settings {
+private func read(_ top: String, group: String = "") throws -> NodeConfiguration {
   let text: String = """
     cluster: web
     key-file: key
@@ -16,18 +16,19 @@ private func settings(_ top: String, group: String = "") throws -> Settings {
         priority: { alpha: 200, beta: 100 }
         \(group)
     """
-  return try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "alpha").settings
+  return try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "alpha")
 }
 
 @Test func `pings are on unless switched off, which leaves the fingerprint alone`() throws {
-  let (on, off) = (try settings(""), try settings("heartbeat: { ping-vip: false }"))
+  let (on, off) = (try read("").settings, try read("heartbeat: { ping-vip: false }").settings)
   #expect(on.pingsVIP && !off.pingsVIP)
   #expect(on.fingerprint == off.fingerprint)
 }
 
 @Test(arguments: [("gate: off", ""), ("", "direct-return: true")])
-func `pings that are asked for and cannot work are refused`(top: String, group: String) throws {
-  #expect(try settings("heartbeat: { ping-vip: true }").pingsVIP)
-  _ = try settings(top, group: group)
-  #expect(throws: ConfigurationErrors.self) { try settings("heartbeat: { ping-vip: true }\n" + top, group: group) }
+func `pings that are asked for and cannot work draw a warning`(top: String, group: String) throws {
+  let key: String = "heartbeat: { ping-vip: true }\n"
+  let files: [NodeConfiguration] = try [read(key), read(top, group: group), read(key + top, group: group)]
+  let counts: [Int] = files.map { file in file.warnings.count { $0.message.hasPrefix("`ping-vip`") } }
+  #expect(counts == [0, 0, 1])
 }
