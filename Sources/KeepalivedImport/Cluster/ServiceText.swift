@@ -36,7 +36,12 @@ struct ServiceText {
     addQuorum()
     addFailureRule()
     addServers(user: user)
-    if let sorry = server.sorryServer, fits(sorry, members.first) { add("sorry-server", value(of: sorry, nil)) }
+    guard let sorry = server.sorryServer, fits(sorry, members.first) else { return }
+    add("sorry-server", value(of: sorry, nil))
+    if let own = sorry.port, own != port(of: sorry) {
+      let text: String = "port \(own) is left out: only NAT rewrites the port, under keepalived too"
+      note(.warning, sorry.place, "sorry_server", text, "let the sorry server listen at the port of the service")
+    }
   }
 
   private mutating func add(_ key: String, _ value: Value?) {
