@@ -136,7 +136,7 @@ struct Screening {
     }
     let which: String = isFirst ? "first" : "last"
     let text: String =
-      "it stands twice; keepalived takes the \(which) one, at \(counting.place), and so does the import"
+      "it stands twice; keepalived takes the \(which) one, and so does the import"
     add(.warning, ignored, text, "see that this is the one that was meant")
   }
 }
