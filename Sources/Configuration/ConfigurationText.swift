@@ -40,8 +40,10 @@ package enum ConfigurationText {
     let decoded: DecodedText = DecodedText(bytes)
     let repaired: [UInt8] = Array(decoded.text.utf8)
     LookAlikeCheck(diagnostics: diagnostics).check(repaired)
-    guard let root = YAMLComposer.compose(repaired, isRepaired: repaired != decoded.utf8, diagnostics), !root.isEmpty
-    else { return nil }
+    let isRepaired: Bool = DecodedText.firstInvalidOffset(in: decoded.utf8) != nil
+    guard let root = YAMLComposer.compose(repaired, isRepaired: isRepaired, diagnostics), !root.isEmpty else {
+      return nil
+    }
     return root
   }
 

@@ -67,6 +67,8 @@ struct YAMLSyntaxError: Error {
           message: "a tab is used for indentation; YAML indents with spaces",
           suggestion: "replace it by two spaces"
         )
+      } else if Self.isCodeFence(line: position.line, of: input) {
+        self.init(position: position, message: "this line is a Markdown code fence, not YAML", suggestion: "remove it")
       } else {
         self = Self.translate(problem, context, position, start)
       }
@@ -116,6 +118,11 @@ struct YAMLSyntaxError: Error {
         ("not valid YAML: \(context.isEmpty ? "" : context + ", ")\(problem)", nil)
       }
     return YAMLSyntaxError(position: position, message: message, suggestion: suggestion)
+  }
+
+  private static func isCodeFence(line: Int, of input: UnsafeBufferPointer<UInt8>) -> Bool {
+    let lines = input.split(separator: UInt8(ascii: "\n"), maxSplits: line, omittingEmptySubsequences: false)
+    return lines.dropFirst(line - 1).first?.starts(with: "```".utf8) ?? false
   }
 
   /// The first tab in the indentation of a line, if there is one.

@@ -78,6 +78,20 @@ final class WitnessFilesTests {
     #expect(found.clusters.count == 1 && found.complaints.map(\.file) == [directory + "/copy.yaml"])
   }
 
+  @Test func `a file with nearly the right name is not passed over in silence`() throws {
+    try write(["shop.yml": cluster("shop"), "key": key])
+    let error = #expect(throws: ConfigurationErrors.self) { try clusters() }
+    #expect(
+      error?.description.hasSuffix("shop.yml: error: not read, because its name does not end in `.yaml`; rename it")
+        == true
+    )
+    try write(["wiki.yaml": cluster("wiki"), "docs.yaml.txt": cluster("docs")])
+    let found: WitnessFiles.Contents = try WitnessFiles(path: directory).load(hostName: "gamma")
+    let warned: [String] = found.clusters.flatMap(\.configuration.warnings).map(\.file)
+    #expect(warned.suffix(2) == [directory + "/docs.yaml.txt", directory + "/shop.yml"])
+    #expect(found.clusters.count == 1 && found.complaints.isEmpty)
+  }
+
   @Test func `a host that serves is no witness, and is told so`() throws {
     try write(["baton.yaml": cluster("shop"), "key": key])
     for path in ["", "/baton.yaml"] {

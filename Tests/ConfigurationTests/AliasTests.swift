@@ -113,7 +113,7 @@ struct AliasTests {
     #expect(said.first?.hasPrefix("baton.yaml:101:1: error: more than 100 `%TAG` directives") == true)
   }
 
-  @Test func `ten thousand groups with a shared probe fit`() throws {
+  @Test("ten thousand groups with a shared probe fit") func tenThousandGroups() throws {
     var text: String = Self.head + "x-a: &a { priority: { alpha: 2, beta: 1 }, probes: { p: { tcp: 127.0.0.1:80 } } }\n"
     text += "groups:\n"
     for group in 0..<10_000 {
