@@ -177,7 +177,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
       state = .reading(
         Reading(
           fault: fault(in: head),
-          keepsAlive: head.isKeepAlive && head.status.code != 101,
+          keepsAlive: keepsAlive(head) && head.status.code != 101,
           body: BodyCheck(probe.expectedBody)
         )
       )
@@ -197,6 +197,12 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     case (_, .reading), (_, .connecting), (_, .agreeing), (_, .waiting), (_, .idle), (_, .over):
       break
     }
+  }
+
+  /// The parser takes an answer without a length for one that ends with the connection, also where HEAD has no body to end.
+  private func keepsAlive(_ answer: HTTPResponseHead) -> Bool {
+    guard head.method == .HEAD, answer.version == .http1_1 else { return answer.isKeepAlive }
+    return !answer.headers[canonicalForm: "connection"].contains { $0.lowercased() == "close" }
   }
 
   /// What is wrong with the answer's head.

@@ -108,7 +108,7 @@ extension RealServer {
   }
 
   /// A PostgreSQL that has been started.
-  static func postgres(hostAuthentication: String = "trust") async throws -> RealServer {
+  static func postgres(hostAuthentication: String = "trust", reserved: Int = 0) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
       let data = directory["data"]
       let socket = directory.path
@@ -124,7 +124,7 @@ extension RealServer {
         "sh", "-c", "\(binaries); exec \"$@\"", "sh", "postgres", "-D", data, "-c",
         "listen_addresses=\(endpoint.address)",
         "-p", "\(endpoint.port)", "-k", socket, "-c", "fsync=off", "-c", "max_connections=3", "-c",
-        "superuser_reserved_connections=0", "-c", "max_wal_senders=0",
+        "superuser_reserved_connections=\(reserved)", "-c", "max_wal_senders=0",
       ]
     }
     try server.launch()

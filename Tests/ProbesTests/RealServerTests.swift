@@ -148,19 +148,20 @@ extension ProbeTests {
       withExtendedLifetime(clients) {}
     }
 
-    @Test func aFullPostgresIsSeenOnlyWhereItAsksForNoPassword() async throws {
-      let server = try await RealServer.postgres(hostAuthentication: "scram-sha-256")
+    @Test func aPostgresThatIsFullForOrdinaryUsersStillPasses() async throws {
+      let server = try await RealServer.postgres(hostAuthentication: "scram-sha-256", reserved: 2)
       defer { server.end(by: SIGQUIT) }
       let path: String = server.directory[".s.PGSQL.\(server.endpoint.port)"]
-      let asked = probe(.postgres(PostgresProbe(target: .endpoint(server.endpoint))))
-      try await server.isReady(for: asked)
-      let clients = try (0..<3).map { _ in try PostgresClient(path: path) }
-      try await withProbes([asked]) { _, results in try await results.nextPasses() }
-      try await withProbes([probe(.postgres(PostgresProbe(target: .socket(path: path))))]) { _, results in
-        let outcome = try await results.next().outcome
-        #expect("\(outcome)".hasPrefix("unexpected answer: too many connections: "), "\(outcome)")
-      }
-      withExtendedLifetime(clients) {}
+      let asked = PostgresProbe(target: .endpoint(server.endpoint), user: "app", database: "postgres")
+      let trusted = PostgresProbe(target: .socket(path: path), user: "app", database: "postgres")
+      try await server.isReady(for: probe(.postgres(asked)))
+      let port: String = "\(server.endpoint.port)"
+      try #require(run(["createuser", "-h", server.directory.path, "-p", port, "-U", "postgres", "app"]) == 0)
+      let client = try PostgresClient(path: path)
+      try await withProbes([probe(.postgres(asked))]) { _, results in try await results.nextPasses() }
+      try await withProbes([probe(.postgres(trusted))]) { _, results in try await results.nextPasses() }
+      #expect(run(["psql", "-h", server.directory.path, "-p", port, "-U", "app", "-c", "", "postgres"]) != 0)
+      withExtendedLifetime(client) {}
     }
 
     @Test func aNameServerIsHeldAgainstItsZone() async throws {
