@@ -210,7 +210,7 @@ let package = Package(
     tests("Sodium"),
     tests("Telemetry", ["Vocabulary"]),
     tests("Recording", ["Election", "Health", "Simulation", "Vocabulary"]),
-    tests("Configuration", ["Balancing", "Election", "Health", "VRRP", "Wire", "Vocabulary"]),
+    tests("Configuration", ["Balancing", "Election", "Health", "VRRP", "Wire", "System", "Vocabulary"]),
     .testTarget(
       name: "KeepalivedImportTests",
       dependencies: ["KeepalivedImport", "Configuration", "Vocabulary"],
