@@ -31,39 +31,39 @@ SUITE = bookworm
 
 test-systemd: $(if $(PACKAGE)$(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies systemd
-	Tests/Systemd/run $(SUITE) $(or $(PACKAGE),$(PROGRAMS)) "$(CASES)"
-	$(if $(PACKAGE),Tests/Systemd/first-steps $(SUITE) $(PACKAGE))
+	Tests/System/Systemd/run $(SUITE) $(or $(PACKAGE),$(PROGRAMS)) "$(CASES)"
+	$(if $(PACKAGE),Tests/System/Systemd/first-steps $(SUITE) $(PACKAGE))
 
 # Tries the Ansible role on two hosts with the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a
 # package that is built already; CASES is as above, here and for kernel and page.
 test-ansible: $(if $(PACKAGE),,deb)
 	etc/install-dependencies ansible
 	cd etc/ansible && ansible-lint --offline
-	Tests/Ansible/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
+	Tests/System/Ansible/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Tries a pair of hosts under a Debian release's own kernel, in a virtual machine, on links that not every kernel has. PACKAGE=FILE.deb
 # tries a package that is built already.
 test-kernel: $(if $(PACKAGE),,deb)
 	etc/install-dependencies kernel
-	Tests/Kernel/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
+	Tests/System/Kernel/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Measures virtual services beside keepalived's in the same machine, in half an hour: how they spread, what outlives a takeover,
 # and a thousand of them. CASES and PACKAGE are as above.
 measure-balancing: $(if $(PACKAGE),,deb)
 	etc/install-dependencies kernel
-	KERNEL_LAB_SECONDS=3600 Tests/Kernel/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)" balancing
+	KERNEL_LAB_SECONDS=3600 Tests/System/Kernel/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)" balancing
 
 # Spends an evening with a pair of hosts in a browser, and leaves screenshots in .build/page. PROGRAMS=DIRECTORY tries programs that
 # are built already.
 test-page: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies page
-	Tests/Page/run $(PROGRAMS) "$(CASES)"
+	Tests/System/Page/run $(PROGRAMS) "$(CASES)"
 
 # Upgrades clusters from the previous release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
 # the previous release's programs, if they are built already.
 test-upgrade: programs
 	etc/install-dependencies test
-	Tests/Upgrade/run
+	Tests/System/Upgrade/run
 
 # Everything that there is to try on one machine, on both Debian releases. It takes some hours.
 test-all: check deb
@@ -105,7 +105,7 @@ soak:
 # Keeps what all scenarios lead to, for the tests to compare with: look at what has changed before you commit it.
 golden:
 	swift build $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
-	for scenario in Tests/SimulationTests/Scenarios/*.txt; do $(SIMULATE) run --keep $$scenario || exit 1; done
+	for scenario in Tests/Unit/SimulationTests/Scenarios/*.txt; do $(SIMULATE) run --keep $$scenario || exit 1; done
 
 # Feeds made-up bytes to the decoders of bytes from outside, each for FUZZ_SECONDS; make fuzz TARGET=node feeds one.
 FUZZ_SECONDS = 60
@@ -169,7 +169,7 @@ check:
 	etc/run-tests-test
 	etc/house-test
 	etc/release-test
-	git apply --check Tests/Upgrade/next-release.patch
+	git apply --check Tests/System/Upgrade/next-release.patch
 	etc/house
 
 clean:

@@ -1,11 +1,11 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// One look at the layers, from the ground up; arrows point down only, and `make check` proves that each target imports just
-// what is named here. What decides is pure: it imports nothing but the standard library and its like (Wire: and Sodium).
+// The map of Baton, from the ground up. Imports point downwards only, and `make check` proves that each target imports just what is
+// named here.
 
 let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
-// Docs/Decisions/0049-price-of-a-heartbeat.md
+// The code that an idle agent runs lies side by side, so that fewer pages stay resident.
 let hotCodeTogether: LinkerSetting = .unsafeFlags(
   [
     "-use-ld=lld", "-Xlinker", "--no-warn-symbol-ordering",
@@ -40,21 +40,53 @@ let hummingbirdTLS: Target.Dependency = .product(
 )
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-func library(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: strict)
+/// A folder of targets.
+struct Layer {
+  let path: String
+
+  func library(_ name: String, _ dependencies: [Target.Dependency] = [], embedding files: [String] = []) -> Target {
+    let resources: [Resource] = files.map { .embedInCode($0) }
+    return .target(
+      name: name,
+      dependencies: dependencies,
+      path: "\(path)/\(name)",
+      resources: resources,
+      swiftSettings: strict
+    )
+  }
+
+  func system(_ name: String, pkgConfig: String, apt: String) -> Target {
+    .systemLibrary(name: name, path: "\(path)/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
+  }
+
+  func program(_ name: String, _ dependencies: [Target.Dependency], linked: [LinkerSetting] = []) -> Target {
+    .executableTarget(
+      name: name,
+      dependencies: dependencies,
+      path: "\(path)/\(name)",
+      swiftSettings: strict,
+      linkerSettings: linked
+    )
+  }
+
+  func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
+    .testTarget(
+      name: name,
+      dependencies: dependencies,
+      path: "\(path)/\(name)",
+      exclude: exclude,
+      swiftSettings: strict
+    )
+  }
 }
 
-func executable(_ name: String, _ dependencies: [Target.Dependency], linked: [LinkerSetting] = []) -> Target {
-  .executableTarget(name: name, dependencies: dependencies, swiftSettings: strict, linkerSettings: linked)
-}
-
-func tests(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .testTarget(
-    name: name + "Tests",
-    dependencies: [.target(name: name)] + dependencies,
-    swiftSettings: strict
-  )
-}
+let core: Layer = Layer(path: "Sources/Core")
+let platform: Layer = Layer(path: "Sources/Platform")
+let daemon: Layer = Layer(path: "Sources/Daemon")
+let tools: Layer = Layer(path: "Sources/Tools")
+let lab: Layer = Layer(path: "Sources/Lab")
+let unit: Layer = Layer(path: "Tests/Unit")
+let integration: Layer = Layer(path: "Tests/Integration")
 
 let package = Package(
   name: "baton",
@@ -78,208 +110,163 @@ let package = Package(
     ),
   ],
   targets: [
-    // The ground floor: words without a system, and the system without words.
-    library("Vocabulary"),
-    .target(name: "CLinux"),
-    library("System", ["Vocabulary", "CLinux", logging]),
-    .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
-    library("Sodium", ["Vocabulary", "CSodium"]),
+    // Core decides, and is pure: time, randomness and I/O are handed in.
+    core.library("Base"),  // addresses, time, text
+    core.system("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
+    core.library("Sodium", ["Base", "CSodium"]),  // HMAC and SHA-256
+    core.library("Health", ["Base"]),  // probe verdicts
+    core.library("Balancing", ["Base", "Health"]),  // virtual services
+    core.library("VRRP", ["Base"]),
+    core.library("Etcd", ["Base", "Health"]),  // etcd as arbiter
+    core.library("Election", ["Balancing", "Base", "Etcd", "Health", "VRRP"]),
+    core.library("Wire", ["Base", "Election", "Sodium"]),  // the heartbeat codec
+    core.library("Supervision", ["Base", "Election"]),  // the guardian's decisions
+    core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
-    // What decides: pure.
-    library("Health", ["Vocabulary"]),
-    library("Balancing", ["Health", "Vocabulary"]),
-    library("VRRP", ["Vocabulary"]),
-    library("Arbitration", ["Health", "Vocabulary"]),
-    library("Election", ["Arbitration", "Balancing", "Health", "VRRP", "Vocabulary"]),
-    library("Supervision", ["Election", "Vocabulary"]),
-    library("Execution", ["Election", "Vocabulary"]),
-    library("Wire", ["Election", "Vocabulary", "Sodium"]),
-    library("Telemetry", ["Vocabulary"]),
-    library("KeepalivedImport", ["Vocabulary"]),
-    library("Recording", ["Election", "Health", "Wire", "Vocabulary"]),
-
-    // What touches the world.
-    .systemLibrary(name: "CNetlink", pkgConfig: "libnl-route-3.0", providers: [.apt(["libnl-route-3-dev"])]),
-    .systemLibrary(name: "CNetfilter"),
-    .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
-    library("LinuxNetwork", ["Balancing", "System", "Vocabulary", "CLinux", "CNetlink", "CNetfilter"]),
-    library(
+    // Platform speaks to Linux, and reads files and the control socket.
+    .target(name: "CLinux", path: "Sources/Platform/CLinux"),
+    platform.system("CNetlink", pkgConfig: "libnl-route-3.0", apt: "libnl-route-3-dev"),
+    platform.system("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
+    platform.library("System", ["Base", "CLinux", logging]),  // POSIX wrappers
+    platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "System"]),
+    platform.library(
       "Configuration",
-      ["Arbitration", "Balancing", "Election", "Health", "VRRP", "Wire", "System", "Vocabulary", "CLinux", "CYAML"]
+      ["Balancing", "Base", "CLinux", "CYAML", "Election", "Etcd", "Health", "System", "VRRP", "Wire"]
     ),
-    library("Control", ["Telemetry", "System", "Vocabulary"]),
-    library(
+    platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
+
+    // Daemon is batond: the agent and its three sibling processes.
+    daemon.library(
       "Probes",
       [
-        "Arbitration", "Health", "LinuxNetwork", "System", "Vocabulary", "CLinux", nioCore, nioPosix, nioHTTP1,
-        nioHTTP2,
-        nioTLS, nioSSL,
+        "Base", "CLinux", "Etcd", "Health", "LinuxNetwork", "System", nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL,
+        nioTLS,
       ]
     ),
-
-    // What outlives the agent: small, and without an event loop.
-    library(
+    daemon.library(
       "Guardian",
-      ["Supervision", "Election", "VRRP", "Control", "LinuxNetwork", "System", "Vocabulary", "CLinux", logging]
+      ["Base", "CLinux", "Control", "Election", "LinuxNetwork", "Supervision", "System", "VRRP", logging]
     ),
-
-    // What has rights, and uses them for the others.
-    library("Helper", ["Configuration", "Election", "Health", "System", "Vocabulary", "CLinux"]),
-
-    // What brings them together.
-    library(
+    daemon.library("Helper", ["Base", "CLinux", "Configuration", "Election", "Health", "System"]),
+    daemon.library(
       "Agent",
       [
-        "Arbitration", "Balancing", "Election", "Execution", "Health", "Supervision", "VRRP", "Wire", "Telemetry",
-        "Recording",
-        "Configuration", "Control", "LinuxNetwork", "Probes", "Guardian", "System", "Vocabulary", "CLinux", nioCore,
-        nioPosix, logging,
+        "Balancing", "Base", "CLinux", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health",
+        "LinuxNetwork", "Probes", "Recording", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
-    executable(
+    daemon.program(
       "batond",
       [
-        "Agent", "Guardian", "Helper", "Probes", "Configuration", "Control", "LinuxNetwork", "System", "Vocabulary",
-        "CLinux", "Sodium", logging,
+        "Agent", "Base", "CLinux", "Configuration", "Control", "Guardian", "Helper", "LinuxNetwork", "Probes", "Sodium",
+        "System", logging,
       ],
       linked: [hotCodeTogether]
     ),
-    // What a host is like, for the command line.
-    library("Survey", ["Configuration", "Election", "LinuxNetwork", "System", "Vocabulary"]),
-    executable(
+
+    // Tools are the command line and the web server.
+    tools.library("KeepalivedImport", ["Base"]),
+    tools.program(
       "baton",
       [
-        "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Sodium", "Survey", "System", "Vocabulary",
+        "Base", "Configuration", "Control", "Election", "KeepalivedImport", "LinuxNetwork", "Sodium", "System",
         argumentParser,
       ]
     ),
-
-    // The status over HTTP: a program that reads the control socket and has no part in anything else.
-    .target(
-      name: "StatusServer",
-      dependencies: [
-        "Configuration", "Control", "System", "Vocabulary", "Sodium", httpTypes, hummingbird, hummingbirdTLS, logging,
-        nioCore,
-        nioHTTPTypes, nioPosix, nioSSL,
+    tools.library(
+      "StatusServer",
+      [
+        "Base", "Configuration", "Control", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS, logging,
+        nioCore, nioHTTPTypes, nioPosix, nioSSL,
       ],
-      resources: [.embedInCode("Page/page.css"), .embedInCode("Page/page.js"), .embedInCode("openapi.json")],
-      swiftSettings: strict
+      embedding: ["Page/page.css", "Page/page.js", "openapi.json"]
     ),
-    executable(
+    tools.program(
       "baton-web",
-      ["Configuration", "Control", "Sodium", "StatusServer", "System", "Vocabulary", argumentParser, logging]
+      ["Base", "Configuration", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
     ),
 
-    // The failover drill: two hosts, a client and a switch as network namespaces.
-    library("Drill", ["Election", "Control", "Vocabulary", "CLinux"]),
+    // Lab drills, simulates and fuzzes. Nothing of it is shipped.
+    lab.library("Drill", ["Base", "CLinux", "Control", "Election"]),
     // It names the programs that it drills, so one build brings all three.
-    executable("failover-drill", ["batond", "baton", "Drill", "Election", "Vocabulary", argumentParser]),
-
-    // The simulation: clusters of real nodes in virtual time.
-    library(
-      "Simulation",
-      ["Arbitration", "Election", "Execution", "Health", "Supervision", "Wire", "Configuration", "Vocabulary"]
-    ),
-    executable("simulate", ["Simulation", "Recording", "Election", "System", "Vocabulary", argumentParser]),
-
-    // The decoders of bytes from outside, each as one function that a fuzzer or a test feeds.
-    library(
+    lab.program("failover-drill", ["Base", "baton", "batond", "Drill", "Election", argumentParser]),
+    lab.library("Simulation", ["Base", "Configuration", "Election", "Etcd", "Health", "Supervision", "Wire"]),
+    lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),
+    lab.library(
       "Fuzzing",
       [
-        "Agent", "Arbitration", "Election", "Health", "VRRP", "Wire", "Configuration", "Control", "Guardian",
-        "KeepalivedImport", "LinuxNetwork", "Probes", "Recording", "Simulation", "StatusServer", "System",
-        "Vocabulary", "Sodium", nioCore, nioEmbedded,
+        "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "KeepalivedImport",
+        "LinuxNetwork", "Probes", "Recording", "Simulation", "Sodium", "StatusServer", "System", "VRRP", "Wire",
+        nioCore, nioEmbedded,
       ]
-    ),
-    .testTarget(
-      name: "FuzzingTests",
-      dependencies: ["Fuzzing", "Simulation"],
-      exclude: ["Corpus"],
-      swiftSettings: strict
     ),
 
-    tests("System", ["Vocabulary", "LinuxNetwork", "CLinux", "Drill"]),
-    tests("Arbitration", ["Health", "Vocabulary"]),
-    tests("Health", ["Vocabulary"]),
-    tests("Balancing", ["Health", "Vocabulary"]),
-    tests("VRRP", ["Vocabulary"]),
-    tests("Election", ["Arbitration", "Health", "Simulation", "VRRP", "Vocabulary"]),
-    tests("Execution", ["Election", "Vocabulary"]),
-    tests("Supervision", ["Election", "Vocabulary"]),
-    tests("Wire", ["Balancing", "Election", "Health", "Vocabulary"]),
-    tests("Sodium"),
-    tests("Telemetry", ["Vocabulary"]),
-    tests("Recording", ["Election", "Health", "Simulation", "Vocabulary"]),
-    tests("Configuration", ["Balancing", "Election", "Health", "VRRP", "Wire", "System", "Vocabulary"]),
-    .testTarget(
-      name: "KeepalivedImportTests",
-      dependencies: ["KeepalivedImport", "Configuration", "Vocabulary"],
-      exclude: ["Samples", "words-in-use.tsv"],
-      swiftSettings: strict
-    ),
-    .testTarget(
-      name: "SimulationTests",
-      dependencies: ["Simulation", "Election", "Vocabulary"],
-      exclude: ["Scenarios"],
-      swiftSettings: strict
-    ),
-    tests("StatusServer", ["Control", "Telemetry", "Vocabulary", httpTypes, hummingbird, nioConcurrency, nioCore]),
-    tests("Control", ["baton", "Configuration", "Survey", "Telemetry", "System", "Vocabulary", argumentParser]),
-    tests("LinuxNetwork", ["Balancing", "System", "Vocabulary", "CNetlink", "CNetfilter", "CLinux"]),
-    .testTarget(
-      name: "TrackersTests",
-      dependencies: ["Probes", "Health", "Vocabulary", "CLinux", nioCore, nioPosix],
-      swiftSettings: strict
-    ),
-    tests(
-      "Probes",
-      ["Arbitration", "Health", "System", "Vocabulary", "CLinux", "Drill", nioCore, nioPosix, nioEmbedded]
-    ),
-    tests(
-      "Agent",
+    // Unit tests need no daemon.
+    unit.tests("BalancingTests", ["Balancing", "Base", "Health"]),
+    unit.tests(
+      "CompatibilityTests",
       [
-        "Arbitration", "Balancing", "baton", "Configuration", "Control", "Drill", "Election", "Guardian", "Health",
-        "LinuxNetwork", "Probes", "Recording", "Wire", "System", "Vocabulary", "CLinux", nioConcurrency, nioCore,
-        nioEmbedded, nioPosix, logging,
+        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Probes",
+        "StatusServer", "System", "Wire",
+      ],
+      exclude: ["Inputs", "Releases", "keep-release"]
+    ),
+    unit.tests(
+      "ConfigurationTests",
+      ["Balancing", "Base", "Configuration", "Election", "Health", "System", "VRRP", "Wire"]
+    ),
+    unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),
+    unit.tests(
+      "DocumentTests",
+      [
+        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Health", "Probes",
+        "System", "Wire",
       ]
     ),
-    // An agent that does nothing but what its guardian sees of it.
-    .executableTarget(
-      name: "guarded-program",
-      dependencies: ["Agent", "Guardian", "LinuxNetwork", "Probes", "System", "Vocabulary", logging],
-      path: "Tests/GuardedProgram",
-      swiftSettings: strict
+    unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Simulation", "VRRP"]),
+    unit.tests("EtcdTests", ["Base", "Etcd", "Health"]),
+    unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
+    unit.tests("HealthTests", ["Base", "Health"]),
+    unit.tests(
+      "KeepalivedImportTests",
+      ["Base", "Configuration", "KeepalivedImport"],
+      exclude: ["Samples", "words-in-use.tsv"]
     ),
-    tests(
-      "Guardian",
-      ["guarded-program", "batond", "Supervision", "Control", "System", "Vocabulary", "Drill"]
+    unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
+    unit.tests("SimulationTests", ["Base", "Election", "Simulation"], exclude: ["Scenarios"]),
+    unit.tests("SodiumTests", ["Sodium"]),
+    unit.tests(
+      "StatusServerTests",
+      ["Base", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
     ),
-    .testTarget(
-      name: "NamespaceTests",
-      dependencies: ["Drill", "Recording", "Election", "Control", "Vocabulary"],
-      swiftSettings: strict
+    unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
+    unit.tests("VRRPTests", ["Base", "VRRP"]),
+    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Wire"]),
+
+    // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.
+    integration.tests(
+      "AgentTests",
+      [
+        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "Drill", "Election", "Etcd", "Guardian",
+        "Health", "LinuxNetwork", "Probes", "Recording", "System", "Wire", logging, nioConcurrency, nioCore,
+        nioEmbedded, nioPosix,
+      ]
     ),
-    // Compares the tables of the documents with the code.
-    .testTarget(
-      name: "DocumentTests",
-      dependencies: [
-        "Agent", "Balancing", "baton", "Configuration", "Control", "Election", "Guardian", "Health", "Probes",
-        "System", "Vocabulary", "Wire",
-      ],
-      swiftSettings: strict
+    integration.tests("DrillTests", ["Base", "Drill", "Election"]),
+    integration.tests(
+      "GuardianTests",
+      ["Base", "batond", "Control", "Drill", "guarded-program", "Guardian", "Supervision", "System"]
     ),
-    // Reads what earlier releases wrote, and looks for their names in the code.
-    .testTarget(
-      name: "CompatibilityTests",
-      dependencies: [
-        "Agent", "Balancing", "baton", "Configuration", "Control", "Election", "Guardian", "Probes", "StatusServer",
-        "System", "Vocabulary", "Wire",
-      ],
-      exclude: ["Inputs", "Releases", "keep-release"],
-      swiftSettings: strict
+    integration.tests("HelperTests", ["Helper", "System"]),
+    integration.tests("LinuxNetworkTests", ["Balancing", "Base", "CLinux", "CNetlink", "LinuxNetwork", "System"]),
+    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording"]),
+    integration.tests(
+      "ProbesTests",
+      ["Base", "CLinux", "Drill", "Etcd", "Health", "Probes", "System", nioCore, nioEmbedded, nioPosix]
     ),
-    tests("Drill", ["Election", "Vocabulary"]),
-    tests("Helper", ["System"]),
+    integration.tests("SystemTests", ["Base", "CLinux", "Drill", "LinuxNetwork", "System"]),
+    integration.tests("TrackersTests", ["Base", "CLinux", "Health", "Probes", nioCore, nioPosix]),
+    integration.program("guarded-program", ["Agent", "Base", "Guardian", "LinuxNetwork", "Probes", "System", logging]),
   ]
 )
 
@@ -289,6 +276,7 @@ if Context.environment["BATON_FUZZ"] != nil {
     .executableTarget(
       name: "fuzz",
       dependencies: ["Fuzzing"],
+      path: "Sources/Lab/fuzz",
       swiftSettings: strict + [.unsafeFlags(["-parse-as-library"])]
     )
   )

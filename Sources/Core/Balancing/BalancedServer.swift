@@ -1,7 +1,7 @@
 // One server of a service while the service runs: what its probe says, and what an operator wants of it.
 
+import Base
 import Health
-import Vocabulary
 
 /// A server and how it stands.
 package struct BalancedServer: Hashable, Sendable {

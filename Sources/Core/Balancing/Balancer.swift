@@ -8,8 +8,8 @@
 //
 // Every director keeps such a state of each service, master or not, so one that takes over knows whom to send clients to.
 
+import Base
 import Health
-import Vocabulary
 
 /// One virtual service while it runs.
 package struct Balancer: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // What to tell the kernel so that its virtual services become what they should be: only what differs, and never all of them anew.
 // So a service that stays as it is costs nothing, and no change takes a connection from a server that stays.
 
-import Vocabulary
+import Base
 
 /// A virtual service as the kernel has it.
 package struct InstalledService: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // What an operator says about a virtual service: what belongs to it, which servers share that, and who decides that one is fit.
 
+import Base
 import Health
-import Vocabulary
 
 /// One server of a service, as configured.
 package struct ServerSpecification: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // Weights for the scheduler `sh`. It deals its 256 buckets to the servers in turn, to each as many in a row as its weight, and stops
 // when none is left (net/netfilter/ipvs/ip_vs_sh.c). So with four servers of weight 100 the last one gets no client.
 
-import Vocabulary
+import Base
 
 /// Turns configured weights into those that give each server its share under `sh`.
 package struct SourceHashWeights: Sendable {

@@ -1,7 +1,7 @@
 // What a node and its side of the arbiter say to each other. An arbiter is a store outside of the cluster, such as etcd, that gives each
 // group to one node at a time.
 
-import Vocabulary
+import Base
 
 /// A node wants the arbiter's vote for a group.
 package struct Claim: Hashable, Codable, Sendable {

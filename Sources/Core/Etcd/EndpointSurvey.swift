@@ -2,7 +2,7 @@
 // endpoint is passed over like one that is down. It moves on only when that cluster is gone, as after a rebuild. Whether the votes of the
 // new one count is for the nodes to settle among themselves.
 
-import Vocabulary
+import Base
 
 /// What a node knows of the clusters behind its endpoints.
 package struct EndpointSurvey: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // What an arbiter must be able to do: keep a few short texts, change several of them at once or not at all, and forget those of whoever
 // falls silent. etcd can, and so can the simulation's.
 
-import Vocabulary
+import Base
 
 /// One thing to ask of the store.
 package enum StoreRequest: Hashable, Sendable {

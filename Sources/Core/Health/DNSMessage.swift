@@ -4,7 +4,7 @@
 // name that points at itself costs nothing. What does not answer the very question that was asked is nobody's answer: a
 // late one, or a forged one.
 
-import Vocabulary
+import Base
 
 /// A query of one question.
 package struct DNSQuery: Hashable, Sendable {

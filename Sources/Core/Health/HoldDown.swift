@@ -4,7 +4,7 @@
 // The first failure after a quiet time costs nothing. Each further one doubles the time for which successes must last
 // without a break before they count; a service that then stays well for the longest such time has made up for it all.
 
-import Vocabulary
+import Base
 
 /// What flapping costs one probe. Times are spans since any moment that is fixed.
 package struct HoldDown: Hashable, Codable, Sendable {

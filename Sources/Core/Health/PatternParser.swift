@@ -1,6 +1,6 @@
 // Reads a regular expression into a tree, and writes the tree as a program. See Pattern.
 
-import Vocabulary
+import Base
 
 /// A part of an expression.
 indirect enum PatternNode {

@@ -5,7 +5,7 @@
 // What others find is a report, and not a fact: it counts as long as the node that says it is alive and in contact, and no
 // longer. A node that is alone judges by itself.
 
-import Vocabulary
+import Base
 
 /// When a service is sick that other nodes ask as well.
 package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {

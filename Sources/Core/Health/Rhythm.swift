@@ -8,7 +8,7 @@
 // grid.
 // Docs/Reference/Configuration.md has the keys; the bound below is what follows from all of them together.
 
-import Vocabulary
+import Base
 
 /// The rhythm of one probe. Times are spans since any moment that is fixed for the probe's life.
 package struct Rhythm: Hashable, Sendable {

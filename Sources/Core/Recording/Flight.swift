@@ -1,8 +1,8 @@
 // The last minutes of a node in one file: how it stood, what happened from then on, and how it stood in the end, if it got there.
 // Fed with that, the same code comes to the same decisions.
 
+import Base
 import Election
-import Vocabulary
 
 /// A recorded part of a node's life.
 package struct Flight: Sendable {

@@ -3,9 +3,9 @@
 //
 // A turn is written before the node takes it, so that one which kills the agent is the last in the log.
 
+import Base
 import Election
 import Health
-import Vocabulary
 import Wire
 
 /// Writes turns as bytes.

@@ -1,7 +1,7 @@
 // What this target brings into a program.
 
+import Base
 import CSodium
-import Vocabulary
 
 extension Component {
   /// The library of cryptography, at the version that is linked.

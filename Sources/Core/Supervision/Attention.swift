@@ -1,6 +1,6 @@
 // Whether the other end of a line still reads: an agent that beats to a guardian which does not listen has none.
 
-import Vocabulary
+import Base
 
 /// How long what was sent has been left unread.
 package struct Attention: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // How long to wait before starting again what has died: not at all the first time, because each moment counts, and then
 // longer and longer, because what dies again at once will not be saved by haste.
 
-import Vocabulary
+import Base
 
 /// The waits of a row of restarts.
 package struct Backoff: Hashable, Sendable {

@@ -5,7 +5,7 @@
 // the agent has said must have been read, so that a guardian that was itself asleep does not take its own absence for
 // the agent's; and since what was said to one that is asleep may get lost, its agent gets its time once more.
 
-import Vocabulary
+import Base
 import Election
 
 /// The guardian's state machine.

@@ -1,7 +1,7 @@
 // The number of a virtual router is one of 255 that everybody on a link chooses from, and most choose 51. Only the addresses tell
 // whether an advertisement with this number is about the same virtual router.
 
-import Vocabulary
+import Base
 
 /// How the addresses of an advertisement compare with those that this host advertises.
 package enum AddressComparison: Hashable, Sendable {

@@ -1,6 +1,6 @@
 // What a VRRP master says of itself, once in each interval: RFC 9568 (version 3) and RFC 3768 (version 2).
 
-import Vocabulary
+import Base
 
 /// One VRRP advertisement.
 package struct Advertisement: Hashable, Codable, Sendable {

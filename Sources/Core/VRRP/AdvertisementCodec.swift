@@ -8,7 +8,7 @@
 //     6  checksum
 //     8  the addresses; in version 2 followed by 8 bytes of authentication
 
-import Vocabulary
+import Base
 
 extension Advertisement {
   /// Why a message is no advertisement.

@@ -2,7 +2,7 @@
 // which keepalived and FRR add, and Cisco, Juniper and Arista do not; RFC 9568 (section 5.2.8) decides for the latter. Some send
 // to one host and reckon with the group's address. So a receiver takes each of them, and a sender can be told which.
 
-import Vocabulary
+import Base
 
 /// What the checksum of version 3 over IPv4 covers.
 package enum ChecksumRule: String, Hashable, Codable, Sendable, CaseIterable {

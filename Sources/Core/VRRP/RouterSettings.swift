@@ -1,6 +1,6 @@
 // What an operator decides about a virtual router, and whom it does not talk to.
 
-import Vocabulary
+import Base
 
 /// One virtual router as one host is told to play it.
 package struct RouterSettings: Hashable, Codable, Sendable {

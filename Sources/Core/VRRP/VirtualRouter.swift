@@ -7,7 +7,7 @@
 //
 // No host is the owner of the addresses here (priority 255): they belong to whoever is master.
 
-import Vocabulary
+import Base
 
 /// The state machine of one virtual router.
 package struct VirtualRouter: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // Group records as blocks. What every record says has its fixed place; what only some say is a block within the record.
 
+import Base
 import Election
-import Vocabulary
 
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
 enum BlockType: UInt8, CaseIterable {

@@ -5,8 +5,8 @@
 // by one hash. Blocks that this version does not know are skipped, and so is what stands behind the known part of a value:
 // a newer version may say more while old and new run side by side.
 
+import Base
 import Election
-import Vocabulary
 
 /// Turns heartbeats into datagrams and back.
 package struct HeartbeatCodec: Sendable {

@@ -1,8 +1,8 @@
 // What all heartbeats to a node have in common. Whoever compares these bytes, a filter in the kernel for example, needs to know
 // nothing else of the format.
 
+import Base
 import Election
-import Vocabulary
 
 /// Bytes that stand at a fixed place.
 package struct HeartbeatMark: Hashable, Sendable {

@@ -5,6 +5,7 @@
 // and another one runs hooks; one thread writes log and state file; one waits for news from the kernel, one for the guardian's
 // end; each command that runs has one; the main thread waits for signals.
 
+import Base
 import Configuration
 import Control
 import Election
@@ -16,7 +17,6 @@ import NIOCore
 import NIOPosix
 import Probes
 import System
-import Vocabulary
 
 /// A running daemon. Used on the main thread.
 package final class Daemon {

@@ -1,11 +1,11 @@
 // A new configuration for a running agent: all of it comes into force, or nothing does.
 
+import Base
 import Configuration
 import Election
 import NIOCore
 import Probes
 import System
-import Vocabulary
 import Wire
 
 /// A configuration and its keys, read and found to be good.

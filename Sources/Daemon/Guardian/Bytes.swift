@@ -1,6 +1,6 @@
 // The small change of the message format: numbers, flags, texts and addresses, written and read.
 
-import Vocabulary
+import Base
 import Supervision
 
 extension [UInt8] {

@@ -1,9 +1,9 @@
 // The channel between agent and guardian: one pair of connected Unix sockets. Packets arrive whole and in order
 // (SOCK_SEQPACKET, unix(7)), and when one end is gone, however it died, the other reads the end of file at once.
 
-import System
 import CLinux
 import Glibc
+import System
 
 /// One end of the channel. Nothing here ever waits, except `waitForRoom`.
 package final class Channel: Sendable {

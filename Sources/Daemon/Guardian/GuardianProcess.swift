@@ -3,13 +3,13 @@
 //
 // One thread, no event loop, nothing allocated in advance but one buffer: what is small and does little stays alive.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Election
 import Glibc
 import Logging
 import Supervision
+import System
 
 /// What a guardian needs from the program around it.
 package struct GuardianContext {

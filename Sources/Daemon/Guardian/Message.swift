@@ -6,7 +6,7 @@
 // the fields of a message is skipped. A message that the reader does not know at all is refused by itself and changes
 // nothing.
 
-import Vocabulary
+import Base
 import CLinux
 import Control
 import Glibc

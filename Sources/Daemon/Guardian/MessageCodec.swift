@@ -4,7 +4,7 @@
 // A message grows at its end: an older reader skips what it does not know there. Whatever else changes takes a new kind,
 // which an older reader ignores. A new version of the format is for a change that even these rules do not cover.
 
-import Vocabulary
+import Base
 import Control
 
 /// Why a message was not taken.

@@ -1,8 +1,8 @@
 // `batond.pid` in the runtime directory: whom to signal. It names the guardian, whoever that is at the time. It is
 // advice for people and scripts; what keeps a second daemon out is the lock on the control socket.
 
-import System
 import Glibc
+import System
 
 /// The file with the guardian's process id.
 package struct PIDFile: Sendable {

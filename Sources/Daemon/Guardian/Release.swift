@@ -3,12 +3,12 @@
 // and the addresses follow. Without a gate the addresses come first, and nobody is told unless every one of them is
 // acknowledged as gone: a peer that took over beside one that still answers would be worse than one that waits.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Control
 import Glibc
 import LinuxNetwork
+import System
 import VRRP
 
 /// Closes the lease gate that an agent left open; the cause when it could not.

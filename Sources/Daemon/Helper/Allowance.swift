@@ -4,13 +4,13 @@
 // An agent goes on with the configuration that it has read until it is told to read it again. So what was allowed once stays
 // allowed for as long as this helper runs.
 
+import Base
 import Configuration
 import Election
 import Glibc
 import Health
 import Synchronization
 import System
-import Vocabulary
 
 /// What may be asked of the helper. Any thread may use it.
 final class Allowance: Sendable {

@@ -1,12 +1,12 @@
 // What all probes share about sockets: how they are opened, and how an error of the kernel becomes an outcome.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Health
 import NIOCore
 import NIOPosix
+import System
 
 /// Opens connections and tells why one failed.
 enum Connecting {

@@ -1,9 +1,9 @@
 // What each kind of stream probe says, and what becomes of its connection afterwards.
 
-import System
+import Base
 import Glibc
 import Health
-import Vocabulary
+import System
 
 extension Conversation {
   /// A handshake; a connection is held only where somebody asked for it, for the service may have few to give.

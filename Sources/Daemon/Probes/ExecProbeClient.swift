@@ -4,10 +4,10 @@
 // it is gone. The next attempt waits for that with its time running, and since a program is killed after half a timeout
 // more, at least the other half is left. Only should the kernel keep even one that was killed, that is a timeout as well.
 
-import System
-import Vocabulary
+import Base
 import Health
 import NIOCore
+import System
 
 /// Runs a program for its exit status. Lives on one event loop.
 final class ExecProbeClient: ProbeClient {

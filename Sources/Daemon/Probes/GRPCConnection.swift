@@ -5,7 +5,7 @@
 // that it is about to end this connection. Nothing is kept of an answer but its first few bytes, and all that comes from
 // the network is bounded.
 
-import Vocabulary
+import Base
 import Health
 import NIOCore
 import NIOHPACK

@@ -3,12 +3,12 @@
 // The runner only asks and reports; what the answers mean is judged elsewhere (Health). Everything below it lives on
 // its one event loop and needs no locks.
 
-import Arbitration
+import Base
+import Etcd
 import Health
 import NIOCore
 import NIOPosix
 import System
-import Vocabulary
 
 /// Which probe of which group; stays the same when a reload moves either to another position.
 package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {

@@ -7,7 +7,7 @@
 // which. A service that will not keep connections is asked over a new one each time. One whose connections bear a single
 // question is asked over a new one as well, and the old one stands until then.
 
-import Vocabulary
+import Base
 import Health
 import NIOCore
 

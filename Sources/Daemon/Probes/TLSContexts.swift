@@ -4,12 +4,12 @@
 // certificates. So there is one for each way to speak TLS, made when it is first needed, and made anew when a file has
 // changed since: a renewed client certificate is used from the next connection on.
 
-import System
+import Base
 import Glibc
 import Health
 import NIOSSL
 import Synchronization
-import Vocabulary
+import System
 
 /// TLS cannot be spoken as configured; says which file is at fault and why.
 struct TLSUnusable: Error {

@@ -1,7 +1,7 @@
 // One attempt for somebody who wants to see it: over connections of its own, so that it shows every step, and counted
 // nowhere.
 
-import Vocabulary
+import Base
 import Health
 import NIOCore
 

@@ -1,14 +1,14 @@
 // The daemon's options, and the one by which its two processes start each other. They are read by hand: an argument
 // parser would cost the daemon a third of its memory (Docs/Decisions/0005-batond-arguments.md).
 
-import Sodium
-import Vocabulary
 import Agent
+import Base
 import Configuration
 import Control
 import Glibc
 import Guardian
 import LinuxNetwork
+import Sodium
 import System
 
 /// What the command line asks for.

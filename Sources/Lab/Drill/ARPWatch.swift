@@ -13,7 +13,7 @@
 // the answer's arrival, which the kernel notes. So two answers count as two hosts only if both arrived within less time
 // than an address needs to move from one host to another.
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Synchronization

@@ -6,7 +6,7 @@
 // Where the client itself came late and no attempt failed, there was no outage: that is the client's own noise, and
 // is reported as such.
 
-import Vocabulary
+import Base
 
 /// One attempt of the client to get an answer from the virtual address.
 package struct Attempt: Hashable, Sendable {

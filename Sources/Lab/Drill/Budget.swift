@@ -2,7 +2,7 @@
 // machine may be the cause, it says so and judges nothing. Two hosts that answer at once are proved by their answers,
 // however busy the machine is, and are judged always.
 
-import Vocabulary
+import Base
 
 /// What a scenario may cost.
 package struct Budget: Hashable, Sendable {

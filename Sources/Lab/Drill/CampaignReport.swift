@@ -1,6 +1,6 @@
 // What a campaign found, for people: a table by what was done, then every run that failed with what repeats it.
 
-import Vocabulary
+import Base
 
 extension Outcome {
   /// The run and its figures in a line.

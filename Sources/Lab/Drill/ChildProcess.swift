@@ -4,7 +4,7 @@
 // Who belongs to it: its descendants, and who has a file of the workspace on its command line that it was started with
 // too. A daemon may restart parts of itself, and these parts need not be children of the process that was started.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// A running program and its log.

@@ -1,6 +1,6 @@
 // The first and the last line of a drill: what will happen and for how long; what came out, and what to do now.
 
-import Vocabulary
+import Base
 
 extension Rehearsal {
   /// What is about to happen, and how long it takes.

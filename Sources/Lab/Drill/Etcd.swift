@@ -1,6 +1,6 @@
 // etcd on the lab's last host, as an arbiter for the two others: one member or three, with TLS or without.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// How etcd is to run.

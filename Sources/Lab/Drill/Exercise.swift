@@ -1,7 +1,7 @@
 // One run of one scenario: a fresh lab, some quiet, then the fault at some moment between two heartbeats, then
 // watching until the dust has settled.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// One run of a scenario.

@@ -1,8 +1,8 @@
 // Whether `baton check` and `baton import` take time in proportion to the number of groups. Processor time is compared, not
 // wall time, so the verdict holds on a slow or busy machine.
 
+import Base
 import Glibc
-import Vocabulary
 
 /// Measures the commands that read large files.
 package struct FileMeasurement {

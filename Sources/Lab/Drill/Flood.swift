@@ -1,11 +1,11 @@
 // A flood of datagrams, as somebody without the key can send it: from one thread on a host of its own, at low priority, so that
 // the agents are measured and not the sender.
 
+import Base
 import CLinux
 import Election
 import Glibc
 import Synchronization
-import Vocabulary
 
 /// What a flood is made of.
 package enum FloodKind: String, CaseIterable, Sendable {

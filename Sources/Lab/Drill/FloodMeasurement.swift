@@ -1,8 +1,8 @@
 // What floods of worthless datagrams do to a pair: nothing but cost processor time.
 
+import Base
 import Control
 import Election
-import Vocabulary
 
 /// Floods both hosts of a pair with each kind of datagram, with slow and quick heartbeats, with real-time priority and without.
 package struct FloodMeasurement: Sendable {

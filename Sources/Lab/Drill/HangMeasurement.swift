@@ -1,7 +1,7 @@
 // How soon a hang is a verdict: from the first request that goes without an answer, and from the hang itself, which
 // nobody can notice before that request.
 
-import Vocabulary
+import Base
 import Election
 
 /// Measures hangs.

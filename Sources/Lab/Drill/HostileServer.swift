@@ -1,7 +1,7 @@
 // Servers that mean harm or are in trouble: what no well-behaved server can be brought to do. Each behaviour has a port,
 // and all behave well until the program hears SIGUSR1, so that what an agent needs in any case is in use before.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// The hostile server, and what a probe is to find of it.

@@ -4,7 +4,7 @@
 // So a figure has two ends: what was measured, and what is left of it without that time. Both within the budget: passed.
 // Both over it: missed, for the machine does not explain it. One within and one over it: this run has not told.
 
-import Vocabulary
+import Base
 
 /// When threads were due and did not run.
 package struct Lateness: Hashable, Sendable {

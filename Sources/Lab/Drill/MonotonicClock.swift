@@ -1,6 +1,6 @@
 // The drill's clock: CLOCK_MONOTONIC, one for all threads, so that what the client saw and what the switch saw compare.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// Reads and waits on CLOCK_MONOTONIC.

@@ -1,6 +1,6 @@
 // Whole Ethernet frames in and out of an interface: packet(7).
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 

@@ -1,6 +1,6 @@
 // What an upgrade showed, one way at a time: for people a row of a table, and a reason for each row that did not pass.
 
-import Vocabulary
+import Base
 
 /// A cluster's way from one release to another.
 package struct Passage: Sendable {

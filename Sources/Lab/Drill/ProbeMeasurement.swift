@@ -1,6 +1,6 @@
 // What many probes cost: the agents with a thousand of them, and without any, while all services answer.
 
-import Vocabulary
+import Base
 import Election
 
 /// Measures what probes cost.

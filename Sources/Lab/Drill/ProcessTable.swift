@@ -3,7 +3,7 @@
 // Descent alone does not tell who belongs together: the children of a process that was killed go to init. What stays
 // is the network namespace they run in and the files that their command lines name.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// A process, named for good: pids are given away again, but not with the same start time.

@@ -1,8 +1,8 @@
 // What clients see when two hosts have a witness, or etcd in its place: the cuts that leave a pair with two masters or with none.
 
+import Base
 import Election
 import Glibc
-import Vocabulary
 
 /// Measures how a quorum bears partitions and deaths.
 package struct QuorumMeasurement: Sendable {

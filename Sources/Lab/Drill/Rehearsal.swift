@@ -1,7 +1,7 @@
 // The whole drill: every scenario asked for, as often as asked for, for each agent in turn, so that two agents that
 // are compared have met the same machine at nearly the same time.
 
-import Vocabulary
+import Base
 import Election
 
 /// What to drill.

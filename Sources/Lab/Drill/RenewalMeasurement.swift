@@ -1,7 +1,7 @@
 // What renewing the lease costs an idle host, and whether it survives another program's large ruleset.
 
+import Base
 import Election
-import Vocabulary
 
 /// Measures the renewal of the lease.
 package struct RenewalMeasurement: Sendable {

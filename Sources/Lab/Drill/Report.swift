@@ -1,6 +1,6 @@
 // What the drill found, for people: one row for each agent and scenario, then what was missed.
 
-import Vocabulary
+import Base
 
 /// The results of a drill as text.
 package enum Report {

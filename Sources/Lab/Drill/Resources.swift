@@ -1,6 +1,6 @@
 // What the agents cost while nothing happens: processor time by the scheduler's own count, and memory.
 
-import Vocabulary
+import Base
 
 /// What one agent on one host used.
 package struct ResourceUse: Encodable, Sendable {

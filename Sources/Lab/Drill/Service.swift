@@ -1,7 +1,7 @@
 // A server at work on a host: the one behind the virtual address, or one that is only probed. The web servers answer `/`
 // and `/health`; `/health` answers 500 while a file says so.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// A running server of one host.

@@ -1,7 +1,7 @@
 // What one run of a campaign does to a pair, drawn from its seed: the same seed does the same, though not to the
 // microsecond what the pair makes of it.
 
-import Vocabulary
+import Base
 import Election
 import Glibc
 

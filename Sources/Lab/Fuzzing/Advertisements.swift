@@ -1,7 +1,7 @@
 // VRRP's advertisements, which anybody on the link can send. A fuzzer guesses no checksum, so the right one is put in.
 
+import Base
 import VRRP
-import Vocabulary
 
 enum Advertisements {
   /// Takes a byte that says whether the rest came over IPv4 (even) or IPv6. Promises that what is accepted is written as

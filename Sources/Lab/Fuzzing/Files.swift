@@ -1,6 +1,6 @@
 // The files that an operator writes: the configuration and the keys.
 
-import Vocabulary
+import Base
 import Configuration
 import Election
 import KeepalivedImport

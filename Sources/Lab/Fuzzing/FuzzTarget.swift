@@ -1,5 +1,5 @@
 // Baton's decoders of bytes from outside, each as one function that any bytes may be fed to. A fuzzer feeds what it makes
-// up (Sources/fuzz), and the tests feed what it once found (Tests/FuzzingTests/Corpus), and mutations of that.
+// up (Sources/Lab/fuzz), and the tests feed what it once found (Tests/Unit/FuzzingTests/Corpus), and mutations of that.
 //
 // Bytes may be refused, but nothing may trap, and what is accepted must keep a promise that each target states.
 

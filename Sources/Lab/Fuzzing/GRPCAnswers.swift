@@ -1,9 +1,9 @@
 // What a gRPC server answers to a probe, layer by layer: protobuf, the health service's message, and HTTP/2.
 
+import Base
 import Health
 import NIOCore
 import Probes
-import Vocabulary
 
 enum GRPCAnswers {
   /// Promises that the fields are written as a message that is no longer and reads the same, also out of its frame.

@@ -4,7 +4,7 @@
 // The first byte chooses what is asked and expected, the second the portions in which the answer arrives, the third how
 // often its last line is repeated, since a fuzzer does not find the limits by itself.
 
-import Vocabulary
+import Base
 import Health
 import Probes
 

@@ -1,7 +1,7 @@
 // A node among peers that have the key and have lost their minds: every field of their heartbeats may say anything, at
 // any time. The bytes are a script; a little of it is steered so that admission and the groups are reached at all.
 
-import Vocabulary
+import Base
 import Election
 import Health
 import Simulation

@@ -1,13 +1,13 @@
 // What comes from other processes of this host. The helper has rights that those who ask it lack, and the agent has rights
 // that the prober lacks: neither may rely on the other side.
 
+import Base
 import Election
 import Health
 import NIOCore
 import NIOEmbedded
 import Probes
 import System
-import Vocabulary
 
 enum OtherProcesses {
   /// Promises that a request is written as something that reads the same, and that the kernel would read each of its words

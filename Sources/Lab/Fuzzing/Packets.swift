@@ -1,8 +1,8 @@
 // What anybody on the link can send, and what the kernel tells of the host's network.
 
 import Agent
+import Base
 import LinuxNetwork
-import Vocabulary
 
 enum Packets {
   /// Gives the same bytes to the readers of ARP, of neighbour advertisements and of IPv4 headers. Promises that a claim

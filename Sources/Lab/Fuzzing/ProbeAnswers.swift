@@ -3,7 +3,7 @@
 //
 // The first byte chooses who is asked and for what, the second the portions in which the answer arrives.
 
-import Vocabulary
+import Base
 import Health
 
 enum ProbeAnswers {

@@ -1,11 +1,11 @@
 // The files that Baton writes and reads again. A disk, an editor or another release may have made anything of them.
 
 import Agent
+import Base
 import Control
 import Election
 import FoundationEssentials
 import Recording
-import Vocabulary
 
 enum StoredFiles {
   /// Promises that what can be used is written as a file that is whole and reads the same, and that a node starts with it.

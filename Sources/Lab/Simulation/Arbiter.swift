@@ -1,8 +1,8 @@
 // The arbiter's side of a history: a store that keeps its promises, and all that lies between it and the hosts. What it was asked for it may
 // do late, when nobody waits for it any more, and what it did may never be heard of.
 
-import Arbitration
-import Vocabulary
+import Base
+import Etcd
 
 /// The store, as etcd is one.
 struct Arbiter {

@@ -1,7 +1,7 @@
 // In some histories nodes ping the VIPs, and some cuts stop heartbeats only. Drawn from dice of its own, so that the rest of a history
 // is as it would be without.
 
-import Vocabulary
+import Base
 
 /// Adds pings and blocked heartbeats to a history.
 enum BlockedHeartbeats {

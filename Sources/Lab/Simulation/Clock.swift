@@ -1,7 +1,7 @@
 // A host's clock: it starts anywhere, runs at a rate of its own, and counts on while the host sleeps, but not while it stands
 // still.
 
-import Vocabulary
+import Base
 
 /// CLOCK_BOOTTIME of one host.
 struct Clock: Hashable {

@@ -3,7 +3,7 @@
 // Each host, each route and each kernel has dice of its own, derived from the seed and a name. So taking one fault out of
 // a history leaves the luck of all others as it was, which is what lets a failing history be made smaller.
 
-import Vocabulary
+import Base
 
 /// SplitMix64 (Steele, Lea and Flood 2014).
 package struct Dice: RandomNumberGenerator, Hashable, Sendable {

@@ -1,7 +1,7 @@
 // Virtual time: what is to happen, ordered by when, and first come, first served at one instant. Nothing waits.
 
-import Arbitration
 import Election
+import Etcd
 
 /// Something that happens by itself at its time.
 enum Happening {

@@ -5,7 +5,7 @@
 // and never late. It does not count while the host sleeps. A packet renews it with the longest of the gate's timeouts that fits, and
 // a transaction where none does.
 
-import Vocabulary
+import Base
 import Election
 
 /// What nf_tables does for a host.

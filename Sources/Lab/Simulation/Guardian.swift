@@ -1,6 +1,6 @@
 // The second process of a host: the real `Watch`, in a process that can be stopped, killed and late like any other.
 
-import Vocabulary
+import Base
 import Election
 import Supervision
 

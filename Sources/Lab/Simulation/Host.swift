@@ -1,9 +1,8 @@
 // One host: power, a clock, a kernel, links, a local service, a disk, and an agent that may live, hang or be dead.
 
-import Arbitration
-import Vocabulary
+import Base
 import Election
-import Execution
+import Etcd
 import Supervision
 
 /// An agent's process: the real node in an event loop that can be held up at any point.

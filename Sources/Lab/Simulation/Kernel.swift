@@ -1,7 +1,7 @@
 // A host's kernel, as far as virtual addresses go: it has them until somebody takes them away, whatever becomes of the
 // agent. Operations are done in the order in which they were asked for, by a thread of the agent's: they end with it.
 
-import Vocabulary
+import Base
 
 /// The addresses of one host, and what is being done to them.
 struct Kernel {

@@ -2,7 +2,7 @@
 // was sent from one host to another, over all paths together. The ledger is what an excuse for two answering hosts must
 // rest on.
 
-import Vocabulary
+import Base
 
 /// One direction of one path between two hosts.
 struct Route: Hashable {

@@ -1,11 +1,11 @@
 // The cluster that a history is about. It becomes configuration text, which the real reader reads: what the nodes get is
 // what an operator could have written.
 
+import Base
 import Configuration
 import Election
 import Health
 import Synchronization
-import Vocabulary
 
 /// A cluster to simulate: hosts a, b, c, … of falling priority, groups web, web1, web2, …
 package struct Plan: Hashable, Sendable {

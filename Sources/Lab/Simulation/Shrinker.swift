@@ -1,7 +1,7 @@
 // Makes a failing history smaller: takes away what it fails without, until nothing can be taken away any more (delta
 // debugging: Zeller and Hildebrandt 2002). Whatever still breaks a promise of the same kind is kept.
 
-import Vocabulary
+import Base
 
 /// A run's result.
 package struct Outcome: Sendable {

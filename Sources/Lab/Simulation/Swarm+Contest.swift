@@ -1,8 +1,8 @@
 // Where votes are hardest to count: two hosts that do not hear each other want the same group, and the voters hear now the one, now the
 // other. Of what they say, the answers may get through and the reports not, as when one of a heartbeat's many datagrams is lost.
 
+import Base
 import Election
-import Vocabulary
 
 extension Swarm {
   /// Puts a contest at the beginning of some histories with voters; drawn from dice of its own.

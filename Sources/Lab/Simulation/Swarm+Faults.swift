@@ -1,6 +1,6 @@
 // The faults that a swarm draws: which, of what kind, and how hard.
 
-import Vocabulary
+import Base
 
 extension Swarm {
   mutating func host() -> Int { dice.number(0...plan.nodes - 1) }

@@ -5,7 +5,7 @@
 // Most histories are short, since nearly all failures that were ever studied take two or three nodes and a handful of
 // events (Yuan and others 2014), and what a long one costs buys fifty short ones; some are long for what only piles up.
 
-import Vocabulary
+import Base
 import Election
 
 /// Draws scenarios from seeds.

@@ -5,7 +5,7 @@
 //      7.0000 s  ──   crash a
 //      7.1812 s  ══   web: b answers
 
-import Vocabulary
+import Base
 import Election
 
 /// What a run leaves to be read.

@@ -1,8 +1,8 @@
 // The command line of the scenarios: what to drill, who is drilled, and how the result is shown. All the work is in the
 // Drill library.
 
-import Vocabulary
 import ArgumentParser
+import Base
 import Drill
 import Election
 import Glibc

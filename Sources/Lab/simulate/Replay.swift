@@ -1,10 +1,10 @@
 // `simulate replay`: an incident of a real host, lived through again by the same code.
 
 import ArgumentParser
+import Base
 import Election
 import Recording
 import Simulation
-import Vocabulary
 
 #if canImport(Glibc)
   import Glibc

@@ -1,7 +1,7 @@
 // The simulation's command: runs seeds or scenarios, and says what it takes to see a failure again.
 
-import Vocabulary
 import ArgumentParser
+import Base
 import Simulation
 import System
 

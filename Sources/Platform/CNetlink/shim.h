@@ -1,7 +1,13 @@
-// libnl-3 and libnl-route-3: netlink messages, addresses and links; and the kernel's headers about rules and virtual services.
+// libnl-3 and libnl-route-3: netlink messages, addresses and links; and the kernel's headers about rules, virtual services and nf_tables.
+// First, so that the kernel leaves to the C library what both define.
+#include <netinet/in.h>
+
 #include <linux/fib_rules.h>
 #include <linux/genetlink.h>
 #include <linux/ip_vs.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <netlink/addr.h>
 #include <netlink/attr.h>
 #include <netlink/cache.h>

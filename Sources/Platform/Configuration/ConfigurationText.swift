@@ -1,8 +1,8 @@
 // What all configuration files have in common, whatever they say: a file becomes bytes, and bytes become a tree in which
 // every value knows its place.
 
+import Base
 import System
-import Vocabulary
 
 /// Reads text that may be a configuration.
 package enum ConfigurationText {

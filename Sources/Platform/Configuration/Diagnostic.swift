@@ -1,7 +1,7 @@
 // What is wrong with a file, said so that a tired person can act on it: where, what was found, what was expected, and
 // the way out. A file is read to its end before anything is said, so one run shows every mistake.
 
-import Vocabulary
+import Base
 
 /// A place in a text, both numbers counted from 1, columns in characters (Unicode scalars).
 package struct SourcePosition: Hashable, Comparable, Sendable {

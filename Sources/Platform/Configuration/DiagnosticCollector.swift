@@ -1,6 +1,6 @@
 // Gathers errors and warnings while one file is read, so that one run shows all of them.
 
-import Vocabulary
+import Base
 
 /// Lists up to `limit` errors and as many warnings. Further errors are only counted: such a file is the wrong file.
 final class DiagnosticCollector {

@@ -1,7 +1,7 @@
 // The configuration as it was read, before its parts were compared with each other: every value that can be at fault
 // still knows where it stands, and what could not be read is absent.
 
-import Vocabulary
+import Base
 import Election
 import Health
 

@@ -1,8 +1,8 @@
 // The file that a cluster begins with: hosts, one group, and what is asked of the service. `baton init` writes it. People go on
 // from there, so it says in a few words what each part is for.
 
+import Base
 import Election
-import Vocabulary
 
 /// A small configuration as it is put together from a few answers.
 package struct FirstConfiguration: Hashable, Sendable {

@@ -2,11 +2,11 @@
 // obeys or runs. Whoever can do that has batond's rights, so it is refused as sshd refuses such files (sshd_config(5),
 // StrictModes). A group that may write is somebody's choice, and only warned of.
 
-import System
-import Vocabulary
+import Base
 import Election
 import Glibc
 import Health
+import System
 
 /// Looks at the files that matter on this host.
 package enum HostFiles {

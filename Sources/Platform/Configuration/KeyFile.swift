@@ -2,9 +2,9 @@
 // the first one signs, every one is accepted. To replace a key, add the new one below the old on every node, then put
 // it first on every node, then remove the old one: at each step any two nodes have the signing keys of each other.
 
-import System
+import Base
 import Glibc
-import Vocabulary
+import System
 import Wire
 
 /// Reads key files.

@@ -1,8 +1,8 @@
 // Making a key: 32 bytes from the kernel's generator, in a file that only its owner can read from the first moment on.
 // An existing file is never touched, because a lost key parts a running cluster.
 
-import System
 import Glibc
+import System
 import Wire
 
 /// Why no key file was made.

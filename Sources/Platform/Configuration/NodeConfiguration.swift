@@ -3,11 +3,11 @@
 //
 // text ─ YAMLComposer ─► YAMLNode ─ readers ─► Draft ─ ConsistencyCheck ─► Settings ─ Advice ─► NodeConfiguration
 
-import Arbitration
+import Base
 import CLinux
 import Election
+import Etcd
 import Health
-import Vocabulary
 
 /// What an operator decided about a cluster, as one of its nodes sees it.
 package struct NodeConfiguration: Hashable, Sendable {

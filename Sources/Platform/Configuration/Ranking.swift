@@ -1,7 +1,7 @@
 // Who wins a group, and what a weight changes about it: the same order that the election uses (higher effective
 // priority, then the greater node address), worked out from the configuration alone.
 
-import Vocabulary
+import Base
 import Election
 
 /// A node that may hold a group.

@@ -1,8 +1,8 @@
 // The report as `baton check` prints it: the answer to "what happens when …", one fact a line.
 
-import Arbitration
-import Vocabulary
+import Base
 import Election
+import Etcd
 import Health
 import VRRP
 

@@ -1,8 +1,8 @@
 // What `baton check` says of virtual services: who gets connections, when a server is left out, and what must be so on the hosts.
 
 import Balancing
+import Base
 import Health
-import Vocabulary
 
 extension ServiceSpecification {
   /// - Parameter wait: The longest that a probe waits for its turn.

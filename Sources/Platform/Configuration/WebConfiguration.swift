@@ -1,9 +1,9 @@
 // The options of baton-web: where it listens, and who may read there. Without a file it is for this host alone. From
 // elsewhere it answers only over TLS and with a token, so that nobody opens it to the world by one wrong line.
 
-import System
+import Base
 import Glibc
-import Vocabulary
+import System
 
 /// What an operator decided about the status over HTTP.
 package struct WebConfiguration: Hashable, Sendable {

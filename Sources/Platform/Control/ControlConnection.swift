@@ -1,8 +1,8 @@
 // One open connection to a daemon: sends a line, takes lines back, never waits longer than it was told to.
 
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 
 /// A connected Unix stream socket, closed when it goes out of scope.
 struct ControlConnection: ~Copyable {

@@ -1,8 +1,8 @@
 // Why a CLI got no answer that it can use. Each case sends the operator somewhere else, so each is told apart and says
 // what to do next.
 
-import System
 import Glibc
+import System
 
 /// A request that was not answered, or was refused.
 package enum ControlError: Error, Hashable, Sendable {

@@ -1,6 +1,6 @@
 // What an operator should look at, the gravest first. What is wrong with many groups is said once.
 
-import Vocabulary
+import Base
 
 /// Something that is not as it should be.
 package struct Finding: Hashable, Sendable {

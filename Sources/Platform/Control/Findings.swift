@@ -1,7 +1,7 @@
 // What a report amounts to for its reader: who would take a group over, and what is not as it should be. The command line and
 // the page say it in the same words.
 
-import Vocabulary
+import Base
 
 /// Whether an address is where the state of its group says.
 package enum Presence {

@@ -1,6 +1,6 @@
 // How virtual services read. The command line and the page say the same of them.
 
-import Vocabulary
+import Base
 
 extension ServiceReport.State {
   package var words: String {

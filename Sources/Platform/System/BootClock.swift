@@ -1,6 +1,6 @@
 // The one clock that decisions are made by. Suspend counts: an agent that slept through its lease must know it.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// CLOCK_BOOTTIME: never set, never stops, counts while the host is suspended (clock_gettime(2)).

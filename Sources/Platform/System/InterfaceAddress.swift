@@ -1,7 +1,7 @@
 // The addresses of this host and what their interfaces are like, for whoever asks now and then.
 
+import Base
 import Glibc
-import Vocabulary
 
 /// An address of this host.
 package struct InterfaceAddress: Hashable, Sendable {

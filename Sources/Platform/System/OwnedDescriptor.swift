@@ -1,6 +1,6 @@
 // A descriptor with exactly one owner, so that it is closed once, by whoever holds it last.
 
-import Vocabulary
+import Base
 import Glibc
 
 /// An open file descriptor that closes itself when its owner goes away.

@@ -1,6 +1,6 @@
 // Socket addresses of several families as one type, for calls that take any.
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 

@@ -2,7 +2,7 @@
 //
 //     <5>web: backup -> master (term 7): handed over by alpha: asked by the operator group=web kind=transition term=7
 
-import Vocabulary
+import Base
 import Glibc
 import Logging
 

@@ -1,6 +1,6 @@
 // What there is to say about a file: each thing once, with its place.
 
-import Vocabulary
+import Base
 
 /// One remark of the report.
 package struct Finding: Hashable, Sendable {

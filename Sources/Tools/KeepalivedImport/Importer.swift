@@ -4,7 +4,7 @@
 //
 // Nothing here touches the host. Files that others include are handed in, and what the files name is never run.
 
-import Vocabulary
+import Base
 
 /// What has become of some files.
 package struct Import: Sendable {

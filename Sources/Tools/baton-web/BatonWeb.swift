@@ -1,6 +1,7 @@
 // baton-web: options in, server on.
 
 import ArgumentParser
+import Base
 import Configuration
 import Control
 import Glibc
@@ -8,7 +9,6 @@ import Logging
 import Sodium
 import StatusServer
 import System
-import Vocabulary
 
 /// `baton-web`
 @main

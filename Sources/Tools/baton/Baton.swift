@@ -1,11 +1,11 @@
 // The operator's command line: argument parsing, the question to the daemon, the answer's text. Nothing is decided here.
 
-import Sodium
-import Vocabulary
 import ArgumentParser
+import Base
 import Configuration
 import Control
 import LinuxNetwork
+import Sodium
 
 /// `baton`
 @main

@@ -1,10 +1,10 @@
 // What a bug report needs, as one text that its sender can read. What others must not know is left out.
 
+import Base
 import Configuration
 import Control
 import Glibc
 import System
-import Vocabulary
 
 /// Puts a bug report together.
 enum Bundle {

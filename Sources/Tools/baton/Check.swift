@@ -2,11 +2,10 @@
 // right.
 
 import ArgumentParser
+import Base
 import Configuration
 import Glibc
-import Survey
 import System
-import Vocabulary
 
 /// `baton check [FILE]`
 struct Check: ParsableCommand {

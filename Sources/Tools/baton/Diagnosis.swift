@@ -1,9 +1,8 @@
 // What is found when everything is looked at, in the order in which a person would look: this host, the others, the groups.
 
+import Base
 import Configuration
 import Control
-import Survey
-import Vocabulary
 
 /// What was found.
 struct Diagnosis {

@@ -1,9 +1,9 @@
 // A foreign host that has an address of a group: once it is said, and whether the group stays is the operator's choice.
 
+import Base
 import Control
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

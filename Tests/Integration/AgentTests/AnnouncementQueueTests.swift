@@ -1,7 +1,7 @@
 // Few addresses are announced at once, thousands in turns; of a takeover each is announced at once by one frame.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,10 +1,10 @@
 // The journal on disk: whatever happens to disk, power and clock, what is in it can be read, and what is not is counted.
 
+import Base
 import Control
 import Dispatch
 import Foundation
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,8 +1,8 @@
 // How long groups take to come here is counted from the last sign of the former master.
 
+import Base
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

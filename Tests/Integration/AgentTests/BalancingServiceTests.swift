@@ -1,6 +1,7 @@
 // What probes and operators say of servers reaches the kernel and the journal, and outlives a reload and the agent.
 
 import Balancing
+import Base
 import Control
 import Election
 import Health
@@ -9,7 +10,6 @@ import NIOEmbedded
 import Probes
 import System
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,9 +1,9 @@
 // A socket that is flooded is read by the clock, and any other as soon as something comes.
 
+import Base
 import NIOCore
 import NIOEmbedded
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,10 +1,10 @@
 // A real node with its driver, on a loop and a clock that a test moves. What the node wants done is written down and not done.
 
+import Base
 import Control
 import Election
 import NIOCore
 import NIOEmbedded
-import Vocabulary
 
 @testable import Agent
 

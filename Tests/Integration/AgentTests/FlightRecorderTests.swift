@@ -1,12 +1,12 @@
 // What the recorder keeps leads to the same decisions.
 
+import Base
 import CLinux
 import Election
 import Glibc
 import Recording
 import Synchronization
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,10 +1,10 @@
 // What an agent learns from the guardian that started it, also when that is of a later release.
 
+import Base
 import Control
 import Guardian
 import System
 import Testing
-import Vocabulary
 
 @testable import Agent
 

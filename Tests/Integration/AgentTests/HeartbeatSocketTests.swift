@@ -1,14 +1,14 @@
 // What reaches the agent of all that is sent to its port, and what is said of heartbeats that do not leave.
 
+import Base
 import CLinux
 import Election
+import Glibc
 import LinuxNetwork
 import NIOConcurrencyHelpers
-import Glibc
 import NIOPosix
 import System
 import Testing
-import Vocabulary
 import Wire
 
 import enum Drill.Tool

@@ -1,13 +1,13 @@
 // Hooks run one after the other, in bounded time, and a promotion does not wait for those that are only notified.
 
 import Balancing
+import Base
 import Control
 import Dispatch
 import Election
 import Glibc
 import NIOPosix
 import Testing
-import Vocabulary
 
 @testable import Agent
 

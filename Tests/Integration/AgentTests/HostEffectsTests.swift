@@ -1,12 +1,12 @@
 // What the node decides about time reaches those who keep it: the thread that adds addresses, and the guardian.
 
+import Base
 import Control
 import Election
 import Guardian
 import NIOEmbedded
 import System
 import Testing
-import Vocabulary
 import Wire
 
 @testable import Agent

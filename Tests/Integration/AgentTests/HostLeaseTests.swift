@@ -1,5 +1,6 @@
 // The lease as the kernel keeps it, and as the clock alone does where there is no gate.
 
+import Base
 import CLinux
 import Election
 import Glibc
@@ -7,7 +8,6 @@ import LinuxNetwork
 import NIOEmbedded
 import System
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,8 +1,8 @@
 // What the kernel reports of this host, and what follows for virtual addresses.
 
+import Base
 import LinuxNetwork
 import Testing
-import Vocabulary
 
 @testable import Agent
 

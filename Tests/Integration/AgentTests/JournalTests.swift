@@ -1,9 +1,9 @@
 // The journal keeps the newest records, numbers them all, and shows a group's history.
 
+import Base
 import Control
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,10 +1,10 @@
 // What makes a host answer is done only while the lease lives, and taken back if it ran out meanwhile.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import NIOConcurrencyHelpers
+import System
 import Testing
 
 @testable import Agent

@@ -1,11 +1,11 @@
 // Renewal falls back to transactions by itself, and says why.
 
+import Base
 import Glibc
 import LinuxNetwork
 import NIOEmbedded
 import System
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,10 +1,10 @@
 // The driver carries out what the node wants, in order, and a lost lease reaches the node before anything else.
 
+import Base
 import Control
 import Election
 import NIOCore
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,9 +1,9 @@
 // Who asked for something gets one answer: when it is done, or when waiting for it has taken long enough.
 
+import Base
 import Control
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

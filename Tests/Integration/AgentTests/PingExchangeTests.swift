@@ -1,9 +1,9 @@
 // Whose answers to a ping count.
 
+import Base
 import Election
 import LinuxNetwork
 import Testing
-import Vocabulary
 
 @testable import Agent
 

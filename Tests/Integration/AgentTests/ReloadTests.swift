@@ -1,10 +1,10 @@
 // What a reload may change, and what it must refuse.
 
-import Arbitration
+import Base
 import Configuration
 import Election
+import Etcd
 import Testing
-import Vocabulary
 import Wire
 
 @testable import Agent

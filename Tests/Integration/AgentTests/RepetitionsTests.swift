@@ -1,9 +1,9 @@
 // What is said again and again is counted, and what else happens is not lost.
 
+import Base
 import Control
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,12 +1,12 @@
 // The parts that answer people, on one loop that a test moves, with a node that counts how often it is looked at.
 
+import Base
 import Control
 import Election
 import NIOCore
 import NIOEmbedded
 import Recording
 import Synchronization
-import Vocabulary
 
 @testable import Agent
 

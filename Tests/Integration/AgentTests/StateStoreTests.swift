@@ -1,10 +1,10 @@
 // What the next incarnation must know is written soon, and no more often than needed.
 
+import Base
 import Control
 import Election
 import NIOEmbedded
 import Testing
-import Vocabulary
 
 @testable import Agent
 

@@ -1,8 +1,8 @@
 // A node that hears nobody, and what answers to its pings make it do.
 
+import Base
 import Election
 import Testing
-import Vocabulary
 
 @testable import Agent
 

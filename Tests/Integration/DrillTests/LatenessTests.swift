@@ -1,6 +1,6 @@
 // What may be held against an agent on a busy machine, and what may not.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Drill

@@ -1,6 +1,6 @@
 // How the drill computes what it reports, from attempts and answers made up here.
 
-import Vocabulary
+import Base
 import Election
 import Testing
 

@@ -1,7 +1,7 @@
 // A real pair of guardian and agent on one host of the drill's lab, and somebody on the other host who hears the
-// obituaries. The agent elects nothing (Tests/GuardedProgram); all that it learns it writes into files.
+// obituaries. The agent elects nothing (Tests/Integration/guarded-program); all that it learns it writes into files.
 
-import Vocabulary
+import Base
 import Drill
 import Glibc
 import Guardian

@@ -1,4 +1,4 @@
-import Vocabulary
+import Base
 import Control
 import Supervision
 import Testing

@@ -1,6 +1,6 @@
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 import Testing
 
 @testable import Guardian

@@ -1,6 +1,6 @@
 // Addresses on real interfaces of a namespace, checked both by Baton's reader and by `ip`.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

@@ -1,9 +1,9 @@
 // Announcements as a neighbour sees them: on its wire, and in its cache.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 import Testing
 
 @testable import LinuxNetwork

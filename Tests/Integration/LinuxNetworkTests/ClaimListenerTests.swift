@@ -1,6 +1,6 @@
 // Another host on the wire that has one of our addresses is heard, whatever else passes.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

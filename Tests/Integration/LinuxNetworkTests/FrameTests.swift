@@ -1,6 +1,6 @@
 // Frames pinned byte by byte, with vectors written by hand from the RFCs and checked with a protocol analyser.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import LinuxNetwork

@@ -1,6 +1,6 @@
 // The lease gate over time: how it closes by itself, and that nothing but a new lease opens what has closed.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

@@ -1,8 +1,8 @@
 // Addresses that need a majority's mandate beside the lease: they close with either, and the others with the lease alone.
 
+import Base
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,7 +1,7 @@
 // The lease gate on a host that routes: what it forwards to the holder is not its to stop, what it would answer by
 // address translation is.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

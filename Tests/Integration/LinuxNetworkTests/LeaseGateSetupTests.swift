@@ -1,8 +1,8 @@
 // A gate that is changed in place, or in portions, is the same in the end as one that is put up at once.
 
+import Base
 import Glibc
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,10 +1,10 @@
 // What the tests of the lease gate play on: a host with virtual addresses behind a gate and a peer on the same wire,
 // with sockets of both held by the test itself, so that it sees each packet arrive or not.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 import Testing
 
 @testable import LinuxNetwork

@@ -1,7 +1,7 @@
 // The lease gate's tables: how they are put up, changed, taken over, found missing and taken away, and that they are the
 // only ones it touches.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

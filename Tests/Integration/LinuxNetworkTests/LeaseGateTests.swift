@@ -1,9 +1,9 @@
 // The lease gate against the running kernel: what passes while it is open, and what does not once it is closed.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 import Testing
 
 @testable import LinuxNetwork

@@ -1,12 +1,11 @@
 // What the tests of the lease gate need beside the stage: streams of renewals and datagrams on other threads, an ear for
 // what nf_tables tells, a file for nft, and a thread without privileges.
 
-import System
 import CLinux
-import CNetfilter
 import CNetlink
 import Glibc
 import Synchronization
+import System
 
 @testable import LinuxNetwork
 

@@ -1,6 +1,6 @@
 // The gate and others who change nf_tables: firewalls, administrators, saved rules, and the gates of other clusters.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

@@ -1,9 +1,9 @@
 // Decoding, fed with what a kernel sent and with everything a damaged datagram may hold.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 import Testing
 
 @testable import LinuxNetwork

@@ -1,6 +1,6 @@
 // Events of a real kernel: other tools change addresses and links, and the monitor tells.
 
-import Vocabulary
+import Base
 import Glibc
 import Testing
 

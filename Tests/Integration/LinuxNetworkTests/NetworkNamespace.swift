@@ -4,10 +4,10 @@
 // A thread belongs to one namespace, so everything that must happen inside runs on a thread of its own that enters
 // the namespace, and then ends. The test process itself never changes its namespace.
 
-import System
 import CLinux
 import FoundationEssentials
 import Glibc
+import System
 
 @testable import LinuxNetwork
 

@@ -1,10 +1,10 @@
 // Virtual addresses beside the host's own: neither depends on the other, whatever came first and whatever the interface is called.
 
+import Base
 import CLinux
 import Glibc
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,10 +1,10 @@
 // Renewal of lease and mandate by packets: what it keeps open, and what must not renew anything.
 
+import Base
 import CLinux
 import Glibc
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

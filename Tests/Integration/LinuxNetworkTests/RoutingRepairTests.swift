@@ -1,9 +1,9 @@
 // Routes and rules after somebody has removed, replaced or reordered them, in a real kernel.
 
+import Base
 import Glibc
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,8 +1,8 @@
 // Routes and rules that go with a group's addresses, in a real kernel.
 
+import Base
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

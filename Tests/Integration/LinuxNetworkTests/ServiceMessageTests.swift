@@ -1,6 +1,6 @@
 import Balancing
+import Base
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,7 +1,7 @@
 // IPv6 behind a virtual MAC address, on hosts whose defaults are against it.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

@@ -1,10 +1,10 @@
 // Virtual MAC addresses in a real kernel, with a real switch: a bridge, whose table says from whom it has heard.
 
+import Base
 import CLinux
 import Glibc
 import System
 import Testing
-import Vocabulary
 
 @testable import LinuxNetwork
 

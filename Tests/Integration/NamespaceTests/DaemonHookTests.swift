@@ -1,6 +1,6 @@
 // Hooks of real daemons: scripts that write down what they hear.
 
-import Vocabulary
+import Base
 import Drill
 import Glibc
 import Testing

@@ -1,6 +1,6 @@
 // Maintenance: the node gives away what it can, takes nothing, and remembers that.
 
-import Vocabulary
+import Base
 import Control
 import Drill
 import Glibc

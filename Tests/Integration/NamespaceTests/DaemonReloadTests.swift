@@ -1,9 +1,9 @@
 // SIGHUP: a new file comes into force as a whole and moves nothing, or is refused as a whole and changes nothing.
 
+import Base
 import Drill
 import Glibc
 import Testing
-import Vocabulary
 
 extension BatonTests {
   @Suite("Reloading")

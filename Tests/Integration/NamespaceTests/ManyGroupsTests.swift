@@ -1,10 +1,10 @@
 // What only shows with many groups: buffers that fill, and work that grows with the square of their number.
 
+import Base
 import Control
 import Drill
 import Glibc
 import Testing
-import Vocabulary
 
 extension BatonTests {
   @Suite("Many groups")

@@ -1,10 +1,10 @@
 // The guide "From keepalived", step by step: a pair that runs keepalived changes to Baton, and from VRRP to Baton's own election,
 // while a client asks all the time.
 
+import Base
 import Drill
 import Glibc
 import Testing
-import Vocabulary
 
 extension BatonTests {
   @Suite("From keepalived by VRRP", .enabled(if: Tool.find("keepalived") != nil, "needs keepalived"))

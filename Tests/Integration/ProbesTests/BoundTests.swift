@@ -4,7 +4,7 @@
 // How much later than computed is allowed is what the machine itself is late by meanwhile, as a thread sees it that does
 // nothing but sleep for a millisecond at a time.
 
-import Vocabulary
+import Base
 import CLinux
 import Drill
 import Glibc

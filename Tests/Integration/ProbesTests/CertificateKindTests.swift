@@ -1,8 +1,8 @@
 // Certificates with each kind of key, and those that are for the address rather than the name, on a real server.
 
+import Base
 import Health
 import Testing
-import Vocabulary
 
 @testable import Probes
 

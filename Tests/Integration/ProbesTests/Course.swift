@@ -1,10 +1,10 @@
 // The course of a failure, from the strike to the verdict, of any kind of probe.
 
-import System
-import Vocabulary
+import Base
 import Glibc
 import Health
 import Synchronization
+import System
 import Testing
 
 import enum System.SideThread

@@ -1,6 +1,6 @@
 // HAProxy in front of the service: the TLS of another library, and a server that turns clients away in the handshake.
 
-import Vocabulary
+import Base
 import Glibc
 import Health
 import Testing

@@ -1,8 +1,8 @@
 // Responses of name servers that do not fit into 512 bytes.
 
+import Base
 import Health
 import Testing
-import Vocabulary
 
 @testable import Probes
 

@@ -1,6 +1,6 @@
 // A real server with a master and workers, killed in each of the ways that operators and kernels kill it.
 
-import Vocabulary
+import Base
 import Glibc
 import Health
 import Testing

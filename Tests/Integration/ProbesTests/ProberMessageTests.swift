@@ -1,9 +1,9 @@
 // Every outcome must reach the agent as the prober found it.
 
+import Base
 import Health
 import NIOCore
 import Testing
-import Vocabulary
 
 @testable import Probes
 

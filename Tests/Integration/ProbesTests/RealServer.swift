@@ -1,6 +1,6 @@
 // Real servers as children of a test.
 
-import Vocabulary
+import Base
 import Glibc
 import Health
 import Testing

@@ -1,6 +1,6 @@
 // The rhythm in virtual time, with the real timers and a service that is made up.
 
-import Vocabulary
+import Base
 import Glibc
 import Health
 import NIOCore

@@ -2,7 +2,7 @@
 //
 // Wherever a verdict must not wait for the interval, the interval is a minute, longer than the test may take.
 
-import Vocabulary
+import Base
 import Glibc
 import Health
 import NIOCore

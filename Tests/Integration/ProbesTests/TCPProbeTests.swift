@@ -1,6 +1,6 @@
 // Each way in which a TCP connection fails has its own name.
 
-import Vocabulary
+import Base
 import Health
 import NIOCore
 import NIOPosix

@@ -1,6 +1,6 @@
 // HTTPS with a real server: what is agreed, what is refused, and in which words.
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Health

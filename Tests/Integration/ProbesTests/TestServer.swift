@@ -1,6 +1,6 @@
 // A TCP server that does exactly what a test tells it to, well-behaved or not, and reports what it sees.
 
-import Vocabulary
+import Base
 import Glibc
 import NIOCore
 import NIOPosix

@@ -1,9 +1,9 @@
 // Commands that end, fail, hang, fork and shout: real processes, written as shell scripts.
 
-import System
 import CLinux
 import Drill
 import Glibc
+import System
 import Testing
 
 // Each command waits for its turn among tests that compute for long.

@@ -1,7 +1,7 @@
 // A value in a log line must be readable by machines whatever it contains.
 
+import Base
 import Glibc
-import Vocabulary
 import Testing
 
 @testable import System

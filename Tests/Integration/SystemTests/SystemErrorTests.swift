@@ -1,8 +1,8 @@
 // The wording of failures, which reaches logs and `baton why`.
 
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 import Testing
 
 @testable import LinuxNetwork

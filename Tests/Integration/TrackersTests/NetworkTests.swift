@@ -1,6 +1,6 @@
 // Interfaces, gateways and listening sockets, in network namespaces.
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Health

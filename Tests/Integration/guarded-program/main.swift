@@ -4,13 +4,13 @@
 //     guarded-program DIRECTORY ADDRESS SOURCE PEER MODE       a guardian and its agent
 //     guarded-program listen DIRECTORY PORT                     writes down the obituaries that arrive
 
-import System
-import Vocabulary
 import Agent
+import Base
 import Glibc
 import Guardian
 import LinuxNetwork
 import Logging
+import System
 
 /// Adds a line to a file in the test's directory.
 @Sendable func note(_ line: String, in file: String, _ directory: String) {

@@ -1,4 +1,4 @@
-# The pair of hosts that Tests/Ansible/run tries the role on, and what the cases ask of it.
+# The pair of hosts that Tests/System/Ansible/run tries the role on, and what the cases ask of it.
 
 # configure PACKAGE [LINE...]: the role's variables; more lines go into the configuration's group.
 configure() {

@@ -1,4 +1,4 @@
-# The pair of hosts that Tests/Systemd/run tries the service on.
+# The pair of hosts that Tests/System/Systemd/run tries the service on.
 
 # The time between two heartbeats, in ms. It is longer than the default, to leave a busy machine room between the next two limits.
 interval=300

@@ -1,8 +1,8 @@
 // Who gets the connections of a service, in virtual time.
 
+import Base
 import Health
 import Testing
-import Vocabulary
 
 @testable import Balancing
 

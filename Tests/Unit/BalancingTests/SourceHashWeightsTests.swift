@@ -1,7 +1,7 @@
 // What share of its buckets the scheduler `sh` gives each server.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Balancing
 

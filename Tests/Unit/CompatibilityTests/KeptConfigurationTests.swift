@@ -1,10 +1,10 @@
 // A configuration of an earlier release means what it meant. The release's own fingerprint vouches for all that must be
 // equal on all nodes, defaults included. What it leaves out is compared with the files in Inputs.
 
+import Base
 import Election
 import Foundation
 import Testing
-import Vocabulary
 
 @testable import Configuration
 

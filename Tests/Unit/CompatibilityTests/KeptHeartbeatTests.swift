@@ -1,10 +1,10 @@
 // Datagrams that went between two hosts of an earlier release.
 
+import Base
 import Configuration
 import Election
 import Foundation
 import Testing
-import Vocabulary
 import Wire
 
 @Suite("Compatibility: heartbeats")

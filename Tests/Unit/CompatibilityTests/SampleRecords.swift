@@ -1,11 +1,11 @@
 // Events of every kind and with every field that a release has listed, as the journal would have them.
 
 import Balancing
+import Base
 import Control
 import Guardian
 import Probes
 import System
-import Vocabulary
 
 @testable import Agent
 @testable import Election

@@ -1,8 +1,8 @@
 // What is said about addresses: of nodes, of paths, and virtual ones.
 
+import Base
 import Configuration
 import Testing
-import Vocabulary
 
 private let badNodes: [BadFile] = [
   BadFile(

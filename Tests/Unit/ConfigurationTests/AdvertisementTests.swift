@@ -1,9 +1,9 @@
 // Where a group's advertisements go, and what they name.
 
+import Base
 import Election
 import Testing
 import VRRP
-import Vocabulary
 
 @testable import Configuration
 

@@ -1,6 +1,6 @@
 // Warnings: what is allowed but probably not meant, and that sensible files get none.
 
-import Vocabulary
+import Base
 import Configuration
 import Testing
 

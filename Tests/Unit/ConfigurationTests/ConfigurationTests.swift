@@ -1,6 +1,6 @@
 // The good file: every key arrives where it belongs, and what it leaves out has the documented default.
 
-import Vocabulary
+import Base
 import Configuration
 import Election
 import Health

@@ -1,6 +1,6 @@
 // Durations: what is read, what is written, and that the two agree.
 
-import Vocabulary
+import Base
 import Testing
 
 @Test(arguments: [

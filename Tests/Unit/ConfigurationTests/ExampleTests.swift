@@ -3,7 +3,7 @@
 import Configuration
 import Testing
 
-private let directory = "\(#filePath)/../../../etc/examples"
+private let directory = "\(#filePath)/../../../../etc/examples"
 private let names = [
   "hooks.yaml", "http-service.yaml", "ipv6.yaml", "pair.yaml", "two-paths.yaml", "watched-host.yaml",
   "web-farm.yaml",

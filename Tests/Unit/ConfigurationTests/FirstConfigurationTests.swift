@@ -1,8 +1,8 @@
 // The file that `baton init` writes is one that Baton takes without a word.
 
+import Base
 import Configuration
 import Testing
-import Vocabulary
 
 @Suite struct FirstConfigurationTests {
   private func first(_ nodes: [String], _ addresses: [String], probe: String?) throws -> FirstConfiguration {

@@ -1,6 +1,6 @@
 // The keys of HTTP and gRPC probes: TLS, and what a good answer has.
 
-import Vocabulary
+import Base
 import Health
 import Testing
 

@@ -1,8 +1,8 @@
 // What a host contradicts in the file that is meant for it.
 
+import Base
 import Configuration
 import Testing
-import Vocabulary
 
 @Suite struct HostAdviceTests {
   private func address(_ text: String, _ prefixLength: Int) throws -> LocalNetwork.Address {

@@ -1,6 +1,6 @@
 // What `baton check` says follows from a file.
 
-import Vocabulary
+import Base
 import Configuration
 import Election
 import Testing

@@ -1,8 +1,8 @@
 // Routes and rules as people write them, and what is said about mistakes in them.
 
+import Base
 import Configuration
 import Testing
-import Vocabulary
 
 @Test(arguments: [
   "default via 192.0.2.1 table 100", "10.1.0.0/16 via 192.0.2.3 metric 50", "10.1.2.3 via 192.0.2.3 dev eth1 onlink",

@@ -1,9 +1,9 @@
 // Files as editors, Windows and web pages leave them: each gives the same result, or a message that names the cause.
 
+import Base
 import Configuration
 import System
 import Testing
-import Vocabulary
 
 /// A way to save a text that does not change what it says.
 enum SavedForm: CaseIterable {
@@ -45,7 +45,7 @@ struct SavedFormTests {
   private static let secret: String = String(repeating: "0123456789abcdef", count: 4)
 
   private func example(_ name: String) throws -> String {
-    let root: String = "\(#filePath)".split(separator: "/").dropLast(3).joined(separator: "/")
+    let root: String = "\(#filePath)".split(separator: "/").dropLast(4).joined(separator: "/")
     return String(decoding: try FileContent(path: "/\(root)/etc/examples/\(name)", limit: 1 << 20).bytes, as: UTF8.self)
   }
 

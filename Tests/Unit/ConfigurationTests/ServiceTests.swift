@@ -1,11 +1,11 @@
 // Virtual services as people write them, and what is said about mistakes in them.
 
 import Balancing
+import Base
 import Configuration
 import Election
 import Health
 import Testing
-import Vocabulary
 
 /// The good file with services in its group.
 private func file(_ lines: String) -> String {

@@ -1,6 +1,6 @@
 // The keys of probes that talk over a stream or in datagrams, and the places where streams are.
 
-import Vocabulary
+import Base
 import Health
 import Testing
 

@@ -1,6 +1,6 @@
 // What is said about text that is not YAML, or more YAML than a configuration needs.
 
-import Vocabulary
+import Base
 import Testing
 
 private let badSyntax: [BadFile] = [

@@ -1,9 +1,9 @@
 // `protocol: vrrp` and what belongs to it.
 
+import Base
 import Election
 import Testing
 import VRRP
-import Vocabulary
 
 @testable import Configuration
 

@@ -1,9 +1,9 @@
 // `virtual-mac` and `virtual-router` of a group.
 
+import Base
 import Configuration
 import Election
 import Testing
-import Vocabulary
 
 /// The good file with more keys in its group.
 private func file(_ lines: String...) -> String {

@@ -1,6 +1,6 @@
 // Probes that watch: what each form means, and what is said about wrong ones.
 
-import Vocabulary
+import Base
 import Health
 import Testing
 

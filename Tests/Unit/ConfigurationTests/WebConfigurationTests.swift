@@ -1,7 +1,7 @@
 // The options of baton-web: what they mean, and that nobody opens it to the world by mistake.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Configuration
 

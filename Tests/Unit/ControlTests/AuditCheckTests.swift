@@ -1,7 +1,7 @@
 // When `baton check` expects the audit log to be flooded.
 
-import Survey
 import Testing
+import baton
 
 @Suite("Audit check")
 struct AuditCheckTests {

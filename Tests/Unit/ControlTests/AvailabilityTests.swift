@@ -1,7 +1,6 @@
 // What `baton report` makes of journals.
 
 import Control
-import Telemetry
 import Testing
 
 @testable import baton

@@ -1,9 +1,9 @@
 // What `baton diagnose` concludes, and what its bundle leaves out.
 
 import ArgumentParser
+import Base
 import Control
 import Testing
-import Vocabulary
 
 @testable import Configuration
 @testable import baton

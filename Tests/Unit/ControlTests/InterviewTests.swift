@@ -1,9 +1,8 @@
 // What `baton init` makes of options, of what the host shows, and of a person's answers.
 
+import Base
 import Configuration
-import Survey
 import Testing
-import Vocabulary
 
 @testable import baton
 

@@ -1,9 +1,8 @@
 // The probe that `baton init` writes for each service that it may find.
 
+import Base
 import Configuration
-import Survey
 import Testing
-import Vocabulary
 
 @testable import baton
 

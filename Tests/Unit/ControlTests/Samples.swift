@@ -2,7 +2,6 @@
 // that is held nowhere, a failing probe, an address in the wrong place.
 
 import Control
-import Telemetry
 
 enum Samples {
   static let time = Timestamp(milliseconds: 1_767_323_045_678)

@@ -2,8 +2,8 @@
 // files: an unknown key makes it name all that it knows, a value out of range makes it name the range, and a default
 // changes nothing when it is written down.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Configuration
 

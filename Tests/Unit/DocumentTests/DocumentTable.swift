@@ -13,7 +13,7 @@ struct DocumentTable: Sendable {
 
   /// All tables with a name, in all documents.
   static let all: [DocumentTable] = {
-    let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..")
+    let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
     let files = FileManager.default.enumerator(
       at: project.appendingPathComponent("Docs"),
       includingPropertiesForKeys: nil

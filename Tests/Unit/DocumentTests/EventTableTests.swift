@@ -1,12 +1,12 @@
 // The events of the journal, as Docs/Reference/Events.md lists them.
 
 import Balancing
+import Base
 import Control
 import Guardian
 import Probes
 import System
 import Testing
-import Vocabulary
 
 @testable import Agent
 @testable import Election

@@ -9,7 +9,7 @@ struct WebTableTests {
   @Test func `each path is described for people and for programs`() throws {
     let documented = try DocumentTable.named("web-paths").rows("Path").map { plain($0[0]) }
     let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-      .appendingPathComponent("../../Sources/StatusServer/openapi.json")
+      .appendingPathComponent("../../../Sources/Tools/StatusServer/openapi.json")
     let document = try JSONSerialization.jsonObject(with: Data(contentsOf: file)) as? [String: Any]
     let paths = try #require(document?["paths"] as? [String: Any])
     expectSame(documented, Array(paths.keys))

@@ -1,9 +1,9 @@
 // Nodes that ask different etcd clusters: when etcd's vote stands in for a silent node's, and when it does not.
 
-import Arbitration
+import Base
+import Etcd
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

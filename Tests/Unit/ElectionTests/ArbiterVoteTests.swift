@@ -1,8 +1,8 @@
 // What an arbiter's vote is worth: what was granted under one lease counts under no other.
 
-import Arbitration
+import Base
+import Etcd
 import Testing
-import Vocabulary
 
 @testable import Election
 

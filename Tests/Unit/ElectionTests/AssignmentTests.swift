@@ -1,8 +1,8 @@
 // In which group each address is while configurations disagree. What nodes make of it together is a matter for the simulation.
 
+import Base
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

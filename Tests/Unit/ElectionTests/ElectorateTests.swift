@@ -1,10 +1,10 @@
 // Who is asked for a vote: what one node makes of what others say, and do not say. How votes are cast and counted is a matter for the
 // simulation.
 
+import Base
 import Election
 import Simulation
 import Testing
-import Vocabulary
 
 @Suite("Electorate")
 struct ElectorateTests {

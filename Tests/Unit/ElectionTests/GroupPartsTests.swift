@@ -1,8 +1,8 @@
 // The values that a group is made of, one by one.
 
+import Base
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

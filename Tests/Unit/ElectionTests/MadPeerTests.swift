@@ -1,9 +1,9 @@
 // A peer that has the key and has lost its mind: whatever it says of a group that nobody serves, it cannot keep others from serving
 // it, unless it says that it does so itself.
 
+import Base
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

@@ -1,8 +1,8 @@
 // A node with many groups does once for all of them what it would do once for one.
 
+import Base
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

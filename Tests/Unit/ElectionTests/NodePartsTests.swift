@@ -1,7 +1,7 @@
 // The values that a node is made of, one by one.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Election
 

@@ -1,10 +1,10 @@
 // What one node does by itself. Whatever takes two is shown by scenarios.
 
+import Base
 import Election
 import Health
 import Simulation
 import Testing
-import Vocabulary
 
 @Suite("A node")
 struct NodeTests {

@@ -1,8 +1,8 @@
 // What a heartbeat is worth: who is listened to, since when, and what counts as news.
 
+import Base
 import Simulation
 import Testing
-import Vocabulary
 
 @testable import Election
 

@@ -1,8 +1,8 @@
 // A term grows by one with each change of masters. One that is far above all others comes from a defect or a damaged file, and
 // must not spread: every node would keep it for good.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import Election
 

@@ -1,8 +1,8 @@
 // The formulas that the election rests on.
 
+import Base
 import Election
 import Testing
-import Vocabulary
 
 @Suite("Timing")
 struct TimingTests {

@@ -1,11 +1,11 @@
 // A node whose group VRRP elects the master of: what it does about addresses, and what it advertises.
 
+import Base
 import Election
 import Health
 import Simulation
 import Testing
 import VRRP
-import Vocabulary
 
 @Suite("A node that speaks VRRP")
 struct VirtualRouterTests {

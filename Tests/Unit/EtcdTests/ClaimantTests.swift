@@ -1,9 +1,9 @@
 // Two nodes and a store, step by step: who has the vote, and what the store is never asked to do.
 
+import Base
 import Testing
-import Vocabulary
 
-@testable import Arbitration
+@testable import Etcd
 
 /// A store that does at once what it is asked for, as etcd does.
 private struct Store {

@@ -1,8 +1,8 @@
 // Endpoints of more than one etcd cluster: which of them a node deals with.
 
-import Arbitration
+import Base
+import Etcd
 import Testing
-import Vocabulary
 
 @Suite("Survey of endpoints")
 struct EndpointSurveyTests {

@@ -1,10 +1,10 @@
 // The few messages of etcd, byte by byte as `protoc --decode` reads them.
 
+import Base
 import Health
 import Testing
-import Vocabulary
 
-@testable import Arbitration
+@testable import Etcd
 
 @Suite("etcd's messages")
 struct EtcdMessageTests {

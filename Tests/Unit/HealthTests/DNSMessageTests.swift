@@ -1,6 +1,6 @@
 // Responses of name servers: what answers the question, what answers another one, and what is no DNS.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

@@ -1,6 +1,6 @@
 // What services say to the probes that talk with them, well-formed or not, and in whatever portions it comes.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

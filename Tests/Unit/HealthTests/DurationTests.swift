@@ -1,4 +1,4 @@
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

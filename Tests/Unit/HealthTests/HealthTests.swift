@@ -1,6 +1,6 @@
 // Judgement by tables: a row is a history of results, and the verdict after each of them.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

@@ -1,6 +1,6 @@
 // What other nodes find of a service, and what follows from it.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

@@ -1,6 +1,6 @@
 // When probes ask, and how long a failure takes to be believed: in virtual time, by rhythms that operators write.
 
-import Vocabulary
+import Base
 import Testing
 
 @testable import Health

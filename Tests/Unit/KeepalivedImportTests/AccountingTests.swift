@@ -1,8 +1,8 @@
 // No word is dropped in silence: whatever is changed in a file, either Baton's file changes or the report speaks of it.
 // Each seed picks the values of a file, and what is done to each of its lines.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import KeepalivedImport
 

@@ -1,8 +1,8 @@
 // Damaged files: whatever is missing or cut off, the import ends, and says what it cannot read.
 
+import Base
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 private let nodes = [("alpha", 1), ("beta", 2)].map { GivenNode(name: $0.0, address: IPAddress(v4: UInt32($0.1))) }
 

@@ -1,8 +1,8 @@
 // Who the hosts are, from what little the files and the user say.
 
+import Base
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 /// A file with nothing but what it says of hosts.
 private func file(_ path: String, routerID: String? = nil, own: String? = nil, peers: [String] = []) -> SourceFile {

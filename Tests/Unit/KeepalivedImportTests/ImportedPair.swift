@@ -1,9 +1,9 @@
 // The import of two small files that differ in a few lines. `§` stands for a line break.
 
+import Base
 import Configuration
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 struct ImportedPair {
   /// The lines of Baton's file, without indentation and comments.

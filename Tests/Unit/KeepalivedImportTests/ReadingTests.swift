@@ -1,8 +1,8 @@
 // Files as people have them: included from elsewhere, with repeated words, and as their editors saved them.
 
+import Base
 import Foundation
 import Testing
-import Vocabulary
 
 @testable import KeepalivedImport
 

@@ -1,8 +1,8 @@
 // keepalived's routes and rules in Baton's words, and what Baton has nothing for.
 
+import Base
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 /// A host's file with some lines in a block of its instance.
 private func file(_ host: String, _ number: Int, _ block: String, _ lines: [String]) -> SourceFile {

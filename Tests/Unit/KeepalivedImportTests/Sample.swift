@@ -1,9 +1,9 @@
 // The samples in the folder `Samples`: small files as people have them, and what an import makes of them.
 
+import Base
 import Foundation
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 struct Sample: CustomTestStringConvertible, Sendable {
   let name: String

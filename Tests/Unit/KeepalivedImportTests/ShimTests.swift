@@ -5,7 +5,7 @@ import Testing
 
 /// Runs the shim as a hook would, with `echo` as the notify script.
 private func run(to state: String, because reason: String) throws -> String {
-  let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..")
+  let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
   let process = Process()
   process.executableURL = project.appendingPathComponent("etc/keepalived/keepalived-notify")
   process.arguments = ["INSTANCE", "VI_1", "alpha=200 beta=100", "/bin/echo", "a b"]

@@ -1,8 +1,8 @@
 // What an import makes of instances that go on speaking VRRP.
 
+import Base
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 /// The lines about VRRP in what becomes of a pair's files, and the mistakes.
 private func lines(_ instance: String, global: String = "", second: String = "") -> [String] {

@@ -1,9 +1,9 @@
 // Virtual servers of keepalived as Baton's services: what belongs together, and what has no like.
 
+import Base
 import Configuration
 import KeepalivedImport
 import Testing
-import Vocabulary
 
 /// The files of two hosts with the same virtual servers, or with one's own for the second.
 private func files(_ servers: String, _ others: String? = nil) -> [SourceFile] {

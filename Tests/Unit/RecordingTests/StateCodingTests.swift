@@ -1,9 +1,9 @@
 // A node that is taken apart and put together is the same one, whatever it has lived through.
 
+import Base
 import Election
 import Health
 import Testing
-import Vocabulary
 
 @testable import Recording
 @testable import Simulation

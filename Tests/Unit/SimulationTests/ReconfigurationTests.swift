@@ -1,8 +1,8 @@
 // New settings that no scenario can spell, in a running cluster: what has the same name goes on as it is.
 
+import Base
 import Election
 import Testing
-import Vocabulary
 
 @testable import Simulation
 

@@ -1,9 +1,8 @@
 // The month and the day of a group, as the page shows them.
 
+import Base
 import Control
-import Telemetry
 import Testing
-import Vocabulary
 
 @testable import StatusServer
 

@@ -1,7 +1,7 @@
 // Advertisements as bytes. The examples were sent by keepalived 2.2.7.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import VRRP
 

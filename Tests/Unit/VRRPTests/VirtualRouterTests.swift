@@ -1,7 +1,7 @@
 // A virtual router as a timetable: what it hears at which millisecond, and what follows.
 
+import Base
 import Testing
-import Vocabulary
 
 @testable import VRRP
 

@@ -2,10 +2,10 @@
 // tests know each field by its name, so that a new one fails until somebody has decided.
 
 import Balancing
+import Base
 import Election
 import Health
 import Testing
-import Vocabulary
 
 private let endpoint = Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 80)
 private let other = Endpoint(address: IPAddress(v6: 1), port: 81)

@@ -1,7 +1,7 @@
 // Clock readings that come from other hosts may be anything: reckoning with them must not end the agent.
 
+import Base
 import Testing
-import Vocabulary
 
 @Test func `sums and differences of instants stop at the last number there is`() {
   let (first, last) = (Instant(nanoseconds: .min), Instant(nanoseconds: .max))

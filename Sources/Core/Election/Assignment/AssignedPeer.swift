@@ -1,7 +1,7 @@
 // Another node's assignment in the words of this one: a group that has another name there, and the same addresses, is the same
 // group.
 
-import Vocabulary
+import Base
 
 /// Where another live node has addresses.
 struct AssignedPeer {

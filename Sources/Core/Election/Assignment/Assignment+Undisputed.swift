@@ -1,7 +1,7 @@
 // A reload of thousands of groups changes a few. To follow each address of the others through all configurations would take longer
 // than a lease lasts, and leave it where it is.
 
-import Vocabulary
+import Base
 
 extension Assignment {
   /// The assignment of all addresses, as `resolve` has it. Only that of the groups which differ somewhere is worked out.

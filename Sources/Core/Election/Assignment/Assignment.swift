@@ -7,7 +7,7 @@
 //
 // Every node comes to the same result from the same reports, so the groups can be elected as ever.
 
-import Vocabulary
+import Base
 
 /// Works out which addresses each group has.
 struct Assignment {

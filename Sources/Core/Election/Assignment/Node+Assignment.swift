@@ -1,7 +1,7 @@
 // What a node does about configurations that disagree: it tells the others which addresses it has in which groups, hears the same
 // of them, and keeps its groups as all of them can agree on (`Assignment`).
 
-import Vocabulary
+import Base
 
 /// What a node knows of the other nodes' assignments of addresses to groups.
 package struct Agreement: Hashable, Codable, Sendable {

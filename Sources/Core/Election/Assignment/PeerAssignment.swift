@@ -1,7 +1,7 @@
 // Which addresses another node has in which groups. Nodes tell each other only while their configurations differ: a group may
 // have another name there, or an address may be in another group. Docs/Explanation/Disagreement.md says what follows.
 
-import Vocabulary
+import Base
 
 /// The groups of one other node, as it reports them.
 struct PeerAssignment: Hashable, Codable, Sendable {

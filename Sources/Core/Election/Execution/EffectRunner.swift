@@ -8,8 +8,7 @@
 //     }
 //     if let loss = runner.loss { … } // the node's next input, before any other
 
-import Election
-import Vocabulary
+import Base
 
 /// Runs the effects of one input.
 package struct EffectRunner: Sendable {

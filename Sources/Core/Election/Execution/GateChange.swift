@@ -2,8 +2,7 @@
 // when it was asked, and another transaction may hold it up; a lease would live for as much longer as it waited. So a kernel
 // that took its time is asked again, with that time reckoned in.
 
-import Election
-import Vocabulary
+import Base
 
 /// What the kernel is asked for until the lease ends when it should.
 package struct GateChange: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // When a group would conclude something by itself: each moment that it waits for has a name, so that whoever looks at a
 // late or restless group sees which alarm rang.
 
-import Vocabulary
+import Base
 
 /// What a group waits for.
 package enum Alarm: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // When a master tells the neighbours where its addresses are: a burst after taking over, because any one frame may be
 // lost or ignored (a Linux neighbour ignores a change within a second of the last), then a refresh from time to time.
 
-import Vocabulary
+import Base
 
 /// How the neighbours are told where a group's addresses are.
 package struct AnnouncementSettings: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What bars a host from an address: facts of the host, known before its kernel is asked for anything.
 
-import Vocabulary
+import Base
 
 /// Why a host cannot have a virtual address.
 package enum Bar: Hashable, Codable, Sendable {

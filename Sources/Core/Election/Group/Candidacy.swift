@@ -1,6 +1,6 @@
 // Who stands for election: this node, and the better ones that it lets go first.
 
-import Vocabulary
+import Base
 
 /// What a node stands with in the election of a group.
 struct Candidacy: Hashable, Codable, Sendable {

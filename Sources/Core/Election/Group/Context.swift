@@ -1,6 +1,6 @@
 // What a group's state machine is told of the node around it, and where it puts its conclusions.
 
-import Vocabulary
+import Base
 
 /// What holds for the whole node at one moment.
 package struct Context: Sendable {

@@ -2,7 +2,7 @@
 // says no will mostly say it again, and another node can hold the group meanwhile. Where none can, nobody answers until this one has
 // tried again: it does so much sooner.
 
-import Vocabulary
+import Base
 
 /// A pause after refusals.
 package struct CoolDown: Hashable, Codable, Sendable {

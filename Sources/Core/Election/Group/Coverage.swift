@@ -1,7 +1,7 @@
 // Which of a group's addresses this host can serve. Most hosts can serve all of them. One that cannot is the worse choice, and
 // still better than nobody.
 
-import Vocabulary
+import Base
 
 /// What keeps this host from serving addresses, whichever group has them.
 struct Hindrances: Hashable, Codable, Sendable {

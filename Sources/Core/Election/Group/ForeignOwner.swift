@@ -1,7 +1,7 @@
 // A node that leaves a group to another host goes on asking for the address. Hosts are told from nodes by their MAC addresses, and
 // that of a node which has not been heard may be unknown: so the owner may turn out to be the master.
 
-import Vocabulary
+import Base
 
 /// The host that a group is left to.
 struct ForeignOwner: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // The addresses of a master: they are added, repaired while they are held, and removed; the kernel answers each time.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Begins: whatever an earlier incarnation left behind is removed first.

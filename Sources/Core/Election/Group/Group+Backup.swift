@@ -4,7 +4,7 @@
 // seen doing it first. There is no skew: rank, not chance, decides. A returning node that outranks the master asks for
 // the group and never grabs it. Docs/Explanation/OneMaster.md says why no two take over at once where nothing is lost.
 
-import Vocabulary
+import Base
 
 extension Group {
   mutating func concludeBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {

@@ -1,7 +1,7 @@
 // Another host, which is none of the cluster's, answers for an address that is held here: somebody gave it the address by hand,
 // or it is a leftover. Who is right only a person can tell, so the operator says beforehand who goes on.
 
-import Vocabulary
+import Base
 
 /// What a master does about another host that has one of its addresses.
 package enum ConflictRule: String, Hashable, Sendable, CaseIterable, Codable {

@@ -1,6 +1,6 @@
 // What follows from the facts. Each pass looks at all of them; a pass that changes the state is followed by another.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Draws every conclusion that the facts allow.

@@ -1,8 +1,8 @@
 // The facts that a group concludes from, and how they come in: probes, links, and what the other nodes say. Nothing is
 // concluded here.
 
+import Base
 import Health
-import Vocabulary
 
 extension Group {
   /// Takes the result of a probe of the service here, or on another node; whether anything can be concluded from it.

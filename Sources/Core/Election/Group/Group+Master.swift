@@ -1,7 +1,7 @@
 // A master holds the addresses until it has a reason to let go, and lets go in the gentlest way that the reason allows:
 // by a handover when a successor can be asked, at once when the addresses cannot answer here anyway.
 
-import Vocabulary
+import Base
 
 extension Group {
   mutating func concludeMaster(_ phase: Mastership.Phase, _ context: Context, _ outbox: inout Outbox) -> Bool {

@@ -4,7 +4,7 @@
 // Nodes say when such a hook last ended. Of one that cannot say so, since it has died, is of an older version or speaks only VRRP, the
 // master goes by what it has seen.
 
-import Vocabulary
+import Base
 
 /// The last run of a master's `master` hook.
 struct MasterHookRun: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // A handover that an operator asks for, on any node, and its answer.
 
-import Vocabulary
+import Base
 
 /// A handover that an operator asked for here and that has not been answered.
 package struct OperatorRequest: Hashable, Codable, Sendable {

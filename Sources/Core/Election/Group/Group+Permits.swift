@@ -4,7 +4,7 @@
 //
 // The others see that a node waits for permits: it *claims* the group, and they leave it alone meanwhile.
 
-import Vocabulary
+import Base
 
 /// Something that a promotion needs.
 enum Permit {

@@ -1,7 +1,7 @@
 // What a group reports to the other nodes, and what they report of the service here.
 
+import Base
 import Health
-import Vocabulary
 
 extension Group {
   /// What this node reports to another one; nil for what it reports to everybody.

@@ -4,7 +4,7 @@
 // Both must come to the same. What decides is therefore the same on both sides, such as ranks, or the better one of the two
 // decides alone and the other one waits for what it says.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// The other live nodes that say that they are master.

@@ -1,8 +1,8 @@
 // VRRP concludes from silence, and silence is evidence only on a link that works. A host that cannot hear the other routers, or be
 // heard by them, would be a second master.
 
+import Base
 import VRRP
-import Vocabulary
 
 extension Group {
   /// The interface on which VRRP is spoken, if it has no carrier and is tracked. Addresses on other interfaces go as well.

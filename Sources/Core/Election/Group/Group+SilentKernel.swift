@@ -1,7 +1,7 @@
 // A kernel that does not answer, as while somebody holds the lock of its address tables. A node that waits for it serves
 // nobody, and says that it is master all the same: the others must not wait with it.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Lets another node serve when the kernel has kept this one waiting for too long. What the kernel does late is taken back

@@ -5,9 +5,9 @@
 // order facts arrive, a timer that fires early or twice concludes nothing, and each rule stands in one place.
 // Docs/Explanation/Election.md describes the rules.
 
+import Base
 import Health
 import VRRP
-import Vocabulary
 
 /// The state machine of one group on one node.
 package struct Group: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What belongs to a state and ends with it: nobody has to reset it by hand.
 
-import Vocabulary
+import Base
 
 /// What belongs to a backup.
 package struct Backup: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // Hooks: programs of the operator's that are notified of a group's changes, or run before one is made. The state machine
 // says when. No change ever waits for one that is only notified.
 
-import Vocabulary
+import Base
 
 /// The moments at which a program can be run.
 package enum Hook: String, Hashable, Sendable, CaseIterable, Codable {

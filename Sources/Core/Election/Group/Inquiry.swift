@@ -1,7 +1,7 @@
 // Asking the others to report on a group: whoever is about to act on what a node said last makes sure that this still holds.
 // The report of a change may have got lost.
 
-import Vocabulary
+import Base
 
 /// Whether and when the others are asked to report on a group.
 struct Inquiry: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // What a group knows of one other node. What holds for the node as a whole, such as whether it lives, belongs to the session
 // and comes with the context.
 
-import Vocabulary
+import Base
 
 /// What another node has said of a group, when, and what that is worth. A node that fell silent is known to be nothing: what
 /// it said before may have changed, and is forgotten.

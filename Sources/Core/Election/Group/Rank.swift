@@ -2,7 +2,7 @@
 // address (RFC 9568, section 6.4.3). Every node computes the same order from the same heartbeats, so no two can both think
 // themselves first.
 
-import Vocabulary
+import Base
 
 /// What a node stands with in the election of one group; greater is preferred. Only eligible nodes are compared.
 package struct Rank: Hashable, Comparable, Codable, Sendable {

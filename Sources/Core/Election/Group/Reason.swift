@@ -1,7 +1,7 @@
 // Why things are as they are. Every transition carries one of these; status, journal, log and `baton why` print it in
 // this one wording, so that what an operator reads in one place can be searched for in another.
 
-import Vocabulary
+import Base
 import Health
 
 /// Why a group is in its state on this node.

@@ -1,7 +1,7 @@
 // Who holds a group is noted whenever it changes, whatever state this node is in: the history of a service is made of that, and a
 // node that may not take the group itself is the one that can tell for how long nobody did.
 
-import Vocabulary
+import Base
 
 /// Who holds a group, as it was last noted.
 enum Tenure: Hashable, Codable, Sendable {

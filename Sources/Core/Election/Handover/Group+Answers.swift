@@ -1,6 +1,6 @@
 // The successor's side of a handover: it answers offers, and accepts what is released to it.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Accepts the group if its old master has released it to this node. Whether it did.

@@ -1,6 +1,6 @@
 // The master's side of a handover: it offers the group, and takes it back should the successor fail.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Whether a node could take over now.

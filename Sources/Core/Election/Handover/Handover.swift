@@ -12,7 +12,7 @@
 // second. Giving up always ends with an ordinary election between nodes that know of each other. For the last part of that
 // time a release is withdrawn: it names nobody any more, and whoever has accepted it till then can still be heard.
 
-import Vocabulary
+import Base
 
 /// The handover that a node takes part in: what it sends, to whom, and for how long.
 package struct Handover: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What nodes report on groups: where each stands, what it could do, and how far a handover is.
 
-import Vocabulary
+import Base
 
 /// What one node says about one group.
 package struct GroupRecord: Hashable, Codable, Sendable {

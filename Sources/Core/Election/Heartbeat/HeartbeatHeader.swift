@@ -1,7 +1,7 @@
 // What the header of a datagram says before its MAC has been verified. Anybody may have written that, so it can speak against
 // the datagram and never for it: most of what is worthless is refused by a few comparisons, and costs no MAC.
 
-import Vocabulary
+import Base
 
 /// Who sends a heartbeat to whom, and which one it is.
 package struct HeartbeatHeader: Hashable, Sendable {

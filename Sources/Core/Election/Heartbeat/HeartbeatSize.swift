@@ -1,7 +1,7 @@
 // How much one heartbeat can say. What a record takes depends on what it says, so this is a question of bytes. The target
 // Wire writes them, and its tests compare the sizes.
 
-import Vocabulary
+import Base
 
 extension Heartbeat {
   /// The longest datagram. Every link that carries IPv6 carries packets of 1280 bytes (RFC 8200, section 5), of which the

@@ -2,7 +2,7 @@
 // a group back, nobody answers until the next node has noticed. So it asks for none back before it has been in time for a
 // while, longer with each loss (RFC 2439 calls it damping). It still takes what nobody else holds, or an operator gives it.
 
-import Vocabulary
+import Base
 
 /// The leases that a node has lost by being late.
 package struct Damping: Hashable, Codable, Sendable {

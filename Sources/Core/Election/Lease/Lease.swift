@@ -5,7 +5,7 @@
 // as soon as that has been sent. Its end is counted from the moment at which the node decided, never from the one at
 // which the kernel got to hear of it: whatever comes in between only makes it shorter.
 
-import Vocabulary
+import Base
 
 /// This node's right to answer for the addresses that it holds.
 package struct Lease: Hashable, Codable, Sendable {

@@ -5,7 +5,7 @@
 // under the measured loss is below 10⁻⁹ is a verdict. The lease bounds it from below: a backup never takes over
 // before the old master's lease must have run out.
 
-import Vocabulary
+import Base
 
 /// The time spans that follow from the heartbeat interval.
 package struct Timing: Hashable, Codable, Sendable {

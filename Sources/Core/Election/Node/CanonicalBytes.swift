@@ -2,7 +2,7 @@
 // listed that has no order. Numbers have a fixed width, and lists and texts stand behind their length, so that no two
 // different values give the same bytes.
 
-import Vocabulary
+import Base
 
 /// Something that there is exactly one way to write.
 protocol Canonical {

@@ -1,7 +1,7 @@
 // What must be equal of probes. The numbers of cases never change, and none is used again for something else.
 
+import Base
 import Health
-import Vocabulary
 
 extension ProbeSpecification: Canonical {
   func write(to bytes: inout CanonicalBytes) {

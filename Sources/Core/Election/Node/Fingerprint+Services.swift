@@ -1,7 +1,7 @@
 // What must be equal of virtual services: a client whose director changes is to find the same servers.
 
 import Balancing
-import Vocabulary
+import Base
 
 extension ServiceSpecification: Canonical {
   func write(to bytes: inout CanonicalBytes) {

@@ -1,8 +1,8 @@
 // What must be equal on all nodes, as one number: two nodes with different ones are told so. Whoever adds a setting adds it
 // here as well, unless it is each node's own; a test asks for it.
 
+import Base
 import VRRP
-import Vocabulary
 
 extension Settings {
   /// The wire identity of the cluster.

@@ -1,7 +1,7 @@
 // Each change of the gate is one transaction of the kernel's, whatever the number of addresses, and costs as much as a
 // heartbeat. So what one turn opens for many groups is opened at once, and likewise what it closes.
 
-import Vocabulary
+import Base
 
 extension [Effect] {
   /// Joins the changes of the gate that follow each other, each at the place of the first: nothing is closed later than before,

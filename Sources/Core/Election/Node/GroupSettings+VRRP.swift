@@ -1,7 +1,7 @@
 // Where a group speaks VRRP, and which addresses it names there.
 
+import Base
 import VRRP
-import Vocabulary
 
 extension GroupSettings {
   /// The interface of its advertisements; nil without VRRP.

@@ -1,7 +1,7 @@
 // The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while to
 // be heard of. Whoever waits for another's lease to run out waits for the longest that it may have.
 
-import Vocabulary
+import Base
 
 /// What a node knows of intervals beside its own.
 struct Intervals: Hashable, Codable, Sendable {

@@ -2,7 +2,7 @@
 // itself, reads what was sent meanwhile, and concludes nothing from a silence that may be its own.
 // Docs/Explanation/Detection.md, "A late agent".
 
-import Vocabulary
+import Base
 
 /// How this agent has been doing.
 package struct LocalHealth: Hashable, Codable, Sendable {

@@ -1,7 +1,7 @@
 // The lease of the whole node: it begins with the first group that is taken, is renewed with each heartbeat, and its
 // loss makes the node let go of everything.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Begins or ends the lease as groups have come or gone.

@@ -1,7 +1,7 @@
 // The carriers of interfaces. Some lose theirs for a moment, as when a switch port learns or a cable is moved, and an operator
 // may have that pass without a change of masters.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Takes a change of a carrier.

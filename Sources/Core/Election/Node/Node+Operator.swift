@@ -1,6 +1,6 @@
 // What people ask of a node: handovers, maintenance, and to stop. A new configuration has a file of its own.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Hands a group over because an operator asks for it.

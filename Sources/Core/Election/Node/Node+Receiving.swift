@@ -1,6 +1,6 @@
 // Heartbeats that come in: who sends them, what they are worth, and what they say of the groups.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Refuses a datagram by its header alone where it can change nothing, whatever else it says; to be asked before its MAC is

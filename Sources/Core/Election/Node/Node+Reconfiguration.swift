@@ -1,6 +1,6 @@
 // A new configuration comes into force without a change of master: what has the same name goes on as it is.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Applies new settings.

@@ -1,6 +1,6 @@
 // What a node says: a heartbeat at every interval, changes at once, and both again soon, since any one datagram may get lost.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// How many heartbeats come early after a change was sent.

@@ -1,6 +1,6 @@
 // What the passing of time brings: verdicts on silent peers, ends of pauses, and the next heartbeat.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Does what is due by now.

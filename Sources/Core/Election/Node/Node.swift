@@ -7,8 +7,8 @@
 // Only a timer concludes anything from silence. Whoever drives a node hands in what has arrived before a timer that is
 // due, so that an agent that was away reads its mail before it judges those who wrote it.
 
-import Arbitration
-import Vocabulary
+import Base
+import Etcd
 
 /// The pure whole of an agent.
 package struct Node: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // The values that a node is made of, apart from its sessions and groups.
 
-import Vocabulary
+import Base
 
 /// What follows from a node's settings and is asked for all the time.
 package struct Directory: Hashable, Codable, Sendable {

@@ -2,8 +2,8 @@
 // the group's virtual services may send clients.
 
 import Balancing
+import Base
 import Health
-import Vocabulary
 
 /// One probe that a node runs.
 package struct ProbeQuestion: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // Groups that a reload removed here. Others may still have them, and count on this node: as their master, as the better one
 // that they let go first, as one whose report they need. So it goes on saying that it takes no part, as long as it lives.
 
-import Vocabulary
+import Base
 
 /// Groups that a node has no more.
 struct RemovedGroups: Hashable, Codable, Sendable {

@@ -4,7 +4,7 @@
 // look-ups; on the wire they go by a hash of their name, so that two nodes need not list them in the same order.
 
 import Balancing
-import Vocabulary
+import Base
 import Health
 import VRRP
 

@@ -1,6 +1,6 @@
 // When a group pings its VIPs, and what it tells people of the result. `VIPPing` decides what the answers mean.
 
-import Vocabulary
+import Base
 
 extension Group {
   /// Begins or ends the pings as the facts call for, and ends their waits.

@@ -1,7 +1,7 @@
 // Keeps the cost of pinging bounded however many groups a node has. A host has one lease for all its groups, so a few of them, the
 // scouts, find out whether a silent host still answers. The others wait for that result, and then ask at a limited rate.
 
-import Vocabulary
+import Base
 
 /// What the pings of all groups of a node share.
 struct PingBudget: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What comes back when a node pings a VIP. It is not authenticated, so all that it can do is to put a takeover off.
 
-import Vocabulary
+import Base
 
 /// An answer for a VIP from the MAC address of a configured node, or from the group's virtual one.
 package struct VIPAnswer: Hashable, Codable, Sendable {

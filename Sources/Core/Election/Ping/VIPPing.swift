@@ -3,7 +3,7 @@
 //
 // Unanswered pings are counted as well as timed, since an agent that was away has asked nothing.
 
-import Vocabulary
+import Base
 
 /// The pings of one group, for as long as its master is not heard.
 struct VIPPing: Hashable, Codable, Sendable {

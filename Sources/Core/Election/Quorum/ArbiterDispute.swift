@@ -2,7 +2,7 @@
 // While another node may be using a different one, etcd's vote stands in for no node's. What a node said last holds beyond its silence,
 // which is just when it matters.
 
-import Vocabulary
+import Base
 
 /// What a node knows of the etcd cluster that it asks.
 struct ArbiterStore: Hashable, Codable, Sendable {

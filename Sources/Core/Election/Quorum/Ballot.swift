@@ -6,7 +6,7 @@
 //
 // Docs/Explanation/Quorum.md has the argument for each rule.
 
-import Vocabulary
+import Base
 
 /// What is guaranteed when the network splits.
 package enum Safety: String, Hashable, Codable, Sendable, CaseIterable {

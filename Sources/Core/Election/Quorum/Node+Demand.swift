@@ -2,7 +2,7 @@
 // then a heartbeat every two seconds is enough to know that it is there. What a majority has not answered in time is asked of all, and so of
 // this node too, within a few milliseconds. So a witness may be far away, and vote for many clusters.
 
-import Vocabulary
+import Base
 
 extension Settings {
   /// Whether heartbeats between this node and another are rare while nobody needs them: one of the two serves nothing.

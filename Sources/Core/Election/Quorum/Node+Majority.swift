@@ -2,7 +2,7 @@
 // the mandate. Every heartbeat of a master is answered at once, and what a majority has not answered is asked again, so that a lost
 // datagram does not cost the mandate.
 
-import Vocabulary
+import Base
 
 /// What a node keeps of its dealings with the voters.
 struct Polling: Hashable, Codable, Sendable {

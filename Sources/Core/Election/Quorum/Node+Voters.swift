@@ -3,7 +3,7 @@
 // other nodes than the last one on which all agreed, until they agree again: then it can be master by the others' votes alone. Those that
 // the file leaves out are not asked: whoever restarts a majority of the hosts without the rest must have stopped that.
 
-import Vocabulary
+import Base
 
 extension Node {
   /// Whether the nodes are so different from those before that this one makes no promise.

@@ -1,7 +1,7 @@
 // The votes of all groups, counted. Each answer of a voter renews the mandate, and each heartbeat says whether a vote is withheld. Nearly
 // always all groups have the same voters on their side, so both cost the same for a thousand groups as for one.
 
-import Vocabulary
+import Base
 
 /// Some of the nodes, by their positions; a cluster has 16 at most.
 struct NodeSet: Hashable, Codable, Sendable {

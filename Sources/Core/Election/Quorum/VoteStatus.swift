@@ -1,6 +1,6 @@
 // What a node knows of a group's voters, for those who ask why there is a master, or none.
 
-import Vocabulary
+import Base
 
 /// How the voters of a group stand, as far as one node knows.
 package struct VoteStatus: Hashable, Sendable {

@@ -4,7 +4,7 @@
 // challenge in each span of a few milliseconds, for all of them together: the host that it goes to has one agent, which answers
 // for itself. Its answer says besides that whoever else spoke in its name before is a recording.
 
-import Vocabulary
+import Base
 
 /// The nonce for a peer, and who wanted to be admitted.
 struct Admission: Hashable, Codable, Sendable {

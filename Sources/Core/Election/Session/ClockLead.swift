@@ -2,7 +2,7 @@
 // held back, and one that looks younger than any can be shows that our own clock has stood still, as that of a virtual
 // machine does while it is paused or moved.
 
-import Vocabulary
+import Base
 
 /// How far our clock is ahead of a peer's. When a heartbeat arrives it seems to be ahead by the time on the way besides.
 struct ClockLead: Hashable, Codable, Sendable {

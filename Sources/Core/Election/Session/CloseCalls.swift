@@ -1,6 +1,6 @@
 // How near this node has come to giving a live peer up. Whoever sees that grow can find the cause before it costs a failover.
 
-import Vocabulary
+import Base
 
 /// A silence that ended before it counted as death.
 package struct CloseCall: Hashable, Codable, Sendable {

@@ -3,7 +3,7 @@
 // several of them, until a large one was answered. The questions are heartbeats like all others, and those are repeated, so
 // nothing waits for an answer (after RFC 8899, sections 4.1 and 5.1).
 
-import Vocabulary
+import Base
 
 /// Which datagrams a path carries.
 package struct PathSize: Hashable, Codable, Sendable {

@@ -5,7 +5,7 @@
 // overtaken heartbeat is still good (the chunks of one round often overtake each other), and a change of weather shows
 // at once.
 
-import Vocabulary
+import Base
 
 /// The receiving side of one path, and what the peer reported of the other direction.
 package struct PathStatistics: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What a peer says of itself with every heartbeat.
 
-import Vocabulary
+import Base
 
 /// What holds for a peer as a whole, as it said last.
 package struct PeerReport: Hashable, Codable, Sendable {

@@ -1,6 +1,6 @@
 // What a heartbeat to a peer carries of the session: addresses, numbers, and the echo of what was heard.
 
-import Vocabulary
+import Base
 
 extension PeerSession {
   /// Marks the next heartbeat on a path: its sequence and the echo of what was last heard there.

@@ -5,7 +5,7 @@
 // incarnation that is older than any network makes it, as both clocks show: somebody held it back. Liveness: silence makes a
 // peer suspect, a suspect is challenged on all paths, and any authentic answer clears it (Docs/Explanation/Detection.md).
 
-import Vocabulary
+import Base
 
 /// A session with one peer.
 package struct PeerSession: Hashable, Codable, Sendable {

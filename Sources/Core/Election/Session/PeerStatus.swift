@@ -1,6 +1,6 @@
 // How another node stands, as far as groups care: a plain value that is worked out from the session whenever it is needed.
 
-import Vocabulary
+import Base
 
 /// How a peer stands.
 package struct PeerStatus: Hashable, Sendable {

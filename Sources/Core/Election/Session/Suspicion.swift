@@ -1,7 +1,7 @@
 // What silence comes to mean: a suspicion, which asks, and a verdict, which takes enough questions without an answer and no
 // less time than the peer's lease may run (Docs/Explanation/Detection.md).
 
-import Vocabulary
+import Base
 
 extension PeerSession {
   /// A suspicion under way.

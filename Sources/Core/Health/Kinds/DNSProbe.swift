@@ -1,6 +1,6 @@
 // What a probe asks of a name server, and what counts as an answer.
 
-import Vocabulary
+import Base
 
 /// A question to a name server.
 package struct DNSProbe: Codable, Hashable, Sendable {

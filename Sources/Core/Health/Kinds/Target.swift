@@ -1,6 +1,6 @@
 // Where a service listens: on a port of an address, or on a socket in the file system.
 
-import Vocabulary
+import Base
 
 /// What a stream probe connects to.
 package enum Target: Codable, Hashable, Sendable {

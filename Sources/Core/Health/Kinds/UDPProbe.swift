@@ -1,6 +1,6 @@
 // What a UDP probe asks: something for something, since UDP has no handshake that would tell.
 
-import Vocabulary
+import Base
 
 /// A datagram, and what the one that comes back must be.
 package struct UDPProbe: Codable, Hashable, Sendable {

@@ -4,7 +4,7 @@
 // from: the kernel tells of an exit, a lost carrier or a renamed file at once, and the interval is there to look again
 // at what cannot be told.
 
-import Vocabulary
+import Base
 
 /// What a watching probe keeps an eye on.
 package enum Watch: Codable, Hashable, Sendable {

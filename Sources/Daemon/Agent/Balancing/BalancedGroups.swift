@@ -2,11 +2,11 @@
 // is only looked at again when something has changed.
 
 import Balancing
+import Base
 import Election
 import Health
 import LinuxNetwork
 import Probes
-import Vocabulary
 
 /// What tells a service from all others.
 struct ServiceName: Hashable, Sendable, CustomStringConvertible {

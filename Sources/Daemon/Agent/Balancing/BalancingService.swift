@@ -2,13 +2,13 @@
 // The kernel's thread has it there while the host has the group's addresses. No heartbeat waits for any of this.
 
 import Balancing
+import Base
 import Control
 import Election
 import LinuxNetwork
 import NIOCore
 import Probes
 import System
-import Vocabulary
 
 /// The kernel's side of virtual services.
 protocol ServiceTable: Sendable {

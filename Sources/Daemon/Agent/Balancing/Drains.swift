@@ -1,8 +1,8 @@
 // Drains outlive the agent, since a server is often drained for longer than a host needs for an upgrade of Baton.
 
 import Balancing
+import Base
 import Control
-import Vocabulary
 
 /// A drain as the state file has it.
 struct DrainMemory: Codable, Hashable, Sendable {

@@ -1,9 +1,9 @@
 // What happens to virtual services as records for people and scripts.
 
 import Balancing
+import Base
 import Control
 import Health
-import Vocabulary
 
 extension ServiceEvent {
   var level: EventRecord.Level {

@@ -1,9 +1,9 @@
 // What the control socket says of virtual services, made of what the balancers believe and what the kernel has counted.
 
 import Balancing
+import Base
 import Control
 import System
-import Vocabulary
 
 extension BalancedGroups {
   /// Takes what the kernel has counted.

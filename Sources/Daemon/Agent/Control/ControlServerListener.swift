@@ -5,10 +5,10 @@
 // whatever way. Only its holder may remove a socket file that an earlier incarnation left behind, and only if nobody answers on
 // it. The socket gets owner and mode between bind(2) and listen(2): before listen nobody can connect.
 
-import System
 import Control
 import Glibc
 import Synchronization
+import System
 
 /// Why the control socket cannot be served.
 package enum ControlServerError: Error, Hashable, Sendable {

@@ -1,12 +1,12 @@
 // Who answers what is asked over the control socket.
 
+import Base
 import Control
 import Election
 import Health
 import NIOCore
 import Probes
 import System
-import Vocabulary
 
 /// Answers requests. Used on the control loop only.
 final class RequestRouter: ControlHandler {

@@ -1,11 +1,11 @@
 // Recordings on disk: of agents that died, of incidents, and of whatever somebody wants to keep.
 
+import Base
 import Control
 import Glibc
 import Recording
 import Synchronization
 import System
-import Vocabulary
 
 /// Keeps recordings in the state directory. Any thread may use it.
 final class FlightFiles: Sendable {

@@ -4,10 +4,10 @@
 // Two parts take turns. Each has a log, and the checkpoint of the node with which it begins. So what is there always reaches back for
 // at least as long as one log lasts.
 
+import Base
 import Glibc
 import Recording
 import System
-import Vocabulary
 
 /// The recorder's memory. Used on the heartbeat loop only, but for its static functions, which any thread may call.
 final class FlightMemory {

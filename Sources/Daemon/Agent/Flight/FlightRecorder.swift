@@ -1,11 +1,11 @@
 // The flight recorder: whatever goes into the node is written down before the node takes it (Docs/Decisions/0040-flight-recorder.md).
 
+import Base
 import Control
 import Election
 import NIOCore
 import Recording
 import System
-import Vocabulary
 
 /// Writes down what a node takes and draws. Used on the heartbeat loop only.
 final class FlightRecorder {

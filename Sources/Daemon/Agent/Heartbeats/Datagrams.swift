@@ -1,10 +1,10 @@
 // Reading past NIO, which reads no socket for as long as some timer is due, and makes a buffer for each datagram.
 
+import Base
 import CLinux
 import Glibc
 import NIOCore
 import System
-import Vocabulary
 
 /// So many datagrams are read before timers get their turn.
 private let datagramsAtOnce = 256

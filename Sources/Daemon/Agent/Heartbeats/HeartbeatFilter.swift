@@ -5,9 +5,9 @@
 // One in sixteen of those gets through all the same: its cause is counted, and an operator who looks for a wrong cluster name
 // finds it.
 
+import Base
 import CLinux
 import Election
-import Vocabulary
 import Wire
 
 /// Drops what is not for a node.

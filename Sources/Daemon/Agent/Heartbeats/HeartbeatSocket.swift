@@ -4,12 +4,12 @@
 // NIO watches it, but does not write: its datagram channels close for good at the first failed write, and writes fail whenever a
 // cable is out or a firewall says no. Here a failed write is a lost heartbeat, which is what it is.
 
+import Base
 import CLinux
 import Glibc
 import NIOCore
 import NIOPosix
 import System
-import Vocabulary
 
 /// A bound socket. Used on the heartbeat loop only, and never closed: it lives as long as the agent.
 struct HeartbeatSocket {

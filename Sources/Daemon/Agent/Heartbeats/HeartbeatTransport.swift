@@ -1,10 +1,10 @@
 // Heartbeats over UDP: one socket for each path, and what is refused before a node gets to see it. Most of what an attacker can
 // send is refused by its header alone, in well under a microsecond; a MAC is verified only where the rest is in order.
 
+import Base
 import Election
 import NIOCore
 import System
-import Vocabulary
 import Wire
 
 /// Who gets heartbeats.

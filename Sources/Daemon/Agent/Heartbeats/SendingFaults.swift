@@ -1,9 +1,9 @@
 // Heartbeats that the host itself does not let go: a packet filter forbids them, or there is no route. Nobody else can tell the
 // operator, because to the peers it looks like a silent network.
 
+import Base
 import Election
 import System
-import Vocabulary
 
 /// The ways to peers on which heartbeats are refused.
 struct SendingFaults: Sendable {

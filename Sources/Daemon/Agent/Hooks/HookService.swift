@@ -2,11 +2,11 @@
 // are notified (master, backup, fault, conflict) and the one before a release, in the order in which things happened. In the second is the
 // hook before a promotion, which must not wait behind one that hangs, and in the third are those that are told of servers.
 
+import Base
 import Control
 import Election
 import NIOCore
 import System
-import Vocabulary
 
 /// Runs the hooks of all groups. Any thread may call it; the work is done on its loop, which belongs to it alone.
 final class HookService: Sendable {

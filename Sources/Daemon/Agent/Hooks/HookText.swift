@@ -1,9 +1,9 @@
 // What a hook gets to know, and how its end is reported.
 
+import Base
 import Control
 import Election
 import System
-import Vocabulary
 
 extension HookReport.Run {
   /// A run that has ended.

@@ -4,13 +4,13 @@
 // Meanwhile the service counts as started: the host's own start would wait for it otherwise. Its status says what is missing.
 // Nothing on the host has been touched yet.
 
+import Base
 import Configuration
 import Glibc
 import Guardian
 import Logging
 import Supervision
 import System
-import Vocabulary
 
 /// The time before there is a configuration. Used on the main thread.
 struct Beginning {

@@ -1,12 +1,12 @@
 // Listens whether a host that is none of the cluster's has one of its addresses, on a thread of its own. The kernel hands over
 // only what names such an address, and however much of that comes, this thread looks at a bounded part of it.
 
+import Base
 import Election
 import Glibc
 import LinuxNetwork
 import Synchronization
 import System
-import Vocabulary
 
 /// Hears of foreign owners. Any thread may use it.
 final class ClaimWatch: Sendable {

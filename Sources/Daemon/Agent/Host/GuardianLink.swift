@@ -2,12 +2,12 @@
 // new guardian when the present one dies or stops reading. The heartbeat loop only ever sends one packet without
 // waiting; everything that takes time happens on a thread of its own.
 
-import System
-import Vocabulary
+import Base
 import Glibc
 import Guardian
 import Supervision
 import Synchronization
+import System
 
 /// What became of a guardian.
 package enum GuardianNews: Sendable, CustomStringConvertible {

@@ -1,11 +1,11 @@
 // What a daemon has to itself on its host. The kernel takes it back when the process ends, however that happens.
 
+import Base
 import Election
 import Glibc
 import LinuxNetwork
 import Logging
 import System
-import Vocabulary
 
 /// Why a daemon may not begin beside another one.
 enum HostClaimError: Error, CustomStringConvertible {

@@ -1,11 +1,11 @@
 // Several daemons on one host: each has its cluster's name to itself, a gate by that name, a state directory and its own
 // addresses. Whoever wants what another one has is refused before it touches anything.
 
+import Base
 import Election
 import Glibc
 import LinuxNetwork
 import System
-import Vocabulary
 
 /// The gates of other clusters on this host.
 struct OtherGates {

@@ -1,9 +1,9 @@
 // What many groups go through for one cause is one event, with their number: a thousand lines that say the same would hide the
 // one that does not.
 
+import Base
 import Control
 import Election
-import Vocabulary
 
 /// Events of one moment that say the same of their groups.
 struct EventDigest {

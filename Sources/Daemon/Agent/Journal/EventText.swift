@@ -1,6 +1,6 @@
 // Events of the state machine as records for people and scripts: the one wording of journal, log, `events` and `why`.
 
-import Vocabulary
+import Base
 import Control
 import Election
 

@@ -2,7 +2,7 @@
 // guardian, and what was done about them. In the journal it stands beside the node's own events, so that `why` shows
 // all that led somewhere.
 
-import Vocabulary
+import Base
 import Control
 import Guardian
 import LinuxNetwork

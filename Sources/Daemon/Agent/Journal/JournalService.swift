@@ -1,10 +1,10 @@
 // Where everything that happened is noted: it is kept for the questions that come afterwards, logged, and handed to those who
 // follow it.
 
+import Base
 import Control
 import Election
 import NIOCore
-import Vocabulary
 
 /// Keeps the journal. Any thread may note something; all else is for the control loop.
 final class JournalService: Sendable {

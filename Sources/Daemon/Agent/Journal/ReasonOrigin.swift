@@ -1,7 +1,7 @@
 // What a reason says about where a change came from, for those who add up outages.
 
+import Control
 import Election
-import Telemetry
 
 extension Reason {
   /// Where it came from.

@@ -1,9 +1,9 @@
 // The wall clock is set now and then: by hand, or by NTP after a start without a battery. What was noted before has wrong times
 // then, by as much as the clock was set.
 
+import Base
 import Control
 import System
-import Vocabulary
 
 /// Notices that the wall clock was set, by a clock that never is.
 struct WallClock {

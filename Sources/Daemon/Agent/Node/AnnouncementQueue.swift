@@ -2,7 +2,7 @@
 // in a slot of time, and the rest waits for its turn. But a takeover is urgent: there, one frame for each address goes out at
 // once.
 
-import Vocabulary
+import Base
 
 /// The announcements that wait. Pure.
 struct AnnouncementQueue {

@@ -1,13 +1,13 @@
 // Between the node and the prober, which speaks with etcd: claims go there, and what comes of them comes back as inputs. That one does not
 // need the key, and etcd's bytes never reach a process that has it.
 
-import Arbitration
+import Base
 import Configuration
 import Control
 import Election
+import Etcd
 import Probes
 import Synchronization
-import Vocabulary
 
 /// Passes on what a node and its arbiter have to say to each other. Any thread may use it.
 final class ArbiterService: Sendable {

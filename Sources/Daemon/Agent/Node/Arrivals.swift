@@ -1,8 +1,8 @@
 // How long groups took to come here: the time in which clients had no answer, as far as one node can tell.
 
+import Base
+import Control
 import Election
-import Telemetry
-import Vocabulary
 
 /// Measures from the last sign of a group's former master to the first announcement by this node.
 struct Arrivals: Sendable {

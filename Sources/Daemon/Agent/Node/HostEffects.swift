@@ -1,10 +1,10 @@
 // How each effect is carried out on this host: which part does it, and how its answer comes back.
 
+import Base
 import Control
 import Election
 import NIOCore
 import System
-import Vocabulary
 import Wire
 
 /// Carries out what the node wants done. Used on the heartbeat loop only.

@@ -5,11 +5,10 @@
 // between, a busy loop or a night's suspend, only makes it shorter. A tick is added, because the kernel rounds down
 // twice (Election, `Timing.gateTime`).
 
-import System
-import Vocabulary
+import Base
 import Election
-import Execution
 import LinuxNetwork
+import System
 
 /// Keeps the gate. Used on the heartbeat loop only.
 final class HostLease {

@@ -1,13 +1,13 @@
 // The addresses and interfaces of this host as the kernel has them. That need not be what was asked of it: somebody may remove an
 // address, or pull a cable.
 
+import Base
+import Control
 import Election
 import Glibc
 import LinuxNetwork
 import NIOCore
 import System
-import Telemetry
-import Vocabulary
 
 /// Changes addresses for a node, and reports to it what others change. Used on the heartbeat loop only.
 final class HostNetwork {

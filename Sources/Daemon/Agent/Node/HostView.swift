@@ -1,9 +1,9 @@
 // What the kernel reports of this host, as far as it matters for virtual addresses: which of them are here, put there by
 // Baton or by somebody else, and what their interfaces can do.
 
+import Base
 import Election
 import LinuxNetwork
-import Vocabulary
 
 /// This host as its kernel reports it. Pure.
 struct HostView: Sendable {

@@ -4,12 +4,12 @@
 // What makes this host answer for an address is done only while the lease lives, and taken back if it has run out
 // meanwhile: this process may have been stopped between any two instructions.
 
-import System
-import Vocabulary
+import Base
 import LinuxNetwork
 import NIOCore
 import NIOPosix
 import Synchronization
+import System
 
 /// Addresses and announcements, done in order on one thread.
 final class Kernel: Sendable {

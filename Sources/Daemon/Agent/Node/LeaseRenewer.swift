@@ -1,9 +1,9 @@
 // A renewal is a few packets on `lo` where that works, and a transaction of nf_tables where it does not. Transactions are as
 // safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads its rules.
 
+import Base
 import LinuxNetwork
 import System
-import Vocabulary
 
 /// Chooses how each renewal reaches the kernel, and reports when packets do not work. Used on the heartbeat loop only.
 final class LeaseRenewer {

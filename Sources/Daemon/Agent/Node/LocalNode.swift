@@ -1,5 +1,6 @@
 // The node of this host with all that it needs on the heartbeat loop. Whoever is on another thread reaches it through that loop.
 
+import Base
 import Control
 import Election
 import Guardian
@@ -8,7 +9,6 @@ import NIOCore
 import Probes
 import Recording
 import System
-import Vocabulary
 import Wire
 
 /// The node of this host. Used on the heartbeat loop only.

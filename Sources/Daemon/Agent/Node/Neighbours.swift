@@ -1,10 +1,10 @@
 // What the neighbours know of this host's addresses: they are told at a pace that no switch minds, and anew when it is outdated.
 
+import Base
 import Election
 import LinuxNetwork
 import NIOCore
 import System
-import Vocabulary
 
 /// Announces addresses. Used on the heartbeat loop only.
 final class Neighbours {

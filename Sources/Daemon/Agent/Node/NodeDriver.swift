@@ -5,14 +5,12 @@
 // All of this happens on the heartbeat loop. What may block or take its time goes elsewhere: the kernel's tables to their own
 // thread, the journal to the control loop. The answers come back as inputs.
 
+import Base
 import Control
 import Election
-import Execution
 import NIOCore
 import Recording
 import System
-import Telemetry
-import Vocabulary
 
 /// Carries out what a node wants done. Used on the heartbeat loop only.
 protocol EffectHandler: AnyObject {

@@ -1,7 +1,7 @@
 // What the guardian is to send should this agent die: for each path the heartbeat that would come next, written
 // with the last one. The guardian gets all of them with every beat, so that it never has an old one.
 
-import Vocabulary
+import Base
 import Election
 import Guardian
 

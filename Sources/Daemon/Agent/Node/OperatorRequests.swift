@@ -1,6 +1,6 @@
 // Operators' requests that wait for their answer.
 
-import Vocabulary
+import Base
 import Control
 import Election
 

@@ -1,8 +1,8 @@
 // What this host is to have besides its addresses, and with which.
 
+import Base
 import Election
 import LinuxNetwork
-import Vocabulary
 
 extension Settings {
   /// What goes with the groups that this node may hold.

@@ -4,9 +4,9 @@
 // another link. So the nodes' configured addresses are asked for on the VIP's own link, in two ways, since each fails somewhere:
 // by ARP or neighbour discovery, and by an echo to that MAC address, which a Linux host answers for any address that it has.
 
+import Base
 import Election
 import LinuxNetwork
-import Vocabulary
 
 /// The pings that are under way, and the MAC addresses that they have shown to be those of nodes.
 struct PingExchange {

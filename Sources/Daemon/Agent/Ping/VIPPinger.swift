@@ -1,11 +1,11 @@
 // Pings VIPs for a node. The replies are read on the heartbeat loop, shortly after each packet and before each of the node's
 // timers: no other thread's delay can make a served VIP look silent.
 
+import Base
 import Election
 import LinuxNetwork
 import NIOCore
 import System
-import Vocabulary
 
 /// Carries out `Effect.pingVIPs`. Used on the heartbeat loop only.
 final class VIPPinger {

@@ -1,13 +1,13 @@
 // What the next incarnation of the agent must know, such as how far the terms have come, whether the node is in maintenance, and
 // which addresses were Baton's business, so that one that was dropped from the configuration meanwhile is not left behind.
 
+import Base
 import Configuration
-import System
 import Control
 import FoundationEssentials
 import Glibc
 import Logging
-import Vocabulary
+import System
 
 /// The memory between two incarnations of an agent, as a file.
 package struct StateFile: Codable, Equatable {

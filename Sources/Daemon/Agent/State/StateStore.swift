@@ -1,9 +1,9 @@
 // What the next incarnation of the agent must know, kept up to date and written soon after it has changed.
 
+import Base
 import Control
 import Election
 import NIOCore
-import Vocabulary
 
 /// Keeps the state file. Any thread may call it; the work is done on its loop.
 final class StateStore: Sendable {

@@ -1,10 +1,10 @@
 // The groups, who holds them, and their probes, as reports show them.
 
+import Base
 import Configuration
 import Control
 import Election
 import Health
-import Vocabulary
 
 extension Snapshot {
   /// Reports on a group.

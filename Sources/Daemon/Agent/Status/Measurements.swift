@@ -5,7 +5,6 @@ import Election
 import Health
 import Probes
 import System
-import Telemetry
 
 /// What the parts on the heartbeat loop have measured.
 struct Measurements: Sendable {

@@ -1,8 +1,8 @@
 // The nodes of the cluster and the paths to them, as reports show them.
 
+import Base
 import Control
 import Election
-import Vocabulary
 
 extension Snapshot {
   /// Reports on a node, by its position.

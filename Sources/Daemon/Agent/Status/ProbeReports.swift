@@ -1,6 +1,6 @@
 // What the control socket says of probes, made of what the node and the runner know.
 
-import Vocabulary
+import Base
 import Control
 import Election
 import Health

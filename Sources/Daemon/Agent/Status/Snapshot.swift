@@ -1,11 +1,11 @@
 // How things stood at one moment, and the report that is made of it.
 
+import Base
 import Control
 import Election
 import Glibc
 import Probes
 import System
-import Vocabulary
 
 /// Everything that reports are made of.
 struct Snapshot: Sendable {

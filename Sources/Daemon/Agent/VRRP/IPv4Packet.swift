@@ -1,6 +1,6 @@
 // The header of IPv4 (RFC 791), as far as a virtual router needs it. The kernel has checked the rest.
 
-import Vocabulary
+import Base
 
 /// What a raw IPv4 socket has received.
 package struct IPv4Packet {

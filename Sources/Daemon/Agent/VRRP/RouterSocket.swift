@@ -1,13 +1,13 @@
 // The socket of the virtual routers of a link: raw IP packets of protocol 112 on one interface, from the host's own address there. It needs
 // CAP_NET_RAW, which the agent has for announcements anyway.
 
+import Base
 import CLinux
 import Glibc
 import NIOCore
 import NIOPosix
 import System
 import VRRP
-import Vocabulary
 
 /// A raw socket for advertisements. Used on the heartbeat loop only.
 final class RouterSocket {

@@ -1,7 +1,7 @@
 // What is wrong with the advertisements of a virtual router. Each fault comes again with every interval: the log has it once, and
 // the status for as long as it lasts.
 
-import Vocabulary
+import Base
 
 /// The warnings of one virtual router. Pure.
 struct RouterWarnings {

@@ -1,6 +1,7 @@
 // The virtual routers of this host: their sockets, and what is refused before a group gets to see it. A socket hears all virtual
 // routers of its link, so those of one link share one: else each advertisement would be read once for each group.
 
+import Base
 import Election
 import Glibc
 import Guardian
@@ -8,7 +9,6 @@ import LinuxNetwork
 import NIOCore
 import System
 import VRRP
-import Vocabulary
 
 /// Sends and receives advertisements. Used on the heartbeat loop only.
 final class VirtualRouters {

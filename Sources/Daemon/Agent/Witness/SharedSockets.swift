@@ -1,10 +1,10 @@
 // The clusters of one witness most often have the same address and port of it. They share a socket, and each datagram goes to the
 // cluster that its header names.
 
+import Base
 import Election
 import NIOCore
 import System
-import Vocabulary
 import Wire
 
 /// Sockets that several clusters use. Used on the heartbeat loop only.

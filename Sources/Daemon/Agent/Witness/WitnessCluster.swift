@@ -1,11 +1,11 @@
 // One of the clusters in which a witness votes: a node, its files and its control socket. They are apart from those of the others.
 
+import Base
 import Control
 import Election
 import Logging
 import NIOCore
 import System
-import Vocabulary
 
 /// What all clusters of a witness share.
 struct WitnessCommons {

@@ -1,10 +1,10 @@
 // The configurations in which this host is a witness: one file, or all in a directory. A service manager may hand them over as
 // credentials, so that a process without any rights can read what belongs to root (systemd.exec(5), LoadCredential=).
 
+import Base
 import Configuration
 import Glibc
 import System
-import Vocabulary
 
 /// Where a witness finds its clusters.
 struct WitnessFiles {

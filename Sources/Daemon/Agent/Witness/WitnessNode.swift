@@ -1,10 +1,10 @@
 // The node of a witness. It speaks, hears and remembers; there is nothing on its host that it would change or watch.
 
+import Base
 import Control
 import Election
 import NIOCore
 import System
-import Vocabulary
 import Wire
 
 /// The node of a witness in one cluster, with all that it needs. Used on the heartbeat loop only.

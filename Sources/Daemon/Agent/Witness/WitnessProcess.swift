@@ -1,6 +1,7 @@
 // A witness: it votes in any number of clusters, and holds nothing. So it needs neither root's rights nor a capability, no guardian,
 // no helper, and nothing of its host but files and UDP. Should it die, a service manager starts it again.
 
+import Base
 import Configuration
 import Glibc
 import Logging
@@ -8,7 +9,6 @@ import NIOCore
 import NIOPosix
 import Synchronization
 import System
-import Vocabulary
 
 /// The whole process of a witness.
 package struct WitnessProcess {

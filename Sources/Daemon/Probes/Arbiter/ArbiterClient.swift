@@ -1,12 +1,12 @@
 // This host's side of the arbiter: keeps the node's claims in etcd. What is to be asked is `Claimant`'s business; here it is asked, of one
 // member after the other.
 
-import Arbitration
+import Base
+import Etcd
 import Health
 import NIOCore
 import NIOPosix
 import System
-import Vocabulary
 
 /// How the arbiter does, for people.
 package struct ArbiterState: Codable, Hashable, Sendable {

@@ -2,13 +2,13 @@
 //
 // The frames are NIO's, as for the gRPC probe. A call has a stream of its own, and what a stream's window takes is more than any answer.
 
-import Arbitration
+import Base
+import Etcd
 import Health
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
 import NIOTLS
-import Vocabulary
 
 /// Why etcd has not done what it was asked for, for people.
 package struct EtcdFault: Error, Hashable {

@@ -1,9 +1,9 @@
 // A connection to one endpoint, and which etcd cluster is behind it. Nothing is asked for a vote before that is known.
 
-import Arbitration
+import Base
+import Etcd
 import Health
 import NIOCore
-import Vocabulary
 
 /// Asks one endpoint. Lives on one event loop.
 final class EtcdSession {

@@ -1,7 +1,7 @@
 // The agent's side of the prober: the process that speaks with the services, so that whatever a hostile one sends can do no more
 // than end a process without rights. One that ended is replaced, and the probes that it asked for could not ask.
 
-import Arbitration
+import Etcd
 import Health
 import NIOCore
 import NIOPosix

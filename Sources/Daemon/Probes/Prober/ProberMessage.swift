@@ -1,11 +1,11 @@
 // What agent and prober say to each other: which services to ask, when, and what came of it. Both are of one release, so nothing
 // here needs a version. What is said at every attempt is a few bytes, and so is that a service is gone; the rest is JSON.
 
-import Arbitration
+import Base
+import Etcd
 import FoundationEssentials
 import Health
 import NIOCore
-import Vocabulary
 
 /// One message; each client of a probe has a number.
 package enum ProberMessage: Codable, Hashable {

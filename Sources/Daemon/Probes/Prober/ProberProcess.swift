@@ -1,13 +1,13 @@
 // The prober: a process that speaks with services, which may be hostile, and gives up everything that it does not need for that.
 // What it is sent is read here and nowhere else; only verdicts reach the agent.
 
+import Base
 import CLinux
 import Glibc
 import Health
 import NIOCore
 import NIOPosix
 import System
-import Vocabulary
 
 /// A prober at work.
 package enum ProberProcess {

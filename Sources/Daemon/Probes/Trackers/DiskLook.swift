@@ -4,10 +4,10 @@
 // the way in which it is seen from here: that is read-only everywhere for a service that systemd protects, and only an
 // error or `mount -o remount,ro` makes the file system so.
 
-import System
 import CLinux
 import Glibc
 import Health
+import System
 
 /// Looks at a file system; may hang with it.
 func look(at watch: DiskWatch) -> ProbeOutcome {

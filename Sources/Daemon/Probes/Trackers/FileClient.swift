@@ -1,11 +1,11 @@
 // A file's number, or its presence. The directory is watched rather than the file (inotify(7)), because a careful
 // writer replaces a file by renaming another onto it, and because a file may not be there yet.
 
-import System
 import CLinux
 import Glibc
 import Health
 import NIOCore
+import System
 
 /// Watches one file. Lives on one event loop.
 final class FileClient: ProbeClient {

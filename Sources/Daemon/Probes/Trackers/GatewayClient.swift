@@ -3,12 +3,12 @@
 // A packet may be lost, so within one attempt each target that is silent is asked three times, a third of the timeout
 // apart; the attempt passes as soon as enough have answered, and fails when its time is up.
 
-import System
-import Vocabulary
+import Base
 import Glibc
 import Health
 import LinuxNetwork
 import NIOCore
+import System
 
 /// Asks gateways whether they are there. Lives on one event loop.
 final class GatewayClient: ProbeClient {

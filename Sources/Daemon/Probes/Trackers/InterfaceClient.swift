@@ -3,10 +3,10 @@
 // A carrier that comes back within the debounce was never gone, and one that goes within it never came. At every tick
 // the table is read as well, should an event have been lost.
 
-import System
 import Health
 import LinuxNetwork
 import NIOCore
+import System
 
 /// Watches one interface. Lives on one event loop.
 final class InterfaceClient: ProbeClient {

@@ -1,9 +1,9 @@
 // Does something listen? The kernel lists the sockets bound to one port, which costs the same however many connections
 // there are.
 
-import System
 import Health
 import LinuxNetwork
+import System
 
 /// Looks for a listening socket.
 func look(at watch: ListenerWatch) -> ProbeOutcome {

@@ -2,10 +2,10 @@
 // up after a time. A call that hangs in the kernel cannot be ended, so its thread is left behind until it returns, and
 // no second one joins it.
 
-import System
 import Health
 import NIOCore
 import Synchronization
+import System
 
 /// One look after another, each on a thread of its own: at every tick, and out of rhythm on news. Lives on one event
 /// loop.

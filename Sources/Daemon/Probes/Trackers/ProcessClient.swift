@@ -4,9 +4,9 @@
 //
 // While all that must run do, nothing is searched for. Only when one is missing, /proc is read.
 
-import System
 import Health
 import NIOCore
+import System
 
 /// Watches processes. Lives on one event loop.
 final class ProcessClient: ProbeClient {

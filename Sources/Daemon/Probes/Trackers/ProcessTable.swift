@@ -1,11 +1,11 @@
 // Finds processes in /proc, and holds each by a descriptor, so that its number cannot come to mean another one.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Health
 import NIOCore
+import System
 
 /// A process, held by a descriptor.
 final class ProcessHandle: Sendable {

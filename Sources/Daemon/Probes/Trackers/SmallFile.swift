@@ -1,7 +1,7 @@
 // Files of one line: a number in a pid file, a weight, the name of a process.
 
-import System
 import Glibc
+import System
 
 enum SmallFile {
   /// The most that is read; more than that is no small file, and what is cut off then makes its content unreadable.

@@ -1,7 +1,7 @@
 // The clients of probes that watch: one for each kind, made when the configuration asks for it. What no probe asks for
 // costs nothing.
 
-import Vocabulary
+import Base
 import Health
 import NIOCore
 

@@ -2,11 +2,11 @@
 // descriptor does not allow, so one thread of the process waits in epoll(7) for all that is watched and wakes the
 // client's loop. It starts with the first watched descriptor.
 
-import System
 import CLinux
 import Glibc
 import NIOCore
 import Synchronization
+import System
 
 /// A descriptor of which its owner is told whenever it is readable. Lives on one event loop.
 final class WatchedDescriptor {

@@ -2,9 +2,9 @@
 // host, move to Baton when its priority is raised, and come back. A master gives way only to one that it hears, so the two moves
 // show that each hears the other.
 
+import Base
 import Glibc
 import Synchronization
-import Vocabulary
 
 /// Tries generated files, in several labs at once.
 package struct Coexistence: Sendable {

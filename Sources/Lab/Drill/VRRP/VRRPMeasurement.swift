@@ -1,9 +1,9 @@
 // Baton beside others that speak VRRP: what clients see while hosts are exchanged one by one, and what they see of two hosts with
 // keepalived.
 
+import Base
 import Election
 import Glibc
-import Vocabulary
 
 /// Measures how Baton gets on with other routers.
 package struct VRRPMeasurement: Sendable {

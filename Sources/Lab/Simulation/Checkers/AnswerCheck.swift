@@ -31,7 +31,7 @@
 // lease after a suspended host wakes up: its kernel has not counted meanwhile, and its agent may not run at once. And hosts
 // between which a configuration file makes strangers.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches who answers.

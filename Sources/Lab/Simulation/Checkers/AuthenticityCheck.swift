@@ -10,7 +10,7 @@
 //   obituary that goes to the guardian before any heartbeat;
 // - when its next heartbeat is due, if it sends one now: that is drawn after the nonce.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches what attackers achieve.

@@ -1,8 +1,8 @@
 // Blocked heartbeats alone make no second master where nodes ping the VIPs. `AnswerCheck` excuses two hosts whose heartbeats are
 // lost; this check takes the excuse back where pings get through and nothing else has happened for a while.
 
+import Base
 import Election
-import Vocabulary
 
 /// Watches takeovers while heartbeats are blocked.
 final class BlockedCheck {

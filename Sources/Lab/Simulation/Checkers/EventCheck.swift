@@ -1,7 +1,7 @@
 // What agents note, compared with what has truly happened: nobody is promoted while another answers, and a verdict of death
 // rests on heartbeats that were truly lost. Whether each reason is true is looked at by `ReasonCheck`.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches what agents note.

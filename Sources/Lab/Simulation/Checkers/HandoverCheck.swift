@@ -15,7 +15,7 @@
 // - the next handover has begun, and is judged by itself;
 // - a majority is needed only now, since the last of the nodes has just come, and too many of them have just begun to have a vote.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches what becomes of groups whose handover has failed.

@@ -3,7 +3,7 @@
 // before that is open or goes on after its lease, and neither the effects of one input nor the node itself grow without
 // bound.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches each node after each input.

@@ -18,7 +18,7 @@
 // refused a handover for ten seconds or a promotion or an address for five minutes, and all that would decide otherwise is
 // well: the network, the clocks, the kernels, hooks, services, and every agent that runs.
 
-import Vocabulary
+import Base
 import Configuration
 import Election
 

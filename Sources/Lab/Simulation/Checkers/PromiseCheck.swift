@@ -6,7 +6,7 @@
 // - Whoever begins to answer announces it to the neighbours.
 // - A group whose service is ill everywhere comes to rest (`SicknessCheck`).
 
-import Vocabulary
+import Base
 import Election
 
 /// Something that must be so at a later time.

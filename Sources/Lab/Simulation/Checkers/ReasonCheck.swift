@@ -4,7 +4,7 @@
 // A node may be behind: what it has not read yet, or what is still on its way, it cannot know. So a reason has to be true of
 // what had reached the node, not of the moment. That nobody else answers meanwhile is `EventCheck`'s business.
 
-import Vocabulary
+import Base
 import Election
 
 /// Compares reasons with the world.

@@ -1,7 +1,7 @@
 // A service that falls ill on every host: its group stays where it is, or goes, as the configuration says, and does not go
 // round. Looked at where nothing else is the matter, since a lost link or heartbeat may rightly decide otherwise.
 
-import Vocabulary
+import Base
 
 /// Watches groups whose service is ill everywhere.
 final class SicknessCheck {

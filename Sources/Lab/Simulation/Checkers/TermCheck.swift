@@ -6,7 +6,7 @@
 // Two may, on either side of a cut (`AnswerCheck`), and one may that has hung since it said so, or died: whoever takes over
 // from it need not have heard of its last term. So may one that has lost its majority, while its kernel is still letting go.
 
-import Vocabulary
+import Base
 import Election
 
 /// Watches terms.

@@ -1,7 +1,7 @@
 // What was truly said and heard, to compare with the events that agents report: what each host has put onto the wire about
 // each group, what of it has reached whom and was believed, who was sent an obituary of, and what people did.
 
-import Vocabulary
+import Base
 import Election
 
 /// The record of what was said.

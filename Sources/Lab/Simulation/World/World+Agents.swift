@@ -2,9 +2,8 @@
 //
 // The loop reads all that has arrived before it lets a timer fire, as a node wants it.
 
-import Vocabulary
+import Base
 import Election
-import Execution
 import Wire
 
 extension World {

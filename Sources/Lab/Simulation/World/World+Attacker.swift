@@ -1,6 +1,6 @@
 // An attacker on the wire: has everything that was ever sent, and not the key.
 
-import Vocabulary
+import Base
 import Election
 import Wire
 

@@ -1,6 +1,6 @@
 // What a scenario does to the world, line by line.
 
-import Vocabulary
+import Base
 
 extension World {
   /// Lives through the whole scenario, or up to the first broken promise.

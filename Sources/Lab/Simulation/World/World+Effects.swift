@@ -1,8 +1,7 @@
 // What a node's effects do, one after the other: an agent can be held up, or killed, between any two of them.
 
-import Vocabulary
+import Base
 import Election
-import Execution
 
 extension World {
   /// Carries out an agent's effects until they are done or something stops it.

@@ -1,6 +1,6 @@
 // What a scenario expects, now or within a span, and what is wrong where it is not so.
 
-import Vocabulary
+import Base
 import Election
 
 extension World {

@@ -1,7 +1,7 @@
 // A host's guardian: what it hears, when it looks at the clock, and what its watch has it do. What decides is the real
 // `Watch`; this carries its orders out as `Guardian` in the target of that name does.
 
-import Vocabulary
+import Base
 import Election
 import Supervision
 

@@ -1,7 +1,7 @@
 // The operator's programs: how long they take, and what they answer.
 
+import Base
 import Election
-import Vocabulary
 
 extension World {
   /// Runs a hook that is waited for.

@@ -1,6 +1,6 @@
 // What hosts do without their agents, and what becomes of them: ends, power, sleep, links, services, lifetimes.
 
-import Vocabulary
+import Base
 import Election
 import Health
 import Supervision

@@ -1,7 +1,7 @@
 // Pings of VIPs. They cross the same network as heartbeats, except where only heartbeats are blocked.
 
+import Base
 import Election
-import Vocabulary
 
 extension World {
   /// Each host that answers for an address and can be reached resolves it, and then answers the echo.

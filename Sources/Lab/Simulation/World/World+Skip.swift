@@ -6,7 +6,7 @@
 // that is so: every agent runs and hears every other in a good network, nothing is suspected, under way or due but the
 // regular heartbeats, and every group is held by one host that has long announced it.
 
-import Vocabulary
+import Base
 
 extension World {
   /// Skips a span of time; a world that is not steady is lived through until it is.

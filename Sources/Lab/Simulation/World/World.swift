@@ -4,7 +4,7 @@
 // A node lives in `World+Agents.swift`, what its effects do in `World+Effects.swift`, hosts in `World+Hosts.swift`, and
 // what a scenario's commands do in `World+Commands.swift`, and what it expects in `World+Expectations.swift`.
 
-import Vocabulary
+import Base
 import Configuration
 import Election
 import Wire

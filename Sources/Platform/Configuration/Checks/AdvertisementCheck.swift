@@ -1,6 +1,6 @@
 // Whether a group's advertisements can name what the file says, and go where it says.
 
-import Vocabulary
+import Base
 
 /// Checks `advertise` of the addresses and `multicast-group`.
 struct AdvertisementCheck {

@@ -1,7 +1,7 @@
 // What is allowed but probably not meant. A warning never stops a daemon; it names what will happen, so that the
 // operator can decide whether that is what was wanted.
 
-import Vocabulary
+import Base
 import Election
 
 /// Looks for what an operator will want to know.

@@ -2,7 +2,7 @@
 // appear twice. Each check works with what could be read, so one unreadable value does not hide the mistakes
 // elsewhere.
 
-import Vocabulary
+import Base
 import Election
 
 /// Compares the parts of a draft with each other and makes settings of it.

@@ -1,9 +1,9 @@
 // What only the host knows: whether the interfaces and addresses that its file speaks of are there. They may come later, so
 // all of this is advice.
 
+import Base
 import Election
 import Health
-import Vocabulary
 
 /// Compares a file with the network of the host that it is for.
 struct HostAdvice {

@@ -1,7 +1,7 @@
 // The host's routes to networks on its own links, from the kernel's lists for people (proc(5), /proc/net/route).
 
+import Base
 import System
-import Vocabulary
 
 /// Reads those lists.
 enum LinkRoutes {

@@ -1,8 +1,8 @@
 // The interfaces and addresses of the host that a file is checked on.
 
+import Base
 import Glibc
 import System
-import Vocabulary
 
 /// A host's network as far as a configuration can contradict it.
 package struct LocalNetwork: Hashable, Sendable {

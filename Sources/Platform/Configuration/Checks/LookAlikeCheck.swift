@@ -2,7 +2,7 @@
 // a text, so the file either means something else or fails somewhere else. This reads the lines and not the tree, because
 // often there is no tree. They are warnings: a probe may really look for such a text.
 
-import Vocabulary
+import Base
 
 /// Finds look-alike characters outside comments.
 struct LookAlikeCheck {

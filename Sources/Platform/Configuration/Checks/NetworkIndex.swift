@@ -1,7 +1,7 @@
 // A master may have thousands of VIPs, and `baton check` asks about each of them: a search of all the host's addresses for
 // each would take quadratic time.
 
-import Vocabulary
+import Base
 
 /// Tells whether an address is in the network of any of some addresses.
 struct NetworkIndex {

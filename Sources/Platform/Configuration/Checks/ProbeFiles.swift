@@ -1,9 +1,9 @@
 // The files that probes need: certificates, keys and passwords. Whether they are there is said when the configuration
 // is read, not an hour after a restart; what stands in them is for the probe to say.
 
-import System
-import Vocabulary
+import Base
 import Health
+import System
 
 /// Looks whether the files that a configuration names are there.
 package enum ProbeFiles {

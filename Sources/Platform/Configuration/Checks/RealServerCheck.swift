@@ -1,8 +1,8 @@
 // A host that has a virtual address on `lo` is a real server of a balancer. The gate closes the address there, unless the
 // group says that this is meant. Only the host can tell, not the file.
 
+import Base
 import Election
-import Vocabulary
 
 /// Finds virtual addresses that a host has as a real server.
 package enum RealServerCheck {

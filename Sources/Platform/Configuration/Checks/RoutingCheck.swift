@@ -1,6 +1,6 @@
 // Routes that cannot stand beside each other, or that need an address that may be elsewhere.
 
-import Vocabulary
+import Base
 
 /// Compares the routes of all groups.
 struct RoutingCheck {

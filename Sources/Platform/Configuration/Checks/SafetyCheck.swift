@@ -1,7 +1,7 @@
 // What is guaranteed when the network splits, and whether the cluster can guarantee it.
 
+import Base
 import Election
-import Vocabulary
 
 extension Draft {
   /// The kernel counts a lease in whole ticks. At 5 ms what is left of one is at times shorter than the way to the voters and back.

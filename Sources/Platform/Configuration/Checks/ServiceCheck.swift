@@ -1,7 +1,7 @@
 // What only shows when the keys of a virtual service are compared with each other, and services with one another.
 
 import Balancing
-import Vocabulary
+import Base
 
 /// Reads the keys of one service that must fit its servers.
 struct ServiceCheck {

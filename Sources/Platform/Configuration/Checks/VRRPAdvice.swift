@@ -1,9 +1,9 @@
 // Settings that do less in a group that speaks VRRP than their names promise. Those that do nothing there are errors, see
 // `rejectBesidesVRRP`.
 
+import Base
 import Election
 import VRRP
-import Vocabulary
 
 extension Advice {
   func adviseOnVRRP(_ group: DraftGroup) {

@@ -1,8 +1,8 @@
 // What VRRP asks of a configuration: times and versions that go together, and numbers that are not used twice.
 
+import Base
 import Election
 import VRRP
-import Vocabulary
 
 extension DraftGroup {
   var speaksVRRP: Bool { electionProtocol?.value == .vrrp }

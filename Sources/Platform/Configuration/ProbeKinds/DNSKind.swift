@@ -1,6 +1,6 @@
 // `dns: ADDRESS`: a query, and what a good answer has in it.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // `disk: PATH`: a file system that must have room, and take writes.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // What is said to a service and expected of it, as text with escapes: `send: 'EHLO localhost\r\n'`.
 
-import Vocabulary
+import Base
 import Health
 
 /// The keys of an exchange.

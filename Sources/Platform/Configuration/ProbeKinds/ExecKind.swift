@@ -1,6 +1,6 @@
 // `exec: [ /usr/lib/check, "-x" ]`: a program whose exit status is the verdict.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // What a good answer has in its header and its body.
 
-import Vocabulary
+import Base
 import Health
 
 extension Reader where Value == [HeaderRule] {

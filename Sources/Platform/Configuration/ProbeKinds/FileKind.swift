@@ -1,6 +1,6 @@
 // `file: PATH`: a number that is added to the priority; `file: { path: PATH, must: exist }`: a file that must be there.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

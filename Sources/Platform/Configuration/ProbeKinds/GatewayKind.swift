@@ -1,6 +1,6 @@
 // `gateway: ADDRESS` or a list of them: neighbours or routers that must be within reach.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

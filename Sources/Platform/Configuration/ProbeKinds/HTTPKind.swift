@@ -1,6 +1,6 @@
 // `http: URL`: a request and what counts as a good answer.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // The URL of an HTTP probe: where to connect, what to ask for, and the Host header field that follows from it.
 
-import Vocabulary
+import Base
 
 /// `http://ADDRESS[:PORT][/PATH]`, or `https://`, taken apart (RFC 3986; RFC 9112, section 3.2.1).
 struct HTTPTarget: Equatable {

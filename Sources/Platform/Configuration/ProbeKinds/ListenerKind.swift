@@ -1,6 +1,6 @@
 // `listener: PORT` or `ADDRESS:PORT`, with `/udp` for UDP: something must listen there.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

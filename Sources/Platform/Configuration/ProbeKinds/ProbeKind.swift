@@ -1,6 +1,6 @@
 // The kinds of probes: each is known by its main key, which says what to ask, and has further keys of its own.
 
-import Vocabulary
+import Base
 import Health
 
 /// How one kind of probe is read.

@@ -1,6 +1,6 @@
 // `process: NAME`, or `process: { pidfile: PATH }`: processes that must run.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // `redis: ADDRESS:PORT`: PING, and perhaps which part the server plays.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

@@ -1,6 +1,6 @@
 // `tcp: ADDRESS:PORT`: a handshake, and perhaps some text for a text.
 
-import Vocabulary
+import Base
 import Health
 
 extension ProbeKind {

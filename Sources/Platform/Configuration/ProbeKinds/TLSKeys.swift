@@ -1,6 +1,6 @@
 // The keys that say how a probe speaks TLS.
 
-import Vocabulary
+import Base
 import Health
 
 /// Reads the TLS keys of a probe.

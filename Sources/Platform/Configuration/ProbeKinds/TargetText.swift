@@ -1,6 +1,6 @@
 // Where a stream service listens: `ADDRESS:PORT`, or `unix:/path/to/socket`.
 
-import Vocabulary
+import Base
 import Health
 
 extension Reader where Value == Target {

@@ -1,7 +1,7 @@
 // Addresses as operators write them, and the ways in which they get them wrong: a host name, a missing prefix, the
 // network instead of a host in it. Nothing here asks the DNS: a failover agent must work when the DNS does not.
 
-import Vocabulary
+import Base
 
 /// Readers of the forms in which addresses are written.
 enum AddressText {

@@ -1,6 +1,6 @@
 // The top of the file, and the small sections that need no file of their own: every key with its reader and default.
 
-import Vocabulary
+import Base
 import Election
 import Health
 

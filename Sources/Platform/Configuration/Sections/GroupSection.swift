@@ -1,6 +1,6 @@
 // `groups:`, the virtual addresses that move together, and who may hold them.
 
-import Vocabulary
+import Base
 import Election
 
 extension Reader where Value == [DraftGroup] {

@@ -1,7 +1,7 @@
 // `judge:`, a rule over probes: `{ all: […] }`, `{ any: […] }` or `{ at-least: 2, of: […] }`, where each entry is the
 // name of a probe of the group or a rule again. And `when-all-fail`, for the time when it holds nowhere.
 
-import Vocabulary
+import Base
 import Election
 import Health
 

@@ -1,7 +1,7 @@
 // `probes:`, what is asked of the local service, and what else is watched. A new kind of probe is a new case of
 // `ProbeSpecification.Kind`, a file in `ProbeKinds` that reads its keys, and its place in `ProbeKind.all`.
 
-import Vocabulary
+import Base
 import Election
 import Health
 

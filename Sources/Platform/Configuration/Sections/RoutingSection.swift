@@ -1,6 +1,6 @@
 // `routes:` and `rules:` of a group: each entry in the words of `ip route` and `ip rule`, or as a mapping.
 
-import Vocabulary
+import Base
 
 extension Reader where Value == [Located<VirtualRoute>] {
   /// - Parameter addresses: Those of the group.

@@ -1,8 +1,8 @@
 // The probe of a virtual service is written once for all of its servers: `server` stands for the address of each, and for its port
 // where none follows. So `http: /health`, `tcp: server:8080` and `exec: [ /usr/lib/check, server, port ]` ask one after the other.
 
+import Base
 import Health
-import Vocabulary
 
 /// A probe as written, before it is known whom it asks.
 struct ServerProbe {

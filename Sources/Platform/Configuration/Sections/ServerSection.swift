@@ -1,6 +1,6 @@
 // `servers:` of a virtual service: `10.0.0.11`, `10.0.0.11:8080`, `10.0.0.11 weight 3`, or a mapping with more.
 
-import Vocabulary
+import Base
 
 /// What a server has from its service unless it says otherwise, and what may be said of it.
 struct ServerDefaults {

@@ -1,8 +1,8 @@
 // `services:` of a group: what the host that has the addresses spreads over other servers.
 
 import Balancing
+import Base
 import Health
-import Vocabulary
 
 /// What holds for a virtual service unless the file says otherwise.
 package enum ServiceDefaults {

@@ -1,8 +1,8 @@
 // `protocol:` of a group and what belongs to it: who elects the master, the nodes of the cluster or VRRP.
 
+import Base
 import Election
 import VRRP
-import Vocabulary
 
 /// Who elects the master of a group.
 enum ElectionProtocol: String {

@@ -1,7 +1,7 @@
 // What this target brings into a program.
 
+import Base
 import CYAML
-import Vocabulary
 
 extension Component {
   /// The library that reads YAML, at the version that is linked.

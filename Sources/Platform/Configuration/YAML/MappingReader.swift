@@ -1,7 +1,7 @@
 // A mapping that remembers which of its keys were asked for: what is left over at the end is unknown, and the keys that
 // were asked for are what a misspelt one is compared with. So the list of known keys is written nowhere twice.
 
-import Vocabulary
+import Base
 
 /// Reads the entries of one mapping, key by key.
 final class MappingReader {

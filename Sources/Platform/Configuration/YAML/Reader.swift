@@ -1,7 +1,7 @@
 // A reader turns a node of the tree into a typed value, or reports why it cannot and gives nil. Readers are values,
 // so a key of the configuration is one line: its name, its reader, its default.
 
-import Vocabulary
+import Base
 
 /// What is being read: how messages call it, and where they go.
 struct Subject {

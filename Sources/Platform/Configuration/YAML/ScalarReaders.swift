@@ -1,7 +1,7 @@
 // Readers of single values that are not addresses. Each says what it wanted in the words of the person who writes the
 // file, and, where the intention is clear, what to write.
 
-import Vocabulary
+import Base
 
 extension Reader where Value == Bool {
   /// `true` or `false`, or one of YAML's other spellings of them.

@@ -1,7 +1,7 @@
 // Anchors and aliases. A few lines of nested aliases can stand for billions of values, so every alias is charged what it
 // would cost written out, and the limits apply to that sum before any reader sees the tree.
 
-import Vocabulary
+import Base
 
 /// The anchors of one document, and how large the document is with its aliases expanded.
 struct YAMLAnchors {

@@ -1,7 +1,7 @@
 // From libyaml's events to a tree of nodes, with aliases and merge keys resolved. Tags, several documents and keys that
 // are not text are refused with their place. Depth is bounded, so a hostile file cannot exhaust the stack.
 
-import Vocabulary
+import Base
 import CYAML
 
 /// Reads one YAML document.

@@ -1,6 +1,6 @@
 // One mapping while it is composed: keys are unique, and `<<` merges other mappings in (yaml.org/type/merge.html).
 
-import Vocabulary
+import Base
 
 /// Collects the entries of a mapping.
 struct YAMLMapping {

@@ -1,7 +1,7 @@
 // libyaml's complaints, translated: its words name what the scanner was doing, an operator wants to know what to
 // change.
 
-import Vocabulary
+import Base
 import CYAML
 
 /// The text is not YAML from here on.

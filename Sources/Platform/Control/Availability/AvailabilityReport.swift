@@ -1,7 +1,6 @@
 // For how much of a time each group was answered for: `baton report`, and the page.
 
-import Telemetry
-import Vocabulary
+import Base
 
 /// How a group was answered for over a time.
 package struct AvailabilityReport: Codable, Hashable, Sendable {

@@ -1,7 +1,7 @@
 // By how much the wall clocks of two hosts differ. Their journals have moments in common: one node becomes master in a term, and the
 // other sees it do so.
 
-import Vocabulary
+import Base
 
 /// What a journal says of who became master when.
 private struct Terms {

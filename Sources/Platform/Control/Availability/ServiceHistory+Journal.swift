@@ -1,7 +1,6 @@
 // What the journal's records say of how a group was answered for.
 
-import Telemetry
-import Vocabulary
+import Base
 
 extension EventFilter {
   /// The records that availability is made of: all that there are, since what happened before a time says how it began.

@@ -1,7 +1,5 @@
 // Metrics of the groups: who holds them, who could, and how they moved.
 
-import Telemetry
-
 extension Metrics {
   static let ofGroups: [Definition] = [
     Definition(

@@ -3,8 +3,6 @@
 //
 // A state is never a label: each change would make new series, and the old ones would seem to go on.
 
-import Telemetry
-
 /// What Prometheus gets to read.
 package enum Metrics {
   package typealias Definition = Metric<StatsReport>

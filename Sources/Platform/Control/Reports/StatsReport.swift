@@ -1,8 +1,7 @@
 // What a node has counted and measured since its agent began, beside how things stand: made for Prometheus and for the page,
 // which show more than a moment. The same rules hold as for StatusReport: keys are added, never renamed or removed.
 
-import Telemetry
-import Vocabulary
+import Base
 
 /// The answer to `stats`. Whatever counts begins at 0 with the agent.
 package struct StatsReport: Codable, Hashable, Sendable {

@@ -1,6 +1,6 @@
 // How long something took, so many times that only the distribution can be kept.
 
-import Vocabulary
+import Base
 
 /// A distribution of time spans. Taking one costs a few additions and no memory.
 ///

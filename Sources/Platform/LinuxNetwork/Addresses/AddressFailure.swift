@@ -1,7 +1,7 @@
 // One address of many that failed while the others went through.
 
+import Base
 import System
-import Vocabulary
 
 /// One address that could not be added, removed or announced, while others of the same call may have been.
 package struct AddressFailure: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,8 +1,8 @@
 // Where virtual addresses belong: on the interface that they name, or on one that is there for their virtual MAC address.
 
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 
 /// The indexes of the interfaces of some addresses. Each is asked for once: a thousand addresses usually sit on one or two.
 struct AddressPlaces {

@@ -1,9 +1,9 @@
 // The message that asks the kernel to add or remove one address, built by libnl.
 
-import System
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
+import System
 
 /// One address on one interface, as a request to the kernel.
 struct AddressRequest: ~Copyable {

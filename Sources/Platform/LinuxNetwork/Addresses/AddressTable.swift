@@ -4,9 +4,9 @@
 // there before, so either may be repeated. Each address succeeds or fails by itself, with its cause. What others put onto
 // the host is never touched, even where it is the same address.
 
-import System
-import Vocabulary
+import Base
 import Synchronization
+import System
 
 /// The kernel's address and link tables. Calls block while the kernel works; one that comes while another runs waits.
 package final class AddressTable: Sendable {

@@ -2,10 +2,10 @@
 // names change, and an address stays where it is when they do. All else is looked up, and only what has Baton's mark is
 // taken away.
 
-import System
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
+import System
 
 /// The addresses of a host, and which of them are held.
 struct HostAddresses: ~Copyable, Sendable {

@@ -1,10 +1,10 @@
 // An address as the kernel has it, which may be one of ours, another tool's, or one left over from an earlier incarnation.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// An address on an interface, as the kernel reports it.
 package struct InstalledAddress: Hashable, Sendable {

@@ -1,6 +1,6 @@
 // Which addresses a lease gate is about, and in which of its sets each of them stands.
 
-import Vocabulary
+import Base
 
 /// The addresses that a gate is about.
 package struct GuardedAddresses: Hashable, Sendable {

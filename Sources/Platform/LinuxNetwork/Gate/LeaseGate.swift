@@ -15,13 +15,12 @@
 // The kernel counts in whole milliseconds and whole ticks, both rounded down, from some moment during the call on: a
 // lease of L ends between L − 2 ticks after the call began and L after it returned, so up to two ticks early, never late.
 
-import System
-import Vocabulary
+import Base
 import CLinux
-import CNetfilter
 import CNetlink
 import Glibc
 import Synchronization
+import System
 
 /// Decides in the kernel, by tables of nf_tables, whether this host answers for its virtual addresses.
 ///

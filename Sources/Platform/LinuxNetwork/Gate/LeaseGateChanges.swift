@@ -7,9 +7,9 @@
 // behind such a renewal; what begins a new lease takes every address out of what is held, in the same transaction.
 // (Kernels from 6.12 on can also change an element in place, but then a late renewal opens the gate.)
 
-import Vocabulary
+import Base
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
 
 /// Builds the transactions of the gate with this name.

@@ -1,9 +1,9 @@
 // The ways in which the lease gate can fail, told apart by what the caller must do: go on without a gate, give up the
 // addresses, put the gate up again, or report.
 
-import System
-import CNetfilter
+import CNetlink
 import Glibc
+import System
 
 /// Why the gate could not do what it was asked for.
 package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,7 +1,7 @@
 // How the kernel lists a set: messages that each hold a list of elements, each with its key and, in a set of timed
 // elements, the milliseconds that it has left (nf_tables.h).
 
-import CNetfilter
+import CNetlink
 import Glibc
 
 /// An element of a set as the kernel lists it.

@@ -4,7 +4,7 @@
 // differs, then, and a caller that is in a hurry says how many it has time for. The others are a backlog, which `catchUp` works
 // off. An address that stays guarded is guarded throughout.
 
-import Vocabulary
+import Base
 
 extension LeaseGate {
   /// Puts the gate up around these addresses, in one step, in place of any that is there already, of an earlier incarnation or of

@@ -55,9 +55,9 @@
 // Traffic over the loopback interface passes: a host's talk to itself makes nobody else believe anything. Packet
 // sockets pass too, they lie below these hooks: what Baton announces itself is for the agent to withhold.
 
-import Vocabulary
+import Base
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
 
 /// One of the gate's tables.

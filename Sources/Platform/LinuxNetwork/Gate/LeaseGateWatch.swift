@@ -8,8 +8,7 @@
 //
 // A table or rule that was removed and put back has another handle. So a copy is told from the original.
 
-import Vocabulary
-import CNetfilter
+import Base
 import CNetlink
 import Glibc
 

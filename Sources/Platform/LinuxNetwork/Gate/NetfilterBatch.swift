@@ -5,7 +5,6 @@
 // the time. nf_tables writes its numbers in network order.
 
 import CLinux
-import CNetfilter
 import CNetlink
 
 /// A message of nf_tables while it is filled. What does not fit is remembered until the message is finished.

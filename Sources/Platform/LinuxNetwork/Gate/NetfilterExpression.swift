@@ -2,7 +2,7 @@
 // is in one and ends the rule on a mismatch (nf_tables.h). Rules read like nft(8) shows them:
 // `ip daddr @held meta protocol @lease accept`.
 
-import CNetfilter
+import CNetlink
 import Glibc
 
 /// A step of a rule.

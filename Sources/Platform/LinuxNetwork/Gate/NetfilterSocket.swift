@@ -4,11 +4,10 @@
 // caller knows at once and never waits for an answer. The one thing that can hold it up is another transaction in the
 // same namespace, because the kernel takes them one after the other.
 
-import System
 import CLinux
-import CNetfilter
 import CNetlink
 import Glibc
+import System
 
 /// A NETLINK_NETFILTER socket.
 struct NetfilterSocket: ~Copyable, Sendable {

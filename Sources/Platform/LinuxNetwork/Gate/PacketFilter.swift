@@ -1,9 +1,9 @@
 // The rules of nf_tables as the kernel lists them, and what becomes of a datagram in a chain.
 
-import System
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
+import System
 
 /// All chains of the host, but those of Baton's gates.
 package struct PacketFilter {

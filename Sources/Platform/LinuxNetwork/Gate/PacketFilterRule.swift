@@ -2,7 +2,7 @@
 // into a register, compare it, and say at last what happens (NetfilterExpression.swift writes what is read here).
 
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
 
 /// A rule of somebody's packet filter.

@@ -18,10 +18,10 @@
 //   neither drops the packets nor changes their marks, and never sees them.
 // - The counter is the receipt. The kernel usually handles a packet before send(2) returns, but may leave it to another thread.
 
+import Base
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
-import Vocabulary
 
 /// What asks one table of the gate for a renewal.
 struct RenewalPacket {

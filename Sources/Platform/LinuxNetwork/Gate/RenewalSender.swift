@@ -3,11 +3,11 @@
 // A packet that is not counted by the time the counters are read may still be on its way, and would make the lease too long
 // whenever it arrives. So its ticket is withdrawn before the caller goes on with a transaction.
 
+import Base
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
 import System
-import Vocabulary
 
 /// What became of an attempt to renew by packets. All but the first leave the renewal to a transaction.
 package enum PacketRenewal: Hashable, Sendable {

@@ -5,9 +5,9 @@
 // is put right. All others stay as they are. The kernel has no events for services either, so somebody has to look.
 
 import Balancing
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 
 /// Addresses, and the virtual services that a host has with them.
 package struct GroupServices: Hashable, Sendable {

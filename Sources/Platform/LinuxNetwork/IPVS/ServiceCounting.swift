@@ -1,8 +1,8 @@
 // Reads what the kernel has counted. It has a socket of its own, so that no change of an address waits for a long list.
 
+import Base
 import Synchronization
 import System
-import Vocabulary
 
 /// Reads the counters of virtual services.
 package final class ServiceCounting: Sendable {

@@ -1,7 +1,7 @@
 // What the kernel says of its virtual services and their servers (linux/ip_vs.h).
 
 import Balancing
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
 

@@ -2,10 +2,10 @@
 // one for the server, which hold the others.
 
 import Balancing
-import System
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
+import System
 
 /// Requests to IPVS.
 enum ServiceRequest {

@@ -2,10 +2,10 @@
 // version, so `NetlinkSocket` is all it takes, and no further library.
 
 import Balancing
-import System
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
+import System
 
 /// The virtual services of a network namespace.
 struct ServiceTable: ~Copyable, Sendable {

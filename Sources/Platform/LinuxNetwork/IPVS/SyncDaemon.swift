@@ -6,10 +6,10 @@
 // established, and again every ten seconds. Of 100 such connections none outlives a takeover with the defaults, and all do with that.
 // With sloppy_tcp 1, the schedulers `sh` and `mh` find the server of a connection that nobody has told of.
 
-import System
-import Vocabulary
+import Base
 import CNetlink
 import Glibc
+import System
 
 /// A daemon in one of its roles.
 struct SyncDaemon: Hashable {

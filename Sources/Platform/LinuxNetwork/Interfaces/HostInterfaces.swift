@@ -8,11 +8,11 @@
 // So the interface below says nothing of these addresses: the gate stops its answers, and `arp_announce` makes it ask in its own
 // name. What that was before stands in the alias of the macvlan, so that whoever removes the last one can put it back.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// Which addresses have a virtual MAC address, and the interfaces for them that this process has made.
 struct HostInterfaces: Sendable {

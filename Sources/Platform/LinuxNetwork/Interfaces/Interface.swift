@@ -3,11 +3,11 @@
 // The questions go through a socket that the caller already has (netdevice(7) allows any), so that the answer comes
 // from that socket's network namespace and costs no further descriptor.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// Questions about an interface, answered by the kernel through an existing socket.
 struct InterfaceQuery {

@@ -1,11 +1,11 @@
 // The messages that make, change and remove an interface for a virtual MAC address (rtnetlink(7), linux/if_link.h), and what the
 // kernel says of its settings. All goes by netlink, because /proc/sys is read-only in many containers.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// Requests about one interface.
 enum InterfaceRequest {

@@ -3,7 +3,7 @@
 // Administratively up is not enough: a pulled cable leaves an interface up without carrier, a bridge without a live
 // port and a macvlan over a dead parent likewise (operational states, RFC 2863; Documentation/networking/operstates).
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 

@@ -1,9 +1,9 @@
 // IPv6 on the interface of a virtual MAC address. A new interface gets the settings of `net.ipv6.conf.default`, which need not be
 // those of the interface below. Unlike those of IPv4, they cannot be set by netlink.
 
+import Base
 import Glibc
 import System
-import Vocabulary
 
 /// Sets up IPv6 on one interface.
 struct VirtualIPv6 {

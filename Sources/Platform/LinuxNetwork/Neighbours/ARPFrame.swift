@@ -6,7 +6,7 @@
 // believes it at once rather than after its one second of lock time, only if target and sender hardware address are
 // the same (`arp_is_garp` in net/ipv4/arp.c).
 
-import Vocabulary
+import Base
 
 /// Ethernet frames with a gratuitous ARP message.
 package enum ARPFrame {

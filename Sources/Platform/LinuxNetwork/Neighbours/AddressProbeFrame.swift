@@ -1,7 +1,7 @@
 // The question whether anybody else has an address, asked without a source address, so that nobody learns anything from it: an
 // ARP probe (RFC 5227, section 2.1.1), or the neighbour solicitation of duplicate address detection (RFC 4862, section 5.4.2).
 
-import Vocabulary
+import Base
 
 /// Ethernet frames that ask who has an address.
 enum AddressProbeFrame {

@@ -4,10 +4,10 @@
 // One call is one round: it sends and returns, never sleeps and never waits for a full queue. When to repeat is the
 // state machine's business.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 
 /// Sends gratuitous ARP and unsolicited neighbour advertisements. May be used from any thread.
 package final class Announcer: Sendable {

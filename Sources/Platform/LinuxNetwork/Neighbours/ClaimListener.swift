@@ -2,10 +2,10 @@
 // 5227, section 2.4), or by a neighbour advertisement. The kernel drops all else before it costs anything (classic BPF, the
 // kernel's Documentation/networking/filter.rst).
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 
 /// Listens to ARP and neighbour discovery on all interfaces.
 package struct ClaimListener: ~Copyable, Sendable {

@@ -4,10 +4,10 @@
 // Three ways. ARP (RFC 826) and a neighbour solicitation (RFC 4861, section 4.3) reach whoever is on the link and are
 // answered below any firewall that hosts usually have; an echo request (RFC 792, RFC 4443) passes routers.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import Glibc
+import System
 
 /// One target, asked as often as wanted until it has answered.
 package struct Inquiry: ~Copyable, Sendable {

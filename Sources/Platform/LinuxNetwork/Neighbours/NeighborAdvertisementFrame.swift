@@ -4,7 +4,7 @@
 // It goes to all nodes of the link with the override flag, so that caches replace what they hold, and hop limit 255,
 // which proves to the receiver that no router passed it on.
 
-import Vocabulary
+import Base
 
 /// Ethernet frames with an unsolicited neighbour advertisement.
 package enum NeighborAdvertisementFrame {

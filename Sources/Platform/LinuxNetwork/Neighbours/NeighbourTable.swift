@@ -1,10 +1,10 @@
 // Where the kernel believes other hosts to be (RTM_GETNEIGH, rtnetlink(7)).
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// The kernel's ARP and neighbour tables.
 package enum NeighbourTable {

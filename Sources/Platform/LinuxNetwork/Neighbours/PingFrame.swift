@@ -2,7 +2,7 @@
 // and then an echo request (RFC 792, RFC 4443). They are written and read whole, so that neither the kernel's neighbour table nor
 // this host's routes and firewall have a say.
 
-import Vocabulary
+import Base
 
 /// Ethernet frames, from their header on.
 package enum PingFrame {

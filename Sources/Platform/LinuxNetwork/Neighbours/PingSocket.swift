@@ -1,10 +1,10 @@
 // Receives the replies to `PingFrame`s on all interfaces. Its filter runs for every frame of the host, so it is open only while
 // somebody pings.
 
+import Base
 import CLinux
 import Glibc
 import System
-import Vocabulary
 
 /// A packet socket for replies. Whoever opens it calls `close`.
 package struct PingSocket: Sendable {

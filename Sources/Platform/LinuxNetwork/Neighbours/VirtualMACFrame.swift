@@ -1,7 +1,7 @@
 // Frames from a virtual MAC address, by which switches learn the port of the host that has it (RFC 9568, section 7.2). They are
 // written whole, because an IP socket sends from the MAC address of its interface.
 
-import Vocabulary
+import Base
 
 /// Ethernet frames, from their header on.
 package enum VirtualMACFrame {

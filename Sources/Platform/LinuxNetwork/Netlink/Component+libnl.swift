@@ -1,7 +1,7 @@
 // What this target brings into a program.
 
+import Base
 import CNetlink
-import Vocabulary
 
 extension Component {
   /// The library that talks to the kernel, at the version that is linked.

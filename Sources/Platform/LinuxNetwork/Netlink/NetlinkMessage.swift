@@ -4,9 +4,9 @@
 // Whatever the lengths claim, nothing is read outside the bytes received: reading stops at the first header that does
 // not fit.
 
-import System
 import CLinux
 import Glibc
+import System
 
 /// One netlink message.
 struct NetlinkMessage {

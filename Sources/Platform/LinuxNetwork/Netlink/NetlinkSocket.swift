@@ -4,10 +4,10 @@
 // queues one acknowledgement for each, whatever became of the others. So sending a thousand changes is a few system
 // calls, and reading the acknowledgements never waits for anything but a fault.
 
-import System
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// A NETLINK_ROUTE socket for requests.
 ///

@@ -11,10 +11,10 @@
 // looking at all links is the caller's (`NetworkEventDecoder.events(from:)`), and lost events show as the error ENOBUFS
 // of a read: open a new monitor and read the tables again.
 
-import System
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// A subscription to changes of interfaces and addresses.
 package struct NetworkMonitor: ~Copyable, Sendable {

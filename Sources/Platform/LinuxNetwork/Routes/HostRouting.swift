@@ -4,9 +4,9 @@
 // What the host has by itself stays as it is. The kernel keeps one route for each destination, table and metric, so Baton's
 // has to stay away then, and that is reported.
 
-import System
-import Vocabulary
+import Base
 import Glibc
+import System
 
 /// Addresses, and the routes and rules that a host has with them.
 package struct GroupRouting: Hashable, Sendable {

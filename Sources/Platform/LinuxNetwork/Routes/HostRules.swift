@@ -4,11 +4,11 @@
 // refuses `from A` behind `from A to B`, and a request to delete the former deletes the latter (net/core/fib_rules.c).
 // Rules of equal priority are evaluated in the order in which they were added, so to move one means to add it again.
 
+import Base
 import CLinux
 import CNetlink
 import Glibc
 import System
-import Vocabulary
 
 /// Adds, orders and removes the rules that have Baton's tag.
 enum HostRules {

@@ -1,11 +1,11 @@
 // A route as the kernel has it. The kernel reports no deletion when a route is replaced, and its refusal to add one (EEXIST) does
 // not say whose route is in the way. Only the table tells.
 
+import Base
 import CLinux
 import CNetlink
 import Glibc
 import System
-import Vocabulary
 
 /// A route with Baton's tag.
 struct InstalledRoute: Sendable {

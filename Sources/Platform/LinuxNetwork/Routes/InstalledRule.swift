@@ -1,11 +1,11 @@
 // A routing rule as the kernel has it, and the messages about it. `struct fib_rule_hdr` has the layout of `struct rtmsg`, with the
 // action in the place of the type.
 
+import Base
 import CLinux
 import CNetlink
 import Glibc
 import System
-import Vocabulary
 
 /// A rule with Baton's tag. Two spellings of one rule, such as `from all` and `from 0.0.0.0/0`, are equal here.
 struct InstalledRule: Hashable, Sendable {

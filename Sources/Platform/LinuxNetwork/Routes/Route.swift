@@ -1,10 +1,10 @@
 // Which way a packet to an address would go, as the kernel would decide it now (RTM_GETROUTE, rtnetlink(7)).
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// The way to an address.
 package struct Route: Hashable, Sendable {

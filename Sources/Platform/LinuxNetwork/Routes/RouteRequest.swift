@@ -1,8 +1,8 @@
 // A request to the kernel, under construction: a header of its type, and attributes behind that.
 
-import System
 import CNetlink
 import Glibc
+import System
 
 /// A netlink message under construction, owned.
 struct RouteRequest: ~Copyable {

@@ -1,11 +1,11 @@
 // The messages that ask the kernel to add or remove a route (rtnetlink(7)). They carry Baton's tag as the protocol. A
 // request to remove with that tag finds only what has it.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// One route as a request to the kernel.
 struct RoutingRequest {

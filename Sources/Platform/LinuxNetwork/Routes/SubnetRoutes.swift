@@ -2,11 +2,11 @@
 // reached through the host's own address in their subnet. Where there is none, they would get no answer. Then a route to the
 // subnet stands beside the address and goes with it. Its metric lets every other route to the same subnet win.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// The configured network of a virtual address, on an interface.
 struct Subnet: Hashable {

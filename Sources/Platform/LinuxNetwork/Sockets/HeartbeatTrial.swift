@@ -5,11 +5,11 @@
 //
 // Rules of iptables are seen where they are kept in nf_tables, as everywhere today.
 
-import System
-import Vocabulary
+import Base
 import CLinux
-import CNetfilter
+import CNetlink
 import Glibc
+import System
 
 /// A heartbeat as the packet filter would see it.
 package struct HeartbeatTrial: Hashable, Sendable {

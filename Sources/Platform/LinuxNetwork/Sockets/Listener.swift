@@ -1,11 +1,11 @@
 // Sockets that wait for clients, listed by the kernel (sock_diag(7)). For TCP those are the listening ones, for UDP
 // those that are bound and not connected.
 
-import System
-import Vocabulary
+import Base
 import CLinux
 import CNetlink
 import Glibc
+import System
 
 /// A socket that waits for clients on a port.
 package struct Listener: Hashable, Sendable {

@@ -6,7 +6,7 @@
 // this sends SIGTERM to the process group, which is the command's own; after the grace SIGKILL; and when the first
 // process is gone, SIGKILL for what is left of the group, while the process id is still taken.
 
-import Vocabulary
+import Base
 import CLinux
 import Glibc
 import Synchronization

@@ -1,6 +1,6 @@
 // Many scripts fail over by stopping keepalived, and end with status 0. Under Baton the dead service would keep the VIP.
 
-import Vocabulary
+import Base
 
 /// Finds commands that stop keepalived or depend on it.
 enum KeepalivedControl {

@@ -1,6 +1,6 @@
 // Clients of services: `curl`, `nc` and `ping`.
 
-import Vocabulary
+import Base
 
 extension NativeProbe {
   static func curl(_ arguments: [String]) -> NativeProbe? {

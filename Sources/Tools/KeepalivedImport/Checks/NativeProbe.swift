@@ -2,7 +2,7 @@
 // that is not understood in every argument, or means anything else, stays a program. So does `ss | grep :80`, which also matches port
 // 8080 and loopback listeners, and `wget`, which follows redirects.
 
-import Vocabulary
+import Base
 
 /// What a probe asks or watches.
 struct NativeProbe: Hashable {

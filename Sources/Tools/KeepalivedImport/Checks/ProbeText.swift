@@ -1,6 +1,6 @@
 // The settings of one probe. Where Baton's defaults are not keepalived's, they are written out.
 
-import Vocabulary
+import Base
 
 struct ProbeText {
   /// What a failure does.

@@ -1,7 +1,7 @@
 // keepalived lets a check run for longer than its interval, and Baton does not. Cutting the timeout would fail a slow service that
 // passed before, so the interval grows.
 
-import Vocabulary
+import Base
 
 /// When a probe asks, and how long it waits.
 struct ProbeTiming {

@@ -1,6 +1,6 @@
 // The programs of checks and hooks.
 
-import Vocabulary
+import Base
 
 /// Programs as Baton starts them: by an absolute path, without a shell.
 enum Program {

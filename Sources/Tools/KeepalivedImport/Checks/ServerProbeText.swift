@@ -1,7 +1,7 @@
 // The probe that asks a server in place of keepalived's checks. It names the server as `server` and its port as `port`, so that the
 // probes of most servers are one and the same. Where Baton's defaults are not keepalived's, they are written out.
 
-import Vocabulary
+import Base
 
 struct ServerProbeText {
   let service: VirtualServer

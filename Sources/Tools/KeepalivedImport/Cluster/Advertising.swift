@@ -1,6 +1,6 @@
 // How keepalived really advertises an instance: after its defaults, and without the words that it ignores.
 
-import Vocabulary
+import Base
 
 /// The advertisements of one instance on one host.
 struct Advertising {

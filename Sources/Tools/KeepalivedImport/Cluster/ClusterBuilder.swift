@@ -1,6 +1,6 @@
 // From hosts to a cluster. What keepalived does today is what counts, also where its file says something else.
 
-import Vocabulary
+import Base
 
 /// Puts the cluster together, and collects what is to be said about it.
 struct ClusterBuilder {

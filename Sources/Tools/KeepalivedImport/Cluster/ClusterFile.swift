@@ -1,6 +1,6 @@
 // Baton's file, as far as keepalived has something to say about it. `ClusterFile+Text.swift` writes it.
 
-import Vocabulary
+import Base
 
 /// What becomes of the files of all hosts.
 struct ClusterFile: Hashable {

@@ -1,6 +1,6 @@
 // The routes and rules of a group. In Baton all hosts have the same ones, perhaps through interfaces of other names.
 
-import Vocabulary
+import Base
 
 extension GroupBuilder {
   /// Takes them from the first host that has any, and compares the others with it.

@@ -1,6 +1,6 @@
 // The virtual MAC address of a group: that of its virtual router, or one that the file names.
 
-import Vocabulary
+import Base
 
 extension GroupBuilder {
   mutating func addVirtualMAC() {

@@ -1,6 +1,6 @@
 // One group of Baton's file: addresses, priorities, and who gives way to whom.
 
-import Vocabulary
+import Base
 
 struct GroupBuilder {
   let bundle: Bundle

@@ -1,6 +1,6 @@
 // What keepalived tracks for a group on one host: what the file lists, and the interfaces that it watches by itself.
 
-import Vocabulary
+import Base
 
 /// The trackers of one host, each once, with the weights that count.
 struct GroupTrackers {

@@ -1,6 +1,6 @@
 // Notify scripts become hooks, with the arguments that they are used to.
 
-import Vocabulary
+import Base
 
 struct HookBuilder {
   let bundle: Bundle

@@ -1,7 +1,7 @@
 // Settings that keepalived has for each host or instance, and Baton once. Checks, hooks, routes and services are compared where they
 // are built.
 
-import Vocabulary
+import Base
 
 /// Names the settings in which the files differ.
 enum HostDifferences {

@@ -1,6 +1,6 @@
 // In keepalived each host says whether it takes the group from a worse one. In Baton the group says it for all.
 
-import Vocabulary
+import Base
 
 /// Decides `preempt` and `preempt-delay`.
 struct Preemption {

@@ -1,6 +1,6 @@
 // Checks become probes. A group has the same ones on all hosts.
 
-import Vocabulary
+import Base
 
 struct ProbeBuilder {
   let bundle: Bundle

@@ -1,7 +1,7 @@
 // Priorities. In keepalived a check may raise one while it passes. In Baton it only lowers one while it fails, so what it raises is in
 // the priority from the start.
 
-import Vocabulary
+import Base
 
 struct Ranking {
   let bundle: Bundle

@@ -1,6 +1,6 @@
 // `notify_up` and `notify_down` of servers become the hooks `server-up` and `server-down` of their group.
 
-import Vocabulary
+import Base
 
 /// Collects the programs of all servers, and makes one hook of those for the same event.
 struct ServerHooks {

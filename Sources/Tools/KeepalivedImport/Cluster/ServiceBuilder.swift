@@ -1,6 +1,6 @@
 // Virtual servers become services of the group that has their address.
 
-import Vocabulary
+import Base
 
 /// Puts services into groups that are complete otherwise.
 struct ServiceBuilder {

@@ -1,6 +1,6 @@
 // The settings of one service, with what all of its servers have in common said once.
 
-import Vocabulary
+import Base
 
 struct ServiceText {
   /// What the service is for.

@@ -1,6 +1,6 @@
 // Which instances of the hosts' files are one and the same, and which of them move together.
 
-import Vocabulary
+import Base
 
 /// The instances that share an address: at most one for each host.
 struct VirtualRouter {

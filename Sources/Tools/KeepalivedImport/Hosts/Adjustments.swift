@@ -1,6 +1,6 @@
 // What keepalived fills in or overrules once it has read the whole file (`vrrp_complete_instance` in its vrrp.c).
 
-import Vocabulary
+import Base
 
 /// Brings the instances of a file into the state in which keepalived runs them.
 enum Adjustments {

@@ -1,6 +1,6 @@
 // Goes through the words of a block: says what becomes of each, names those that nobody knows, and reads values.
 
-import Vocabulary
+import Base
 
 /// Reads one block of a host's file.
 struct BlockReader {

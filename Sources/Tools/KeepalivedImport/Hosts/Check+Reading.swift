@@ -1,6 +1,6 @@
 // What is checked, and who tracks it.
 
-import Vocabulary
+import Base
 
 extension Check {
   init(script block: Statement, _ outer: inout BlockReader) {

@@ -1,7 +1,7 @@
 // Who the hosts are: their names, and the addresses at which they reach each other. keepalived needs neither in its files, so most
 // of them leave out the one or the other.
 
-import Vocabulary
+import Base
 
 /// A host as the user names it: `--node lb1=192.0.2.11`.
 package struct GivenNode: Hashable, Sendable {

@@ -1,6 +1,6 @@
 // From the tree to what a host's file says.
 
-import Vocabulary
+import Base
 
 extension HostFile {
   init(_ statements: [Statement], path: String, identity: String?) {

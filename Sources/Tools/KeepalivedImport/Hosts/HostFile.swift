@@ -1,6 +1,6 @@
 // What the file of one host says, in keepalived's terms.
 
-import Vocabulary
+import Base
 
 /// One host's file after it was read. What it leaves out is nil, so that keepalived's defaults are written in one place.
 struct HostFile {

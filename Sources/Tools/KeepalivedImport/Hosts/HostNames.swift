@@ -1,7 +1,7 @@
 // Baton knows a host by its host name, and keepalived by none. People name the files or folders after the hosts, or write the name
 // into `router_id`.
 
-import Vocabulary
+import Base
 
 enum HostNames {
   /// Where a name may be, the best place first.

@@ -1,6 +1,6 @@
 // `vrrp_instance`, and the addresses in it.
 
-import Vocabulary
+import Base
 
 extension Instance {
   init(_ block: Statement, _ outer: inout BlockReader) {

@@ -1,6 +1,6 @@
 // Names in one part of a host's file that nothing in another part answers to, and lines of a list that repeat each other.
 
-import Vocabulary
+import Base
 
 /// What is to be said about them.
 struct LooseEnds {

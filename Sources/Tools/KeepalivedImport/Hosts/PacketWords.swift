@@ -1,6 +1,6 @@
 // The words that decide what keepalived's advertisements look like, and which ones it takes.
 
-import Vocabulary
+import Base
 
 /// Those words of an instance, or of `global_defs`; nil for what is not said.
 struct PacketWords {

@@ -1,6 +1,6 @@
 // The lines of `virtual_routes` and `virtual_rules`. They are close to what ip(8) takes, and Baton's are closer.
 
-import Vocabulary
+import Base
 
 /// Reads one such line.
 struct RoutingLine {

@@ -2,7 +2,7 @@
 // surplus values, stray blocks, words in the wrong block, and repetitions that do not count. So a reader cannot drop a word
 // in silence by overlooking it.
 
-import Vocabulary
+import Base
 
 /// The statements of one block that count, and the findings about the rest.
 struct Screening {

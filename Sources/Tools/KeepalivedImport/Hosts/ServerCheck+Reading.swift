@@ -1,6 +1,6 @@
 // `TCP_CHECK` and the other checks of a server.
 
-import Vocabulary
+import Base
 
 extension ServerCheck {
   /// Nil when the block is none that Baton has anything for.

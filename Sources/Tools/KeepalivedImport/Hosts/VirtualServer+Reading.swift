@@ -1,6 +1,6 @@
 // `virtual_server`, and the servers in it.
 
-import Vocabulary
+import Base
 
 extension VirtualServer {
   init(_ block: Statement, _ outer: inout BlockReader) {

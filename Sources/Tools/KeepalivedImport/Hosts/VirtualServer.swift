@@ -1,6 +1,6 @@
 // What the file of one host says of balancing, in keepalived's terms.
 
-import Vocabulary
+import Base
 
 /// `virtual_server`
 struct VirtualServer {

@@ -1,6 +1,6 @@
 // Baton's file as text. It says in a few words where each part comes from, because people go on from there.
 
-import Vocabulary
+import Base
 
 extension ClusterFile {
   /// The file. The key is expected beside it, as `key`.

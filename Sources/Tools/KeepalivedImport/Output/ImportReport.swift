@@ -1,7 +1,7 @@
 // What an import says in the end: what has become of each word, what nobody will miss, what is lost, and what must be decided. The
 // same thing in several files is said once.
 
-import Vocabulary
+import Base
 
 /// The report about an import.
 package struct ImportReport {

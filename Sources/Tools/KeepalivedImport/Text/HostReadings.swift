@@ -1,6 +1,6 @@
 // Reads each file for the hosts that it serves, and names the text that counts for none of them.
 
-import Vocabulary
+import Base
 
 /// The lines of every host.
 struct HostReadings {

@@ -1,7 +1,7 @@
 // Which files an `include` means. An absolute path is one on the file's host, and the import runs elsewhere: reading it here
 // would give every host the files of this machine. So it is looked for in the directory that the host's file was copied to.
 
-import Vocabulary
+import Base
 
 /// Finds included files for one host.
 struct IncludeSearch {

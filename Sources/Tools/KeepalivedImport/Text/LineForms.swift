@@ -1,6 +1,6 @@
 // The forms that a line can have before keepalived looks for its words.
 
-import Vocabulary
+import Base
 
 /// Comments begin with `#` or `!`, except in double quotes and after a backslash.
 enum Comment {

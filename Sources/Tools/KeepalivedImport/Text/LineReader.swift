@@ -1,7 +1,7 @@
 // From a file's text to the lines that count. keepalived.conf(5) calls it advanced configuration: `include`, lines for one
 // host alone (`@lb1 …`), variables (`$NAME=…`), and lines that are written once for many values (`~SEQ`, `~LST`).
 
-import Vocabulary
+import Base
 
 /// Reads a file and all that it includes.
 struct LineReader {

@@ -1,6 +1,6 @@
 // Where the words come from: files, and the lines in them.
 
-import Vocabulary
+import Base
 
 /// A configuration file of keepalived.
 package struct SourceFile: Hashable, Sendable {

@@ -1,6 +1,6 @@
 // A file as a tree: words, and the block that follows them. Braces count wherever they stand, except in quotes.
 
-import Vocabulary
+import Base
 
 /// A line of the file, with its block if it has one.
 struct Statement: Hashable {

@@ -1,6 +1,6 @@
 // What editors, web pages and template engines leave in a file. The message must name it, since the line looks right.
 
-import Vocabulary
+import Base
 
 enum Typing {
   /// What look-alikes stand for that decide where a word, a comment or a block ends.

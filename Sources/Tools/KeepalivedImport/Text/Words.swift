@@ -1,7 +1,7 @@
 // A line as words. Quotes keep blanks together. A command is taken apart twice: `script "/etc/check ' a b'"` has two words, and
 // the second one is a program with an argument.
 
-import Vocabulary
+import Base
 
 enum Words {
   /// The words of a line. Escapes stay as they are.

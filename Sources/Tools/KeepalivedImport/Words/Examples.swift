@@ -1,7 +1,7 @@
 // The example that distributions install has virtual servers at the end. Many people wrote their own lines above them and left them
 // there. Their addresses are nobody's.
 
-import Vocabulary
+import Base
 
 enum Examples {
   private static let servers: Set<[String]> = [

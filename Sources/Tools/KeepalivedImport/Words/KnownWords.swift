@@ -1,6 +1,6 @@
 // Every word that keepalived knows, and what becomes of it. The tables beside this file say why.
 
-import Vocabulary
+import Base
 
 /// What becomes of a word.
 package enum Fate: Hashable, Sendable {

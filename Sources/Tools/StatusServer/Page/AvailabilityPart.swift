@@ -1,7 +1,7 @@
 // For how much of the time a group was answered for: a number for the last month, and a strip for the last day.
 
+import Base
 import Control
-import Vocabulary
 
 /// Shows how a group was answered for.
 struct AvailabilityPart {

@@ -1,7 +1,7 @@
 // The groups, each with its reason in words. Those that need a look come first. Where there are many, the others are folded.
 
+import Base
 import Control
-import Vocabulary
 
 /// Lists groups.
 struct GroupsPart {

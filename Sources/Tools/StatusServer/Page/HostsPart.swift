@@ -1,7 +1,7 @@
 // The picture of the cluster: the host that reports, the others, and the paths between them.
 
+import Base
 import Control
-import Vocabulary
 
 /// Draws hosts and paths.
 struct HostsPart {

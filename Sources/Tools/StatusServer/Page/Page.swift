@@ -1,8 +1,8 @@
 // The page: parts that each render themselves, so that a viewer is sent those that have changed. It is a document that needs no
 // script; the script only puts new parts in the place of old ones.
 
+import Base
 import Control
-import Vocabulary
 
 /// The page at a moment.
 struct Page: Sendable {

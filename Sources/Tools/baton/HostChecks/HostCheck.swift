@@ -2,12 +2,12 @@
 // (HostAdvice). Everything is asked of the kernel at this moment and may change, so nearly all of it is a warning. What cannot
 // be told with certainty is not mentioned.
 
+import Base
 import Configuration
 import Election
 import Glibc
 import LinuxNetwork
 import System
-import Vocabulary
 
 /// Compares a configuration with the host that it is checked on.
 package struct HostCheck {

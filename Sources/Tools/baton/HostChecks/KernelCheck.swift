@@ -1,11 +1,11 @@
 // What in the kernel's settings and its packet filter keeps heartbeats or clients away.
 
+import Base
 import Configuration
 import Election
 import Glibc
 import LinuxNetwork
 import System
-import Vocabulary
 
 extension HostCheck {
   /// Without nf_tables, a host whose agent hangs goes on answering for a while.

@@ -1,8 +1,8 @@
 // The services of this host that clients can reach: what a probe may ask.
 
+import Base
 import LinuxNetwork
 import System
-import Vocabulary
 
 /// A program that listens for clients of other hosts.
 package struct LocalService: Hashable, Sendable {

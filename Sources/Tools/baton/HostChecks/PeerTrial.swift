@@ -1,9 +1,9 @@
 // Why another host is not heard, tried from here: its kernel, a router or a firewall often says so when asked. A datagram that is no
 // heartbeat is enough for that, and batond throws it away.
 
+import Base
 import Glibc
 import System
-import Vocabulary
 
 /// What comes back from an address of another host.
 package enum PeerTrial: Hashable, Sendable {

@@ -1,9 +1,9 @@
 // One request to a service of this host, so that `baton init` writes no probe that would fail on a healthy service: the port
 // may speak TLS or the PROXY protocol, the first page may be forbidden, Redis may want a password.
 
+import Base
 import Glibc
 import System
-import Vocabulary
 
 /// Sends a request to a port of 127.0.0.1.
 package enum ServiceTrial {

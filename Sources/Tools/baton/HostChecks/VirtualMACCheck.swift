@@ -1,10 +1,10 @@
 // Whether this host's interfaces can carry another MAC address besides their own.
 
+import Base
 import Configuration
 import Election
 import Glibc
 import LinuxNetwork
-import Vocabulary
 
 extension HostCheck {
   /// What keeps the groups' virtual MAC addresses from being made or answered for, once for each interface.

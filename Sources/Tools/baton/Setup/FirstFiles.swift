@@ -1,10 +1,10 @@
 // The two files that a cluster begins with. Either both are there in the end, or nothing is that was not there before.
 
 import ArgumentParser
+import Base
 import Configuration
 import Glibc
 import System
-import Vocabulary
 
 /// Why there is no first configuration.
 struct FirstFilesError: Error {

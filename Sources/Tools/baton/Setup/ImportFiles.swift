@@ -1,11 +1,11 @@
 // `baton import`: the files of another program become the first configuration of a cluster.
 
 import ArgumentParser
+import Base
 import Configuration
 import Glibc
 import KeepalivedImport
 import System
-import Vocabulary
 
 /// `baton import keepalived FILE …`
 struct ImportFiles: ParsableCommand {

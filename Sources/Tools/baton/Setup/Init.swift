@@ -1,11 +1,10 @@
 // `baton init`: the first configuration of a cluster, and its key.
 
 import ArgumentParser
+import Base
 import Configuration
 import Glibc
-import Survey
 import System
-import Vocabulary
 
 /// `baton init`
 struct Init: ParsableCommand {

@@ -1,8 +1,8 @@
 // Where the answers for a first configuration come from: from options, from what the host shows, and from a person, in this
 // order. What is found out is proposed to a person, and taken where nobody can be asked.
 
+import Base
 import Configuration
-import Vocabulary
 
 /// Puts a first configuration together.
 struct Interview {

@@ -1,8 +1,8 @@
 // What `baton init` says in the end: what it has written, and the commands that follow, to be copied as they are. Hosts are
 // reached by their addresses there, because a fresh host has no other names for them.
 
+import Base
 import Configuration
-import Vocabulary
 
 /// The way from the first files to a running cluster.
 struct NextSteps {

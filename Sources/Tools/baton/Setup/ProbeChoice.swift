@@ -5,7 +5,6 @@
 // when it stops in order.
 
 import Configuration
-import Survey
 
 /// Chooses the probe for a service of this host.
 struct ProbeChoice {

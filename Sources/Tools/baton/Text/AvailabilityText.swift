@@ -1,7 +1,7 @@
 // How availability reads: one number first, then what is left of the budget, then every outage.
 
+import Base
 import Control
-import Vocabulary
 
 /// The text of a report on one group.
 func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String {

@@ -1,6 +1,6 @@
 // How one group reads in full, how its history reads, and how events and results read.
 
-import Vocabulary
+import Base
 import Control
 
 /// The text of one group.

@@ -1,7 +1,7 @@
 // How a group stood in the past, as its journal tells it.
 
+import Base
 import Control
-import Vocabulary
 
 /// What is known of a group at a moment that is over.
 struct PastStanding: Equatable {

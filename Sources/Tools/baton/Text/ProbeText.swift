@@ -1,6 +1,6 @@
 // How probes read: a line for each with its last attempts as a sparkline, and one attempt step by step.
 
-import Vocabulary
+import Base
 import Control
 
 /// The text of all probes.

@@ -1,7 +1,7 @@
 // How virtual services read: a line for each, and under it one for each of its servers.
 
+import Base
 import Control
-import Vocabulary
 
 /// The text of all virtual services.
 func servicesText(_ report: ServicesReport, on canvas: Canvas) -> String {

@@ -1,7 +1,7 @@
 // How a status reads: the cluster at a glance, its nodes and the paths to them, its groups and who holds and who could
 // take them, and the probes of the service here. A pure function of the report, so that its looks can be tested.
 
-import Vocabulary
+import Base
 import Control
 
 /// The text of a whole status.

@@ -1,9 +1,9 @@
 // For how much of the time a group was answered for, told by journals that know different things.
 
+import Base
 import Testing
-import Vocabulary
 
-@testable import Telemetry
+@testable import Control
 
 @Suite("Availability")
 struct AvailabilityTests {

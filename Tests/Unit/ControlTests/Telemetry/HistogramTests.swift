@@ -2,7 +2,7 @@
 
 import Testing
 
-@testable import Telemetry
+@testable import Control
 
 @Suite("Histograms")
 struct HistogramTests {

@@ -1,9 +1,8 @@
 // What may still be done once the lease is over: effect by effect, as the daemon and the simulator ask for them.
 
+import Base
 import Election
-import Execution
 import Testing
-import Vocabulary
 
 @Suite("Running effects")
 struct EffectRunnerTests {

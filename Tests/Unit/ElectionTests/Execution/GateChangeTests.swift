@@ -1,10 +1,9 @@
 // How a kernel that takes its time over the gate is asked for a lease that ends when it should.
 
-import Election
+import Base
 import Testing
-import Vocabulary
 
-@testable import Execution
+@testable import Election
 
 @Suite("Changes of the gate")
 struct GateChangeTests {

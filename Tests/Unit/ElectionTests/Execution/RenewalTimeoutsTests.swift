@@ -1,8 +1,8 @@
 // Which of the gate's timeouts a packet asks for.
 
+import Base
 import Election
 import Testing
-import Vocabulary
 
 @Suite("Renewal timeouts")
 struct RenewalTimeoutsTests {

@@ -1,10 +1,10 @@
 // One node by itself: its kernel does at once what it is asked, and it hears only what a test lets it hear. Whatever takes
 // two nodes is a matter for the simulation.
 
+import Base
 import Election
 import Simulation
 import Testing
-import Vocabulary
 
 struct LoneNode {
   private(set) var node: Node

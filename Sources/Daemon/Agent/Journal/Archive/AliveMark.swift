@@ -1,11 +1,11 @@
 // Until when the agent was alive. A journal that ends says nothing of why: a quiet night and a power cut look the same. So a mark
 // beside it is renewed every few seconds.
 
+import Base
 import Control
 import FoundationEssentials
 import Glibc
 import System
-import Vocabulary
 
 /// The last sign of life of an agent, on disk.
 package struct AliveMark: Codable {

@@ -1,11 +1,11 @@
 // The journal on disk, for questions about the past that outlive the agent. A disk may be slow, full, read-only or gone: that costs
 // records, which are counted, and never time.
 
+import Base
 import Control
 import NIOPosix
 import Synchronization
 import System
-import Vocabulary
 
 /// Keeps records, and finds them again. Any thread may use it; the disk is used by a thread of its own.
 final class Archive: Sendable {

@@ -1,7 +1,7 @@
 // For how much of a time a group was answered for, and every outage in it. Several nodes may have looked: an outage is what none of
 // them saw served.
 
-import Vocabulary
+import Base
 
 /// How a group was answered for over a time.
 package struct Availability: Hashable, Sendable {

@@ -3,7 +3,7 @@
 // A journal knows what its node did, and what it heard of the others. That a master had died it learns late, so the time before is put
 // right then. While the agent was down it knows nothing, and that is neither service nor an outage.
 
-import Vocabulary
+import Base
 
 /// What a journal says of a group at a moment.
 package enum Sighting: Hashable, Sendable {
