@@ -118,9 +118,10 @@ let package = Package(
     core.library("Balancing", ["Base", "Health"]),  // virtual services
     core.library("VRRP", ["Base"]),
     core.library("Etcd", ["Base", "Health"]),  // etcd as arbiter
-    core.library("Election", ["Balancing", "Base", "Etcd", "Health", "VRRP"]),
-    core.library("Wire", ["Base", "Election", "Sodium"]),  // the heartbeat codec
-    core.library("Supervision", ["Base", "Election"]),  // the guardian's decisions
+    core.library("Settings", ["Balancing", "Base", "Etcd", "Health", "VRRP"]),  // the configuration as values
+    core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
+    core.library("Wire", ["Base", "Election", "Settings", "Sodium"]),  // the heartbeat codec
+    core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.
@@ -131,7 +132,7 @@ let package = Package(
     platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "System"]),
     platform.library(
       "Configuration",
-      ["Balancing", "Base", "CLinux", "CYAML", "Election", "Etcd", "Health", "System", "VRRP", "Wire"]
+      ["Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Settings", "System", "VRRP", "Wire"]
     ),
     platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
 
@@ -147,12 +148,13 @@ let package = Package(
       "Guardian",
       ["Base", "CLinux", "Control", "Election", "LinuxNetwork", "Supervision", "System", "VRRP", logging]
     ),
-    daemon.library("Helper", ["Base", "CLinux", "Configuration", "Election", "Health", "System"]),
+    daemon.library("Helper", ["Base", "CLinux", "Configuration", "Health", "Settings", "System"]),
     daemon.library(
       "Agent",
       [
         "Balancing", "Base", "CLinux", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health",
-        "LinuxNetwork", "Probes", "Recording", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
+        "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System", "VRRP", "Wire", logging, nioCore,
+        nioPosix,
       ]
     ),
     daemon.program(
@@ -169,7 +171,7 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Base", "Configuration", "Control", "Election", "KeepalivedImport", "LinuxNetwork", "Sodium", "System",
+        "Base", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Settings", "Sodium", "System",
         argumentParser,
       ]
     ),
@@ -187,17 +189,20 @@ let package = Package(
     ),
 
     // Lab drills, simulates and fuzzes. Nothing of it is shipped.
-    lab.library("Drill", ["Base", "CLinux", "Control", "Election"]),
+    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings"]),
     // It names the programs that it drills, so one build brings all three.
-    lab.program("failover-drill", ["Base", "baton", "batond", "Drill", "Election", argumentParser]),
-    lab.library("Simulation", ["Base", "Configuration", "Election", "Etcd", "Health", "Supervision", "Wire"]),
+    lab.program("failover-drill", ["Base", "baton", "batond", "Drill", "Election", "Settings", argumentParser]),
+    lab.library(
+      "Simulation",
+      ["Base", "Configuration", "Election", "Etcd", "Health", "Settings", "Supervision", "Wire"]
+    ),
     lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),
     lab.library(
       "Fuzzing",
       [
         "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "KeepalivedImport",
-        "LinuxNetwork", "Probes", "Recording", "Simulation", "Sodium", "StatusServer", "System", "VRRP", "Wire",
-        nioCore, nioEmbedded,
+        "LinuxNetwork", "Probes", "Recording", "Settings", "Simulation", "Sodium", "StatusServer", "System", "VRRP",
+        "Wire", nioCore, nioEmbedded,
       ]
     ),
 
@@ -213,7 +218,7 @@ let package = Package(
     ),
     unit.tests(
       "ConfigurationTests",
-      ["Balancing", "Base", "Configuration", "Election", "Health", "System", "VRRP", "Wire"]
+      ["Balancing", "Base", "Configuration", "Election", "Health", "Settings", "System", "VRRP", "Wire"]
     ),
     unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),
     unit.tests(
@@ -223,7 +228,7 @@ let package = Package(
         "System", "Wire",
       ]
     ),
-    unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Simulation", "VRRP"]),
+    unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]),
     unit.tests("EtcdTests", ["Base", "Etcd", "Health"]),
     unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
     unit.tests("HealthTests", ["Base", "Health"]),
@@ -233,7 +238,7 @@ let package = Package(
       exclude: ["Samples", "words-in-use.tsv"]
     ),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("SimulationTests", ["Base", "Election", "Simulation"], exclude: ["Scenarios"]),
+    unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(
       "StatusServerTests",
@@ -241,25 +246,25 @@ let package = Package(
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),
-    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Wire"]),
+    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Settings", "Wire"]),
 
     // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.
     integration.tests(
       "AgentTests",
       [
         "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "Drill", "Election", "Etcd", "Guardian",
-        "Health", "LinuxNetwork", "Probes", "Recording", "System", "Wire", logging, nioConcurrency, nioCore,
+        "Health", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Wire", logging, nioConcurrency, nioCore,
         nioEmbedded, nioPosix,
       ]
     ),
-    integration.tests("DrillTests", ["Base", "Drill", "Election"]),
+    integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),
     integration.tests(
       "GuardianTests",
       ["Base", "batond", "Control", "Drill", "guarded-program", "Guardian", "Supervision", "System"]
     ),
     integration.tests("HelperTests", ["Helper", "System"]),
     integration.tests("LinuxNetworkTests", ["Balancing", "Base", "CLinux", "CNetlink", "LinuxNetwork", "System"]),
-    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording"]),
+    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording", "Settings"]),
     integration.tests(
       "ProbesTests",
       ["Base", "CLinux", "Drill", "Etcd", "Health", "Probes", "System", nioCore, nioEmbedded, nioPosix]

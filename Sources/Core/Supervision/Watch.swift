@@ -7,6 +7,7 @@
 
 import Base
 import Election
+import Settings
 
 /// The guardian's state machine.
 package struct Watch: Hashable, Sendable {

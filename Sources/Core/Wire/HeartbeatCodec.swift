@@ -7,6 +7,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Turns heartbeats into datagrams and back.
 package struct HeartbeatCodec: Sendable {
@@ -178,7 +179,7 @@ package struct HeartbeatCodec: Sendable {
       let fingerprint = reader.read(UInt64.self), let major = reader.read(UInt8.self),
       let minor = reader.read(UInt8.self), let patch = reader.read(UInt8.self), let loss = reader.read(UInt8.self),
       bootID != 0, sequence != 0, Self.clocks.contains(sentAt), Self.clocks.contains(echo),
-      Settings.intervalRange.contains(.microseconds(Int64(interval)))
+      ClusterSettings.intervalRange.contains(.microseconds(Int64(interval)))
     else { return nil }
     return Heartbeat(
       cluster: cluster,

@@ -16,6 +16,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Probes
+import Settings
 import System
 
 /// A running daemon. Used on the main thread.
@@ -73,7 +74,7 @@ package final class Daemon {
 
   private init(
     _ options: AgentOptions,
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     _ guardian: GuardianLink,
     _ manager: ServiceManager,
     _ logger: Logger
@@ -148,7 +149,7 @@ package final class Daemon {
 
   /// Takes away what an earlier incarnation may have left and the configuration does not mention any more; what it does
   /// mention, the groups themselves take away. Only addresses with Baton's tag are touched.
-  private func removeForgotten(_ settings: Settings, _ kernel: Kernel) throws {
+  private func removeForgotten(_ settings: ClusterSettings, _ kernel: Kernel) throws {
     removeRouting(settings, kernel)
     let configured = Set(settings.groups.flatMap(\.virtualAddresses).map(\.identity))
     let here = Set(try kernel.addresses().filter(\.isOurs).map(\.address))
@@ -163,7 +164,7 @@ package final class Daemon {
   }
 
   /// Takes away the routes, rules and interfaces that an earlier incarnation may have left. Whoever gets the addresses adds them anew.
-  private func removeRouting(_ settings: Settings, _ kernel: Kernel) {
+  private func removeRouting(_ settings: ClusterSettings, _ kernel: Kernel) {
     let entries = Set(memory.routing.compactMap { RoutingEntry($0) } + settings.resources)
     guard !entries.isEmpty else { return }
     for (entry, cause) in kernel.withdraw(Array(entries)) {
@@ -234,7 +235,7 @@ package final class Daemon {
     return probes
   }
 
-  private func reportReady(_ settings: Settings, _ running: RunningNode) {
+  private func reportReady(_ settings: ClusterSettings, _ running: RunningNode) {
     // The guardian may be another one than the service manager started.
     manager.mainProcess(guardian.pid)
     manager.ready()

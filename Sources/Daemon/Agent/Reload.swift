@@ -5,6 +5,7 @@ import Configuration
 import Election
 import NIOCore
 import Probes
+import Settings
 import System
 import Wire
 
@@ -102,7 +103,7 @@ struct LoadedConfiguration: Sendable {
   func losesMajority(of running: NodeConfiguration, _ heard: [String: HeardNode]) -> Bool {
     let (old, new) = (running.settings, configuration.settings)
     guard old.hasQuorum, new.hasQuorum, old.arbiter == nil, new.arbiter == nil else { return false }
-    let alive = { (settings: Settings) in
+    let alive = { (settings: ClusterSettings) in
       settings.nodes.count { $0.name == settings.node.name || heard[$0.name]?.isAlive == true }
     }
     return alive(old) >= old.majority && alive(new) < new.majority
@@ -134,7 +135,7 @@ struct LoadedConfiguration: Sendable {
   /// else nil. Both hosts follow each such address in one step, while their files differ.
   func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
     let groups = configuration.settings.groups.count
-    guard groups > Node.mostAtOnce else { return nil }
+    guard groups > Pacer.mostAtOnce else { return nil }
     let owners = running.settings.owners
     let count = configuration.settings.groups.count { group in
       group.virtualAddresses.contains { owners[$0.identity].map { $0.name != group.name } ?? false }
@@ -197,7 +198,7 @@ struct LoadedConfiguration: Sendable {
   }
 }
 
-extension Settings {
+extension ClusterSettings {
   /// The group of each address.
   fileprivate var owners: [VirtualAddress.Identity: GroupSettings] {
     let pairs = groups.flatMap { group in group.virtualAddresses.map { ($0.identity, group) } }

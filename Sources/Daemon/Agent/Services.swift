@@ -14,6 +14,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Probes
+import Settings
 
 /// The threads that the parts run on.
 struct ServiceThreads {
@@ -93,7 +94,7 @@ final class Services: Sendable {
   }
 
   /// Learns which groups there are, and their hooks and addresses.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     journal.configure(settings)
     store.configure(settings)
     hooks.configure(settings)

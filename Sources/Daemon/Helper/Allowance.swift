@@ -6,9 +6,9 @@
 
 import Base
 import Configuration
-import Election
 import Glibc
 import Health
+import Settings
 import Synchronization
 import System
 

@@ -3,6 +3,7 @@
 
 import Election
 import Glibc
+import Settings
 import Synchronization
 
 /// What an attacker without the key can make of a recorded heartbeat.
@@ -109,7 +110,7 @@ package final class Attacker: Sendable {
       let isAttacking = attacking.load(ordering: .relaxed)
       for (_, socket) in sockets {
         while let frame = socket.receive() {
-          guard let datagram = Datagram(frame: frame, port: Settings.defaultPort) else { continue }
+          guard let datagram = Datagram(frame: frame, port: ClusterSettings.defaultPort) else { continue }
           recorded.add(1, ordering: .relaxed)
           if archive.count < Self.memory {
             archive.append(datagram)

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 import Synchronization
 
 /// Many runs of one kind, each drawn from a seed.
@@ -12,7 +13,7 @@ package struct Campaign: Sendable {
   /// Who has to deal with it.
   package let agent: any FailoverAgent
   /// The time between two heartbeats.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// How many runs.
   package var runs = 1_000
   /// The seed of the first run; each further one has the next number.

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// What a run of a campaign showed, from the bystander's questions alone.
 package struct Outcome: Sendable {

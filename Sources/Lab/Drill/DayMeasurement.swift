@@ -4,6 +4,7 @@
 import Base
 import Control
 import Election
+import Settings
 
 /// Measures what probes say of servers that are well.
 struct DayMeasurement {
@@ -55,7 +56,7 @@ struct DayMeasurement {
     _ workspace: Workspace,
     _ narrate: (String) -> Void
   ) throws(DrillError) -> [Finding] {
-    var plan = ClusterPlan(interval: Settings.defaultInterval)
+    var plan = ClusterPlan(interval: ClusterSettings.defaultInterval)
     plan.probes = false
     plan.servers = Array(Set(kinds.map(\.server)))
     for kind in kinds {

@@ -3,6 +3,7 @@
 
 import Election
 import Glibc
+import Settings
 
 /// What the agents of a scenario are to be configured with; equal for every agent that is compared.
 package struct ClusterPlan: Hashable, Sendable {

@@ -5,6 +5,7 @@ import Base
 import CLinux
 import Election
 import Glibc
+import Settings
 import Synchronization
 
 /// What a flood is made of.
@@ -103,7 +104,7 @@ struct Flood {
     let socket = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | O_CLOEXEC, 0)
     var name = sockaddr_in()
     name.sin_family = sa_family_t(AF_INET)
-    name.sin_port = Settings.defaultPort.bigEndian
+    name.sin_port = ClusterSettings.defaultPort.bigEndian
     inet_pton(AF_INET, address, &name.sin_addr)
     let result = withUnsafeBytes(of: &name) {
       Glibc.connect(socket, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Settings
 
 /// Floods both hosts of a pair with each kind of datagram, with slow and quick heartbeats, with real-time priority and without.
 package struct FloodMeasurement: Sendable {

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Measures hangs.
 struct HangMeasurement {
@@ -22,7 +23,7 @@ struct HangMeasurement {
   /// Stops every server and lets it go on, again and again.
   func run(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     let kinds = Self.kinds.filter { $0.server.obstacle == nil }
-    var plan = ClusterPlan(interval: Settings.defaultInterval)
+    var plan = ClusterPlan(interval: ClusterSettings.defaultInterval)
     plan.probes = false
     plan.servers = kinds.map(\.server)
     plan.questions = kinds.map { .kind($0, rhythm: Self.rhythm) }

@@ -5,6 +5,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 import Synchronization
 
 /// Waits for heartbeats.
@@ -21,7 +22,7 @@ enum HeartbeatTap {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
         while let frame = socket.receive() {
-          if Datagram(frame: frame, port: Settings.defaultPort) != nil { return }
+          if Datagram(frame: frame, port: ClusterSettings.defaultPort) != nil { return }
         }
       }
     }
@@ -43,7 +44,7 @@ enum HeartbeatTap {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
         while let frame = socket.receive() {
-          guard let time = socket.arrival, Datagram(frame: frame, port: Settings.defaultPort) != nil else { continue }
+          guard let time = socket.arrival, Datagram(frame: frame, port: ClusterSettings.defaultPort) != nil else { continue }
           if let last { gaps.append(time - last) }
           last = time
         }
@@ -65,7 +66,7 @@ enum HeartbeatTap {
       while MonotonicClock.now < deadline, result.heartbeat.withLock({ $0.isEmpty }) {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
-        guard let frame = socket.receive(), let datagram = Datagram(frame: frame, port: Settings.defaultPort) else {
+        guard let frame = socket.receive(), let datagram = Datagram(frame: frame, port: ClusterSettings.defaultPort) else {
           continue
         }
         if datagram.payload.count > Heartbeat.emptySize { result.heartbeat.withLock { $0 = datagram.payload } }

@@ -3,13 +3,14 @@
 
 import Base
 import Election
+import Settings
 
 /// Measures what the lease costs while nothing goes wrong.
 package struct LeaseMeasurement: Sendable {
   /// Who holds the lease.
   package let agent: any FailoverAgent
   /// The time between two heartbeats, and so between two renewals, at most.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// How many renewals the connection must live through.
   package var renewals = 1_000
   /// How often throughput is measured with the gate and as often without it.

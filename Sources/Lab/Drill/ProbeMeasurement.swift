@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Measures what probes cost.
 package struct ProbeMeasurement: Sendable {
@@ -10,7 +11,7 @@ package struct ProbeMeasurement: Sendable {
   /// How many probes each agent has.
   package var probes = 1_000
   /// The time between two heartbeats.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// How long the use of resources is measured.
   package var duration: Duration = .seconds(60)
   /// The server to use where nginx is not installed; see `Service`.

@@ -3,6 +3,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// Measures how a quorum bears partitions and deaths.
 package struct QuorumMeasurement: Sendable {
@@ -39,7 +40,7 @@ package struct QuorumMeasurement: Sendable {
   package var etcd: EtcdPlan?
   /// Whether to measure as well what etcd costs while nothing happens.
   package var measuresRest = false
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   package var runs = 5
   /// What a busy machine may add to an outage. It excuses nothing else.
   package var slack: Duration = .zero

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 
 /// What to drill.
 package struct Rehearsal {
@@ -13,7 +14,7 @@ package struct Rehearsal {
   /// Whether the first agent is judged; a yardstick alone is not.
   package var judgesFirst = true
   /// The time between two heartbeats.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// How often to run each scenario.
   package var repeats = 1
   /// How long loss, attack and stress last.

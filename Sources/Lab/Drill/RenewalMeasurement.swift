@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Measures the renewal of the lease.
 package struct RenewalMeasurement: Sendable {
@@ -10,7 +11,7 @@ package struct RenewalMeasurement: Sendable {
   package var baseline: Baton?
   /// keepalived, where it is installed.
   package var keepalived: Keepalived?
-  package var interval: Duration = Settings.defaultInterval
+  package var interval: Duration = ClusterSettings.defaultInterval
   /// How long each idle agent is measured.
   package var duration: Duration = .seconds(60)
   /// The server to use where nginx is not installed; see `Service`.

@@ -5,6 +5,7 @@ import Base
 import Control
 import Election
 import Glibc
+import Settings
 
 /// Measures how a pair of hosts bears many groups.
 package struct ScaleMeasurement: Sendable {
@@ -46,7 +47,7 @@ package struct ScaleMeasurement: Sendable {
   package let agent: Baton
   package var loads = Load.all
   /// The time between two heartbeats.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// Whether a third host is a witness, and each group needs a majority.
   package var hasWitness = false
   /// How long nothing happens.

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 
 /// One thing that happens to a pair of hosts.
 package enum Scenario: String, CaseIterable, Sendable {

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// Measures probes of real servers.
 package struct ServiceMeasurement: Sendable {
@@ -26,7 +27,7 @@ package struct ServiceMeasurement: Sendable {
   /// What is measured.
   package var parts = Part.allCases
   /// The time between two heartbeats, where a failover is measured.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// How often each crash and each hang is measured.
   package var runs = 11
   /// How many attempts of each kind a day has.

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// The random numbers of a run: SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators", 2014).
 struct SeededGenerator: RandomNumberGenerator {

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// An upgrade of a cluster and the way back.
 package struct Upgrade: Sendable {
@@ -27,7 +28,7 @@ package struct Upgrade: Sendable {
     var budget: Budget {
       switch self {
       case .standbyFirst, .masterFirst, .newKey: Budget(worst: .milliseconds(3))
-      case .guardianKilled, .agentKilled: Scenario.killAgent.budget(interval: Settings.defaultInterval)
+      case .guardianKilled, .agentKilled: Scenario.killAgent.budget(interval: ClusterSettings.defaultInterval)
       }
     }
   }
@@ -43,7 +44,7 @@ package struct Upgrade: Sendable {
   /// A line of the configuration that only the later release understands; for `newKey`.
   package var newLine = ""
   /// The time between two heartbeats.
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
   /// Is told what happens while it happens.

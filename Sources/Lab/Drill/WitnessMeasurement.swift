@@ -3,13 +3,14 @@
 
 import Base
 import Election
+import Settings
 
 /// Measures the process of a witness.
 package struct WitnessMeasurement: Sendable {
   let agent: Baton
   /// How many clusters it votes in, for each measurement.
   package var loads = [1, 50]
-  package var interval = Settings.defaultInterval
+  package var interval = ClusterSettings.defaultInterval
   package var duration: Duration = .seconds(60)
 
   package init(agent: Baton) { self.agent = agent }

@@ -7,6 +7,7 @@
 import Base
 import Election
 import Glibc
+import Settings
 
 /// Measures the words for each ailment.
 struct WordsMeasurement {
@@ -30,7 +31,7 @@ struct WordsMeasurement {
   func run(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     let kinds = ProbeKind.allCases.filter { $0.server.obstacle == nil }
     let hasHostile = Tool.find("python3") != nil
-    var plan = ClusterPlan(interval: Settings.defaultInterval)
+    var plan = ClusterPlan(interval: ClusterSettings.defaultInterval)
     plan.probes = false
     plan.servers = Server.allCases.filter { server in kinds.contains { $0.server == server } }
     plan.questions = kinds.map { .kind($0, rhythm: ServiceMeasurement.rhythm) }

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Health
+import Settings
 import Simulation
 
 enum MadPeers {
@@ -83,10 +84,10 @@ struct Stage {
     )
     probe.peers = .either
     groups[1].probes = [probe]
-    let settings = Settings(
+    let settings = ClusterSettings(
       cluster: "mad",
       interval: .milliseconds(100),
-      port: Settings.defaultPort,
+      port: ClusterSettings.defaultPort,
       nodes: nodes,
       here: 0,
       groups: groups

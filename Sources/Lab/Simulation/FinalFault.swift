@@ -3,6 +3,7 @@
 // it (`OutageCheck`). Drawn from dice of its own, so that what comes before is as it would be without.
 
 import Election
+import Settings
 
 /// Draws the end of a history.
 enum FinalFault {

@@ -7,6 +7,7 @@
 
 import Base
 import Election
+import Settings
 
 /// What nf_tables does for a host.
 struct Gate {

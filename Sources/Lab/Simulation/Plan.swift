@@ -5,6 +5,7 @@ import Base
 import Configuration
 import Election
 import Health
+import Settings
 import Synchronization
 
 /// A cluster to simulate: hosts a, b, c, … of falling priority, groups web, web1, web2, …
@@ -173,9 +174,9 @@ package struct Plan: Hashable, Sendable {
   var probeInterval: Duration { max(.milliseconds(200), interval / 2) }
 
   /// What each host makes of the configuration. Most plans come again and again, so what was read is kept.
-  func settings() throws(ConfigurationErrors) -> [Settings] {
+  func settings() throws(ConfigurationErrors) -> [ClusterSettings] {
     if let known = Self.read.withLock({ $0[self] }) { return known }
-    var all: [Settings] = []
+    var all: [ClusterSettings] = []
     for host in 0..<nodes { all.append(try configuration(of: host).settings) }
     Self.read.withLock { read in
       if read.count >= Self.readLimit { read.removeAll() }
@@ -184,7 +185,7 @@ package struct Plan: Hashable, Sendable {
     return all
   }
 
-  private static let read = Mutex<[Plan: [Settings]]>([:])
+  private static let read = Mutex<[Plan: [ClusterSettings]]>([:])
   private static let readLimit = 4096
 
   /// The cluster as one of its hosts reads it.

@@ -19,6 +19,7 @@
 
 import Election
 import Health
+import Settings
 
 /// One history's beginning and course.
 package struct Scenario: Hashable, Sendable {

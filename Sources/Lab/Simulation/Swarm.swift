@@ -7,6 +7,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Draws scenarios from seeds.
 package struct Swarm {

@@ -3,6 +3,7 @@
 import ArgumentParser
 import Drill
 import Election
+import Settings
 
 extension Trial.Kind: ExpressibleByArgument {}
 
@@ -34,7 +35,7 @@ struct CampaignCommand: ParsableCommand {
   var seed: UInt64?
 
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
-  var interval = Span(duration: Settings.defaultInterval)
+  var interval = Span(duration: ClusterSettings.defaultInterval)
 
   @Option(help: "How many pairs at the same time.")
   var labs = 8
@@ -52,7 +53,7 @@ struct CampaignCommand: ParsableCommand {
 
   func validate() throws {
     guard runs > 0, labs > 0 else { throw ValidationError("--runs and --labs must be at least 1.") }
-    guard Settings.intervalRange.contains(interval.duration) else {
+    guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
   }

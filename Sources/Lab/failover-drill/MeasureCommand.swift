@@ -4,6 +4,7 @@ import ArgumentParser
 import Drill
 import Election
 import Glibc
+import Settings
 
 extension ServiceMeasurement.Part: ExpressibleByArgument {}
 extension FloodKind: ExpressibleByArgument {}
@@ -76,7 +77,7 @@ struct MeasureCommand: ParsableCommand {
   var subject: Subject
 
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
-  var interval = Span(duration: Settings.defaultInterval)
+  var interval = Span(duration: ClusterSettings.defaultInterval)
 
   @Option(help: "How many renewals the connection must live through.")
   var renewals = 1_000
@@ -156,7 +157,7 @@ struct MeasureCommand: ParsableCommand {
     guard groups.allSatisfy((1...16_000).contains) else {
       throw ValidationError("--groups must be between 1 and 16000.")
     }
-    guard Settings.intervalRange.contains(interval.duration) else {
+    guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
   }

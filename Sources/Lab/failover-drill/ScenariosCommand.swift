@@ -6,6 +6,7 @@ import Base
 import Drill
 import Election
 import Glibc
+import Settings
 
 /// A product that can be drilled.
 enum AgentName: String, ExpressibleByArgument, CaseIterable {
@@ -49,7 +50,7 @@ struct ScenariosCommand: ParsableCommand {
   var all = false
 
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
-  var interval = Span(duration: Settings.defaultInterval)
+  var interval = Span(duration: ClusterSettings.defaultInterval)
 
   @Option(name: .customLong("repeat"), help: "How often to run each scenario; the table has the median and the worst.")
   var repeats = 1
@@ -82,7 +83,7 @@ struct ScenariosCommand: ParsableCommand {
 
   func validate() throws {
     guard repeats > 0 else { throw ValidationError("--repeat must be at least 1.") }
-    guard Settings.intervalRange.contains(interval.duration) else {
+    guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
     guard !all || scenarios.isEmpty else { throw ValidationError("--all and --scenario exclude each other.") }

@@ -1,8 +1,8 @@
 // What follows from a configuration before any daemon runs: how fast a dead host is noticed, how long an outage lasts,
 // who holds what, and what each failing probe leads to. A pure function of the configuration; `baton check` prints it.
 
-import Election
 import Health
+import Settings
 
 /// The consequences of a configuration.
 package struct ConfigurationReport: Hashable, Sendable {
@@ -118,7 +118,7 @@ package struct ConfigurationReport: Hashable, Sendable {
 }
 
 extension ConfigurationReport.Detection {
-  fileprivate init(_ settings: Settings) {
+  fileprivate init(_ settings: ClusterSettings) {
     let timing = Timing(interval: settings.interval)
     let verdict = timing.detectionTime()
     // A challenge fails when it or its answer is lost on every path.
@@ -134,7 +134,7 @@ extension ConfigurationReport.Detection {
 }
 
 extension ConfigurationReport.Lease {
-  fileprivate init(_ settings: Settings, tick: Duration) {
+  fileprivate init(_ settings: ClusterSettings, tick: Duration) {
     let timing = Timing(interval: settings.interval)
     self.init(
       latestAnswer: timing.latestAnswer,
@@ -166,7 +166,7 @@ extension ConfigurationReport.Probe {
 }
 
 extension ConfigurationReport.Askers {
-  fileprivate init?(_ probe: ProbeSpecification, in group: GroupSettings, _ settings: Settings) {
+  fileprivate init?(_ probe: ProbeSpecification, in group: GroupSettings, _ settings: ClusterSettings) {
     guard probe.peers != nil, let family = probe.kind.endpoint?.address.family,
       let address = settings.node.address(of: family)
     else { return nil }

@@ -2,8 +2,8 @@
 // still knows where it stands, and what could not be read is absent.
 
 import Base
-import Election
 import Health
+import Settings
 
 /// A whole file.
 struct Draft {

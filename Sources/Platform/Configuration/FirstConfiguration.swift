@@ -2,7 +2,7 @@
 // from there, so it says in a few words what each part is for.
 
 import Base
-import Election
+import Settings
 
 /// A small configuration as it is put together from a few answers.
 package struct FirstConfiguration: Hashable, Sendable {

@@ -3,9 +3,9 @@
 // StrictModes). A group that may write is somebody's choice, and only warned of.
 
 import Base
-import Election
 import Glibc
 import Health
+import Settings
 import System
 
 /// Looks at the files that matter on this host.

@@ -5,14 +5,14 @@
 
 import Base
 import CLinux
-import Election
 import Etcd
 import Health
+import Settings
 
 /// What an operator decided about a cluster, as one of its nodes sees it.
 package struct NodeConfiguration: Hashable, Sendable {
   /// What the election works with; `settings.here` is this node.
-  package var settings: Settings
+  package var settings: ClusterSettings
   /// The path of the key file; relative to the daemon's working directory only if the configuration's own path was.
   package var keyFile: String
   /// Whether the daemon asks for SCHED_FIFO and locked memory.
@@ -29,7 +29,7 @@ package struct NodeConfiguration: Hashable, Sendable {
   package var warnings: [Diagnostic]
 
   package init(
-    settings: Settings,
+    settings: ClusterSettings,
     keyFile: String,
     realtime: Bool = false,
     controlGroup: String? = nil,
@@ -43,7 +43,7 @@ package struct NodeConfiguration: Hashable, Sendable {
   }
 
   /// The fingerprint, as `baton status --json` has that of the one in force.
-  package var fingerprint: String { Settings.text(ofFingerprint: settings.fingerprint) }
+  package var fingerprint: String { ClusterSettings.text(ofFingerprint: settings.fingerprint) }
 
   /// The timer tick of the running kernel.
   package static var kernelTick: Duration { .nanoseconds(kernel_tick_nanoseconds()) }

@@ -2,7 +2,7 @@
 // priority, then the greater node address), worked out from the configuration alone.
 
 import Base
-import Election
+import Settings
 
 /// A node that may hold a group.
 package struct Candidate: Hashable, Sendable {

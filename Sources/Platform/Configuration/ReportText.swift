@@ -1,9 +1,9 @@
 // The report as `baton check` prints it: the answer to "what happens when …", one fact a line.
 
 import Base
-import Election
 import Etcd
 import Health
+import Settings
 import VRRP
 
 extension ConfigurationReport {

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Settings
 import Testing
 
 @testable import Agent

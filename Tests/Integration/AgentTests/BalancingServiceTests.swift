@@ -8,6 +8,7 @@ import Health
 import LinuxNetwork
 import NIOEmbedded
 import Probes
+import Settings
 import System
 import Testing
 
@@ -40,7 +41,7 @@ private func server(_ number: UInt32) -> RealServer {
 }
 
 /// Settings whose group has a service with so many servers.
-private func settings(servers count: UInt32) -> Settings {
+private func settings(servers count: UInt32) -> ClusterSettings {
   var settings = DriverStage.settings()
   let probe = ProbeSpecification(
     name: "http",

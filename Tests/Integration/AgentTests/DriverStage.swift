@@ -5,6 +5,7 @@ import Control
 import Election
 import NIOCore
 import NIOEmbedded
+import Settings
 
 @testable import Agent
 
@@ -43,7 +44,7 @@ struct DriverStage {
   let host = RecordingHost()
   let driver: NodeDriver
 
-  static func settings(hooks: [Hook: HookCommand] = [:]) -> Settings {
+  static func settings(hooks: [Hook: HookCommand] = [:]) -> ClusterSettings {
     var group = GroupSettings(
       name: "web",
       virtualAddresses: [address],
@@ -53,7 +54,7 @@ struct DriverStage {
       probes: []
     )
     group.hooks = hooks
-    return Settings(
+    return ClusterSettings(
       cluster: "test",
       interval: .milliseconds(100),
       port: 7112,

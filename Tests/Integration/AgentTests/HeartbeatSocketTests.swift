@@ -7,6 +7,7 @@ import Glibc
 import LinuxNetwork
 import NIOConcurrencyHelpers
 import NIOPosix
+import Settings
 import System
 import Testing
 import Wire
@@ -92,7 +93,7 @@ struct HeartbeatSocketTests {
   }
 
   /// A datagram that the kernel takes for a heartbeat to this node.
-  private func marked(for settings: Settings, size: Int) -> [UInt8] {
+  private func marked(for settings: ClusterSettings, size: Int) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: size)
     for mark in HeartbeatCodec.marks(cluster: settings.clusterID, receiver: WireID(name: settings.node.name)) {
       for place in 0..<4 { bytes[mark.offset + place] = UInt8(truncatingIfNeeded: mark.value >> (24 - 8 * place)) }

@@ -7,6 +7,7 @@ import Dispatch
 import Election
 import Glibc
 import NIOPosix
+import Settings
 import Testing
 
 @testable import Agent

@@ -5,6 +5,7 @@ import Control
 import Election
 import Guardian
 import NIOEmbedded
+import Settings
 import System
 import Testing
 import Wire

@@ -4,6 +4,7 @@ import Base
 import Configuration
 import Election
 import Etcd
+import Settings
 import Testing
 import Wire
 

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 import Testing
 
 @testable import Agent
@@ -10,8 +11,8 @@ import Testing
 struct VIPPingTests {
   private let stage: DriverStage = DriverStage()
 
-  private func start(_ change: (inout Settings) -> Void = { _ in }) -> Bool {
-    var settings: Settings = DriverStage.settings()
+  private func start(_ change: (inout ClusterSettings) -> Void = { _ in }) -> Bool {
+    var settings: ClusterSettings = DriverStage.settings()
     settings.pingsVIP = true
     change(&settings)
     stage.driver.handle(.reconfigure(settings))

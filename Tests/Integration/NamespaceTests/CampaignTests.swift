@@ -1,6 +1,7 @@
 // What the runs of a campaign are, drawn here without a lab.
 
 import Election
+import Settings
 import Testing
 
 @testable import Drill

@@ -1,7 +1,7 @@
 // Where a group's advertisements go, and what they name.
 
 import Base
-import Election
+import Settings
 import Testing
 import VRRP
 

@@ -2,8 +2,8 @@
 
 import Base
 import Configuration
-import Election
 import Health
+import Settings
 import Testing
 
 func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text)) }
@@ -87,8 +87,8 @@ func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text))
   )
   #expect(!configuration.realtime)
   #expect(configuration.controlGroup == nil)
-  #expect(configuration.settings.interval == Settings.defaultInterval)
-  #expect(configuration.settings.port == Settings.defaultPort)
+  #expect(configuration.settings.interval == ClusterSettings.defaultInterval)
+  #expect(configuration.settings.port == ClusterSettings.defaultPort)
   let group = try #require(configuration.settings.groups.first)
   #expect(group.preempt)
   #expect(group.preemptDelay == .zero)

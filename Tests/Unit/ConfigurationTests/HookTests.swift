@@ -1,7 +1,7 @@
 // `hooks:` as typed values, and what is said about mistakes in it.
 
 import Configuration
-import Election
+import Settings
 import Testing
 
 private func hooks(_ text: String) throws -> [Hook: HookCommand] {

@@ -1,7 +1,7 @@
 // `ping-vip` is on by default, each node's own, and warned of where it could do nothing.
 
 import Configuration
-import Election
+import Settings
 import Testing
 
 private func read(_ top: String, group: String = "") throws -> NodeConfiguration {

@@ -3,6 +3,7 @@
 import Base
 import Configuration
 import Election
+import Settings
 import Testing
 
 private func report(_ text: String) throws -> ConfigurationReport { ConfigurationReport(try parse(text)) }

@@ -3,8 +3,8 @@
 import Balancing
 import Base
 import Configuration
-import Election
 import Health
+import Settings
 import Testing
 
 /// The good file with services in its group.

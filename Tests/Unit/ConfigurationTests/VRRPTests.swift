@@ -1,7 +1,7 @@
 // `protocol: vrrp` and what belongs to it.
 
 import Base
-import Election
+import Settings
 import Testing
 import VRRP
 

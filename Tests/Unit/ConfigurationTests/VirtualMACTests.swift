@@ -2,7 +2,7 @@
 
 import Base
 import Configuration
-import Election
+import Settings
 import Testing
 
 /// The good file with more keys in its group.

@@ -2,6 +2,7 @@
 
 import Base
 import Etcd
+import Settings
 import Testing
 
 @testable import Election

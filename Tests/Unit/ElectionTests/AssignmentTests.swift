@@ -1,6 +1,7 @@
 // In which group each address is while configurations disagree. What nodes make of it together is a matter for the simulation.
 
 import Base
+import Settings
 import Simulation
 import Testing
 
@@ -9,11 +10,11 @@ import Testing
 private func address(_ number: UInt32) -> IPAddress { IPAddress(v4: 0x0a00_0000 + number) }
 
 /// A configuration of two nodes, read by the first, with these groups.
-private func file(_ groups: [(String, [UInt32])]) -> Settings {
-  Settings(
+private func file(_ groups: [(String, [UInt32])]) -> ClusterSettings {
+  ClusterSettings(
     cluster: "example",
     interval: .milliseconds(100),
-    port: Settings.defaultPort,
+    port: ClusterSettings.defaultPort,
     nodes: ["a", "b"].enumerated().map { NodeSettings(name: $1, addresses: [address(UInt32($0) + 1)]) },
     here: 0,
     groups: groups.map { name, addresses in
@@ -31,10 +32,10 @@ private func file(_ groups: [(String, [UInt32])]) -> Settings {
 
 /// What the first node makes of the groups of the second.
 private func result(
-  _ new: Settings,
-  was former: Settings,
+  _ new: ClusterSettings,
+  was former: ClusterSettings,
   holding: Set<String> = [],
-  other: Settings,
+  other: ClusterSettings,
   isMasterOf held: Set<String> = []
 ) -> Assignment.Result {
   let start = Instant(nanoseconds: 0)
@@ -85,7 +86,7 @@ struct AssignmentTests {
   }
 
   /// Six groups of two addresses, after an edit or two.
-  private static func edited(_ dice: inout Dice) -> Settings {
+  private static func edited(_ dice: inout Dice) -> ClusterSettings {
     var groups = (0..<UInt32(6)).map { ("g\($0)", [10 + $0 * 2, 11 + $0 * 2]) }
     for edit in 0..<dice.number(0...2) {
       let (one, other) = (dice.number(0...groups.count - 1), dice.number(0...groups.count - 1))

@@ -1,6 +1,7 @@
 // The values that a group is made of, one by one.
 
 import Base
+import Settings
 import Simulation
 import Testing
 

@@ -1,6 +1,7 @@
 // A node with many groups does once for all of them what it would do once for one.
 
 import Base
+import Settings
 import Simulation
 import Testing
 
@@ -89,7 +90,7 @@ struct ManyGroupsTests {
     #expect(batches.reduce(0, +) == count)
   }
 
-  private func many(_ count: Int) throws -> Settings {
+  private func many(_ count: Int) throws -> ClusterSettings {
     var many = try settings()
     let group = many.groups[0]
     many.groups = (0..<count).map { number in

@@ -1,6 +1,7 @@
 // The values that a node is made of, one by one.
 
 import Base
+import Settings
 import Testing
 
 @testable import Election

@@ -3,12 +3,13 @@
 import Base
 import Election
 import Health
+import Settings
 import Simulation
 import Testing
 
 @Suite("A node")
 struct NodeTests {
-  private func master(_ settings: Settings) -> LoneNode {
+  private func master(_ settings: ClusterSettings) -> LoneNode {
     var node = LoneNode(settings)
     _ = node.handle(.start)
     _ = node.run(for: .seconds(1))

@@ -2,6 +2,7 @@
 // must not spread: every node would keep it for good.
 
 import Base
+import Settings
 import Testing
 
 @testable import Election
@@ -61,10 +62,10 @@ private struct Peer {
       preemptDelay: .zero,
       probes: []
     )
-    let settings = Settings(
+    let settings = ClusterSettings(
       cluster: "example",
       interval: .milliseconds(100),
-      port: Settings.defaultPort,
+      port: ClusterSettings.defaultPort,
       nodes: ["a", "b"].enumerated().map { index, name in
         NodeSettings(name: name, addresses: [IPAddress(v4: 0x0a00_0001 + UInt32(index))])
       },

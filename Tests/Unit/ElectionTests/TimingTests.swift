@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 import Testing
 
 @Suite("Timing")

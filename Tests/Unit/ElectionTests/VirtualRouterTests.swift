@@ -3,6 +3,7 @@
 import Base
 import Election
 import Health
+import Settings
 import Simulation
 import Testing
 import VRRP
@@ -13,7 +14,7 @@ struct VirtualRouterTests {
   private static let group = WireID(name: "web")
 
   /// One host, whose group has priority 100 and an interval of a second. The lease is for 175 ms.
-  private static func settings(_ change: (inout GroupSettings) -> Void = { _ in }) -> Settings {
+  private static func settings(_ change: (inout GroupSettings) -> Void = { _ in }) -> ClusterSettings {
     let address = VirtualAddress(address: IPAddress(v4: 0x0a00_0064), prefixLength: 24, interface: "eth0")
     var group = GroupSettings(
       name: "web",
@@ -27,7 +28,7 @@ struct VirtualRouterTests {
     group.whenAllFail = .drop
     change(&group)
     let node = NodeSettings(name: "alpha", addresses: [IPAddress(v4: 0x0a00_0001)])
-    return Settings(cluster: "c", interval: .milliseconds(100), port: 7112, nodes: [node], here: 0, groups: [group])
+    return ClusterSettings(cluster: "c", interval: .milliseconds(100), port: 7112, nodes: [node], here: 0, groups: [group])
   }
 
   /// What a node says and does about the group, in words.
@@ -45,7 +46,7 @@ struct VirtualRouterTests {
     }
   }
 
-  private func started(_ settings: Settings = settings()) -> LoneNode {
+  private func started(_ settings: ClusterSettings = settings()) -> LoneNode {
     var node = LoneNode(settings)
     _ = node.handle(.start)
     return node
@@ -260,7 +261,7 @@ struct VirtualRouterTests {
 
   @Test("The startup delay holds for a lone node, also after a link's return, until a router is heard")
   func startupDelay() {
-    var settings: Settings = Self.settings()
+    var settings: ClusterSettings = Self.settings()
     settings.startupDelay = .seconds(20)
     var node: LoneNode = started(settings)
     #expect(deeds(node.run(for: .milliseconds(23_500))) == [])

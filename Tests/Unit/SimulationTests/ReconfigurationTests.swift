@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 import Testing
 
 @testable import Simulation
@@ -15,7 +16,7 @@ struct ReconfigurationTests {
   }
 
   /// Has the agents of some hosts read their settings with a change, one after the other.
-  private func reconfigure(_ world: World, _ hosts: [Int], _ change: (inout Settings) -> Void) throws {
+  private func reconfigure(_ world: World, _ hosts: [Int], _ change: (inout ClusterSettings) -> Void) throws {
     for host in hosts {
       var settings = try #require(world.hosts[host].agent?.node.settings)
       let name = settings.node.name

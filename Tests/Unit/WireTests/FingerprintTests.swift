@@ -5,6 +5,7 @@ import Balancing
 import Base
 import Election
 import Health
+import Settings
 import Testing
 
 private let endpoint = Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 80)
@@ -23,7 +24,7 @@ private let service: ServiceSpecification = {
   )
 }()
 
-private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> Settings {
+private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> ClusterSettings {
   var probe = ProbeSpecification(
     name: "port",
     kind: kind,
@@ -45,7 +46,7 @@ private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .e
   web.hooks = [.master: command, .beforePromote: command]
   var db = web
   (db.name, db.priorities, db.probes) = ("db", [nil, 100], [])
-  return Settings(
+  return ClusterSettings(
     cluster: "example",
     interval: .milliseconds(100),
     port: 7112,
@@ -67,7 +68,7 @@ private func check<Value>(
   _ value: Value,
   own: Set<String> = [],
   _ changes: [String: (inout Value) -> Void],
-  _ put: (inout Settings, Value) -> Void,
+  _ put: (inout ClusterSettings, Value) -> Void,
   sourceLocation: SourceLocation = #_sourceLocation
 ) {
   let fields = Set(Mirror(reflecting: value).children.compactMap(\.label))

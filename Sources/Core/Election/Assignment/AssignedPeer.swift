@@ -2,6 +2,7 @@
 // group.
 
 import Base
+import Settings
 
 /// Where another live node has addresses.
 struct AssignedPeer {
@@ -28,7 +29,7 @@ struct AssignedPeer {
   /// The names here of groups that have others there.
   private let names: [WireID: WireID]
 
-  init(_ node: Int, _ file: Settings, _ assignment: PeerAssignment, known: Set<WireID>) {
+  init(_ node: Int, _ file: ClusterSettings, _ assignment: PeerAssignment, known: Set<WireID>) {
     (self.node, self.assignment) = (node, assignment)
     rank = file.nodes[node].addresses.first ?? IPAddress(v4: 0)
     held = AddressIndex(assignment.entries.filter(\.value.isMaster))

@@ -2,14 +2,15 @@
 // than a lease lasts, and leave it where it is.
 
 import Base
+import Settings
 
 extension Assignment {
   /// The assignment of all addresses, as `resolve` has it. Only that of the groups which differ somewhere is worked out.
   ///
   /// The parameters are those of `init`.
   static func resolveDisputed(
-    _ file: Settings,
-    former: Settings,
+    _ file: ClusterSettings,
+    former: ClusterSettings,
     isHeld: (Int) -> Bool,
     peers: [(node: Int, PeerAssignment)]
   ) -> Result {

@@ -8,6 +8,7 @@
 // Every node comes to the same result from the same reports, so the groups can be elected as ever.
 
 import Base
+import Settings
 
 /// Works out which addresses each group has.
 struct Assignment {
@@ -24,8 +25,8 @@ struct Assignment {
     var disagreements: [Disagreement] = []
   }
 
-  private let file: Settings
-  private let former: Settings
+  private let file: ClusterSettings
+  private let former: ClusterSettings
   private let peers: [AssignedPeer]
   /// This node's first address, which decides between nodes.
   private let rank: IPAddress
@@ -40,7 +41,7 @@ struct Assignment {
   ///   - former: What has been in force until now.
   ///   - isHeld: Whether this node answers for a group of that, by position.
   ///   - peers: The other live nodes.
-  init(_ file: Settings, former: Settings, isHeld: (Int) -> Bool, peers: [(node: Int, PeerAssignment)]) {
+  init(_ file: ClusterSettings, former: ClusterSettings, isHeld: (Int) -> Bool, peers: [(node: Int, PeerAssignment)]) {
     (self.file, self.former) = (file, former)
     rank = file.node.addresses.first ?? IPAddress(v4: 0)
     let names = file.names(of: former.groups, origins: file.origins(in: former.groups))
@@ -133,7 +134,7 @@ struct Assignment {
   }
 }
 
-extension Settings {
+extension ClusterSettings {
   /// For each group, the former one that it continues: that of the same name, or else the one that had most of its addresses.
   func origins(in former: [GroupSettings]) -> [Int?] {
     let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)

@@ -3,68 +3,6 @@
 
 import Base
 
-/// What a node knows of the other nodes' assignments of addresses to groups.
-package struct Agreement: Hashable, Codable, Sendable {
-  /// What the others report, by their identity; nothing of those that read the same configuration.
-  var peers: [WireID: PeerAssignment] = [:]
-  /// When the groups are to be looked at again, since something has changed.
-  var reviewAt: Instant?
-  /// What is told of each group; nothing while all agree.
-  private(set) var reports: [WireID: Report] = [:]
-  /// The groups by their addresses.
-  private var owners: [AddressSpans: WireID] = [:]
-  /// Whether the groups are not yet as the configuration has them.
-  private(set) var isDeferred = false
-  /// What the configurations disagree about.
-  package internal(set) var disagreements: [Disagreement] = []
-
-  /// What is told of a group: its addresses, and which of them the configuration has in another one.
-  struct Report: Hashable, Codable, Sendable {
-    let addresses: AddressSpans
-    let leaving: AddressSpans
-  }
-
-  /// Changes what is told. Whether that is anything else.
-  mutating func tell(_ new: [WireID: Report]) -> Bool {
-    guard new != reports else { return false }
-    reports = new
-    owners = Dictionary(zip(new.values.map(\.addresses), new.keys), uniquingKeysWith: min)
-    isDeferred = new.contains { !$0.value.leaving.isEmpty }
-    return true
-  }
-
-  /// Whether nothing is known to disagree.
-  var isComplete: Bool { peers.isEmpty && reports.isEmpty }
-
-  /// Whether the groups of others matter that are as they are here.
-  var hasDisagreement: Bool { isDeferred || !disagreements.isEmpty }
-
-  /// Whether a record names the same addresses as this node does.
-  func isAsHere(_ record: GroupRecord) -> Bool {
-    record.addresses.isEmpty || record.leaving.isEmpty && reports[record.id]?.addresses == record.addresses
-  }
-
-  /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
-  func index(of record: GroupRecord, from peer: WireID, in groups: [WireID: Int]) -> Int? {
-    if let index = groups[record.id] { return isFormerName(record, of: peer) ? nil : index }
-    guard let id = owners[record.addresses], peers[peer]?.entries[id] == nil else { return nil }
-    return groups[id]
-  }
-
-  /// Whether a peer says that it has a group no more, whose addresses it has under another name.
-  private func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
-    guard record.priority == 0, record.addresses.isEmpty, let report = reports[record.id] else { return false }
-    return peers[peer]?.groups(with: report.addresses) ?? 0 > 0
-  }
-
-  /// How long changes are collected.
-  static let delay: Duration = .milliseconds(2)
-  /// How long a group counts that its node does not mention: by then it has been told for certain if it is still there.
-  static func memory(_ timing: Timing) -> Duration { max(timing.interval * 20, .seconds(2)) }
-
-  mutating func reviewSoon(at now: Instant) { reviewAt = min(reviewAt ?? now + Self.delay, now + Self.delay) }
-}
-
 extension Node {
   // MARK: Telling and hearing
 
@@ -77,11 +15,13 @@ extension Node {
     guard !agreement.reports.isEmpty else { return records }
     let differs = sessions[session].report.map { $0.fingerprint != directory.fingerprint } ?? false
     for (place, index) in indices.enumerated() where records[place].priority > 0 || records[place].votes {
-      let departing = groups[index].departing.isEmpty ? [] : Array(groups[index].departing.values.joined())
+      let departing =
+        groups[index].addresses.departing.isEmpty ? [] : Array(groups[index].addresses.departing.values.joined())
       guard let report = agreement.reports[records[place].id], differs || agreement.isDeferred || !departing.isEmpty
       else { continue }
       records[place].addresses =
-        departing.isEmpty ? report.addresses : AddressSpans(of: groups[index].addresses + departing)
+        departing.isEmpty
+        ? report.addresses : AddressSpans(of: settings.groups[index].virtualAddresses.map(\.address) + departing)
       records[place].leaving = report.leaving
     }
     return records
@@ -146,7 +86,7 @@ extension Node {
 
   /// A node that says nothing of addresses has them where its configuration says, which those here may not be yet.
   private func assumedAssignment(of session: PeerSession, at now: Instant) -> PeerAssignment {
-    PeerAssignment(file, isMaster: { isMaster(session.node, of: $0) }, at: now)
+    PeerAssignment(agreement.file, isMaster: { isMaster(session.node, of: $0) }, at: now)
   }
 
   private func isMaster(_ node: Int, of group: WireID) -> Bool {
@@ -171,16 +111,17 @@ extension Node {
 
   /// What all configurations together make of this one.
   func assignment(at now: Instant) -> Assignment.Result {
-    guard !agreement.peers.isEmpty else { return Assignment.Result(groups: file.groups) }
+    guard !agreement.peers.isEmpty else { return Assignment.Result(groups: agreement.file.groups) }
     let peers = sessions.compactMap { session -> (node: Int, PeerAssignment)? in
-      guard session.isAlive, let node = file.nodes.firstIndex(where: { WireID(name: $0.name) == session.id }) else {
+      guard session.isAlive, let node = agreement.file.nodes.firstIndex(where: { WireID(name: $0.name) == session.id })
+      else {
         return nil
       }
       if let known = agreement.peers[session.id] { return (node, known) }
       guard session.report?.fingerprint == directory.fingerprint else { return nil }
       return (node, assumedAssignment(of: session, at: now))
     }
-    return Assignment.resolveDisputed(file, former: settings, isHeld: { groups[$0].isMaster }, peers: peers)
+    return Assignment.resolveDisputed(agreement.file, former: settings, isHeld: { groups[$0].isMaster }, peers: peers)
   }
 
   /// What is to be told of each group.
@@ -208,20 +149,11 @@ extension Node {
       turn.outbox.journal(.configurationsDisagree(disagreement, node: directory.members.names[disagreement.node]))
     }
     agreement.disagreements = result.disagreements
-    update(groups.indices.filter { groups[$0].setRivals(result, directory.members.names) }, &turn)
-  }
-}
-
-extension Group {
-  /// The addresses of the group in force.
-  var addresses: [IPAddress] { settings.virtualAddresses.map(\.address) }
-
-  /// Takes who answers for the group's addresses under another name. Whether that has changed.
-  fileprivate mutating func setRivals(_ result: Assignment.Result, _ names: [String]) -> Bool {
-    let former = (holder, isContested)
-    holder = result.holders[id].map { names[$0] }
-    isContested = result.contested.contains(id)
-    if isContested { updateMastership { $0.hasRival = true } }
-    return former != (holder, isContested)
+    let changed: [Int] = groups.indices.filter { index in
+      let id: WireID = groups[index].id
+      let holder: String? = result.holders[id].map { directory.members.names[$0] }
+      return groups[index].setRivals(holder: holder, isContested: result.contested.contains(id))
+    }
+    update(changed, &turn)
   }
 }

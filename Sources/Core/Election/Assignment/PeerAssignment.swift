@@ -2,6 +2,7 @@
 // have another name there, or an address may be in another group. Docs/Explanation/Disagreement.md says what follows.
 
 import Base
+import Settings
 
 /// The groups of one other node, as it reports them.
 struct PeerAssignment: Hashable, Codable, Sendable {
@@ -25,7 +26,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   private static let most = 8192
 
   /// What a node has that reads the same configuration.
-  init(_ file: Settings, isMaster: (WireID) -> Bool, at now: Instant) {
+  init(_ file: ClusterSettings, isMaster: (WireID) -> Bool, at now: Instant) {
     entries.reserveCapacity(file.groups.count)
     uses.reserveCapacity(file.groups.count)
     for index in file.groups.indices {

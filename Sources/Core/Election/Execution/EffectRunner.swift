@@ -9,6 +9,7 @@
 //     if let loss = runner.loss { … } // the node's next input, before any other
 
 import Base
+import Settings
 
 /// Runs the effects of one input.
 package struct EffectRunner: Sendable {

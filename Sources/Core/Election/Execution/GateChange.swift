@@ -3,6 +3,7 @@
 // that took its time is asked again, with that time reckoned in.
 
 import Base
+import Settings
 
 /// What the kernel is asked for until the lease ends when it should.
 package struct GateChange: Hashable, Sendable {

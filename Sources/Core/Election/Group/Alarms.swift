@@ -45,13 +45,12 @@ package struct Alarms: Hashable, Codable, Sendable {
     if let next, next.at <= instant { return }
     next = Ring(alarm: alarm, at: instant)
   }
-}
 
-extension Group {
   /// Waits until a moment, if that lies ahead. Whether it does.
+  @discardableResult
   mutating func wait(for alarm: Alarm, until instant: Instant, _ context: Context) -> Bool {
     guard context.now < instant else { return false }
-    alarms.set(alarm, at: instant)
+    set(alarm, at: instant)
     return true
   }
 }

@@ -1,6 +1,7 @@
 // What a group's state machine is told of the node around it, and where it puts its conclusions.
 
 import Base
+import Settings
 
 /// What holds for the whole node at one moment.
 package struct Context: Sendable {
@@ -76,8 +77,6 @@ package struct Context: Sendable {
   }
   /// How long a node waits for its own addresses.
   package static let longestDeafness: Duration = .seconds(60)
-  /// How long a phase of a handover is repeated before it has failed.
-  package static let phaseDeadline: Duration = .milliseconds(500)
   /// The time between repeats of a phase.
   package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, speakingTime), .milliseconds(100))) }
 }
@@ -91,11 +90,16 @@ package struct Members: Hashable, Codable, Sendable {
   /// The nodes' first addresses.
   package let addresses: [IPAddress]
 
-  package init(_ settings: Settings) {
+  package init(_ settings: ClusterSettings) {
     here = settings.here
     names = settings.nodes.map(\.name)
     ids = names.map { WireID(name: $0) }
     addresses = settings.nodes.compactMap(\.addresses.first)
+  }
+
+  /// The node with this address, or else the address.
+  func name(ofRouter address: IPAddress) -> String {
+    addresses.firstIndex(of: address).map { names[$0] } ?? "\(address)"
   }
 }
 

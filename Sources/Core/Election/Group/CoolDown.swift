@@ -12,7 +12,9 @@ package struct CoolDown: Hashable, Codable, Sendable {
     /// Until when nothing is tried again.
     package let until: Instant
     /// The same where no other node could hold the group.
-    let soonest: Instant
+    fileprivate let soonest: Instant
+
+    func end(isAlone: Bool) -> Instant { isAlone ? soonest : until }
   }
 
   /// The refusal that counts now; nil when there is none.
@@ -47,28 +49,4 @@ package struct CoolDown: Hashable, Codable, Sendable {
 
   /// Notes a success: the next refusal is the first of its row.
   package mutating func succeed() { inARow = 0 }
-}
-
-extension Group {
-  /// Has the kernel asked again without waiting, since what it refused for may have changed.
-  mutating func forgetKernelRefusal() {
-    if publicState == .fault, foreignOwner == nil { addressPause.end() }
-  }
-
-  /// Ends the pauses whose cause a new configuration may have removed.
-  mutating func endPauses(after old: GroupSettings, _ outbox: inout Outbox) {
-    if settings != old { forgetKernelRefusal() }
-    guard settings.hooks[.beforePromote] != old.hooks[.beforePromote] else { return }
-    permits.pause = CoolDown()
-    outbox.isDirty = true
-  }
-
-  /// Whether this node still leaves the group alone after a refusal.
-  mutating func wait(for alarm: Alarm, after refusal: CoolDown.Refusal, _ context: Context) -> Bool {
-    let isHeldElsewhere = livePeers(context).contains { node in
-      peers[node].record.map { $0.isEligible || $0.state == .master } ?? true
-    }
-    let hasRouter: Bool = router?.master(at: context.now) != nil
-    return wait(for: alarm, until: isHeldElsewhere || hasRouter ? refusal.until : refusal.soonest, context)
-  }
 }

@@ -23,7 +23,7 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     if let failure { outbox.journal(.addressesFailed(group: settings.name, failure)) }
-    if departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
+    if addresses.departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
     switch state {
     case .initial(_, operation): cleaned(failure: failure, context)
     case .master(let mastership):
@@ -32,7 +32,7 @@ extension Group {
       case .releasing(operation, let next, _): released(failure: failure, next, operation, context, &outbox)
       case .holding(let holding):
         if let added = holding.repairs.underWay[operation] {
-          updateHolding { $0.repairs.underWay[operation] = nil }
+          state.updateHolding { $0.repairs.underWay[operation] = nil }
           repaired(added, failure: failure, context, &outbox)
         }
       case .acquiring, .releasing: break
@@ -45,11 +45,25 @@ extension Group {
   private mutating func cleaned(failure: String?, _ context: Context) {
     // Without certainty that nothing is left, the node listens on and asks again.
     if let failure {
-      addressPause.refuse(because: failure, until: context.now + Self.removalRetry)
+      addresses.pause.refuse(because: failure, until: context.now + Self.removalRetry)
     } else {
       // The node may have been mute until now: the time to listen begins.
-      addressPause.succeed()
+      addresses.pause.succeed()
       state = .initial(until: context.now + context.listeningTime, cleaning: nil)
+    }
+  }
+
+  /// Changes what this host can serve. Where the group is held, the addresses that it can serve again are added.
+  mutating func updateCoverage(_ outbox: inout Outbox, _ change: (inout Coverage) -> Void) {
+    let former: [VirtualAddress: Ineligibility] = addresses.coverage.gaps
+    change(&addresses.coverage)
+    addresses.coverage.review(settings)
+    let regained: [VirtualAddress] = former.isEmpty ? [] : servable.filter { former[$0] != nil }
+    guard !regained.isEmpty else { return }
+    switch phase {
+    case .acquiring: state.enter(.acquiring(operation: acquire(&outbox)))
+    case .holding: add(regained, &outbox)
+    case .releasing, nil: break
     }
   }
 
@@ -65,16 +79,16 @@ extension Group {
   /// The kernel has answered the request to add the addresses.
   private mutating func acquired(failure: String?, _ context: Context, _ outbox: inout Outbox) {
     guard let failure else {
-      addressPause.succeed()
+      addresses.pause.succeed()
       openGate(context, &outbox)
-      enter(.holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.announcement))))
+      state.enter(.holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.announcement))))
       outbox.isDirty = true
-      updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: context.now) }
+      state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: context.now) }
       notifyHook(of: .master, &outbox)
       return
     }
     // Half of the addresses is worse than none: another node can hold them all.
-    addressPause.refuse(because: failure, at: context.now)
+    addresses.pause.refuse(because: failure, at: context.now)
     release(next: .fault(.addressFailure(failure)), &outbox)
   }
 
@@ -86,10 +100,10 @@ extension Group {
   // MARK: Repairing
 
   /// Addresses vanished without our doing: they are put back, and the neighbours are told.
-  mutating func repair(_ addresses: [VirtualAddress], _ context: Context, _ outbox: inout Outbox) {
+  mutating func repair(_ some: [VirtualAddress], _ context: Context, _ outbox: inout Outbox) {
     guard case .holding(var holding) = phase else { return }
     var wanted = Set(servable).subtracting(holding.repairs.missing)
-    let lost = addresses.filter { wanted.remove($0) != nil }
+    let lost = some.filter { wanted.remove($0) != nil }
     guard !lost.isEmpty else { return }
     var due: [VirtualAddress] = []
     for address in lost {
@@ -102,41 +116,41 @@ extension Group {
         due.append(address)
       }
     }
-    enter(.holding(holding))
+    state.enter(.holding(holding))
     if !due.isEmpty { add(due, &outbox) }
     evaluate(context, &outbox)
   }
 
   /// Adds addresses that are missing while the group is held.
-  mutating func add(_ addresses: [VirtualAddress], _ outbox: inout Outbox) {
+  mutating func add(_ some: [VirtualAddress], _ outbox: inout Outbox) {
     let operation = nextOperation()
-    updateHolding {
-      $0.repairs.missing.formUnion(addresses)
-      $0.repairs.underWay[operation] = addresses
+    state.updateHolding {
+      $0.repairs.missing.formUnion(some)
+      $0.repairs.underWay[operation] = some
     }
-    outbox.effects.append(.addAddresses(group: id, operation: operation, addresses))
+    outbox.effects.append(.addAddresses(group: id, operation: operation, some))
   }
 
   /// The kernel has answered the request to add what was missing. After a refusal it is asked again, and what is here is
   /// served; when nothing is, another node gets the group.
   private mutating func repaired(
-    _ addresses: [VirtualAddress],
+    _ some: [VirtualAddress],
     failure: String?,
     _ context: Context,
     _ outbox: inout Outbox
   ) {
     guard let failure else {
-      updateHolding { $0.repairs.succeed(addresses) }
+      state.updateHolding { $0.repairs.succeed(some) }
       openGate(context, &outbox)
       announceAnew(context)
-      notifyOfChange(&outbox)
+      notifyOutdatedHook(&outbox)
       return
     }
     guard case .holding(let holding) = phase, holding.repairs.missing.isSuperset(of: servable),
       mayHaveSuccessor(context)
-    else { return updateHolding { $0.repairs.refuse(at: context.now) } }
-    addressPause.refuse(because: failure, at: context.now)
-    handover = nil
+    else { return state.updateHolding { $0.repairs.refuse(at: context.now) } }
+    addresses.pause.refuse(because: failure, at: context.now)
+    handovers.current = nil
     release(next: .fault(.addressFailure(failure)), &outbox)
   }
 
@@ -147,12 +161,19 @@ extension Group {
   mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
     if case .handOver = next {} else { outbox.effects.append(.closeGate(settings.virtualAddresses)) }
     let operation = remove(settings.virtualAddresses, &outbox)
-    enter(.releasing(operation: operation, next: next, retryAt: nil))
+    state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
-  mutating func remove(_ addresses: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
+  /// Closes the gate for addresses and has them removed; the number of the operation.
+  @discardableResult
+  mutating func withdraw(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
+    outbox.effects.append(.closeGate(some))
+    return remove(some, &outbox)
+  }
+
+  private mutating func remove(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
     let operation = nextOperation()
-    outbox.effects.append(.removeAddresses(group: id, operation: operation, addresses))
+    outbox.effects.append(.removeAddresses(group: id, operation: operation, some))
     return operation
   }
 
@@ -166,14 +187,14 @@ extension Group {
   ) {
     if let failure {
       guard case .handOver(let successor, _) = next else {
-        return enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
+        return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
       }
       // The old master goes on serving: what may be gone already is put back.
       failOffer(to: successor, because: failure, context, &outbox)
-      return enter(.acquiring(operation: acquire(&outbox)))
+      return state.enter(.acquiring(operation: acquire(&outbox)))
     }
     terms.letGo()
-    stopRouter(context, &outbox)
+    election.stop(settings, at: context.now, &outbox)
     switch next {
     case .handOver(let successor, let cause): handedOver(to: successor, cause, context, &outbox)
     case .backup(let reason, let hasYielded):
@@ -192,17 +213,53 @@ extension Group {
     outbox.effects.append(.closeGate(settings.virtualAddresses))
     let ineligibility = ineligibility(context)
     let name = context.names[successor]
-    past.isPreemptionHeld = cause == .operator && ineligibility == nil
-    past.master = successor
+    handovers.isPreemptionHeld = cause == .operator && ineligibility == nil
+    handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&outbox)
-    // Its own vote goes along, so that the successor need not ask for it.
-    if let ballot = ballot(context), !ballot.isSuspended { vote = Vote(node: successor) }
-    begin(Handover(.release, with: successor, cause: cause, context), context, &outbox)
+    if let ballot = ballot(context), !ballot.isSuspended { voting.pass(to: successor) }
+    handovers.begin(Handover(.release, with: successor, cause: cause, context), context, &alarms, &outbox)
     let next = ineligibility.flatMap { $0.isFault ? State.fault($0) : nil } ?? .backup(Backup(successor: name))
     become(next, because: .handedOverTo(node: name, cause: cause), context, &outbox)
   }
 
   /// How long until the kernel is asked again to remove addresses.
   static let removalRetry: Duration = .seconds(1)
+
+  // MARK: A kernel that does not answer
+  //
+  // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports to be master all
+  // the same: the peers must not wait with it.
+
+  /// Lets another node serve when the kernel has kept this one waiting for too long. What the kernel does late is taken back
+  /// at once, since the removal stands right behind it. Whether this node has let go.
+  mutating func considerSilentKernel(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    guard case .master(let mastership) = state else { return false }
+    // What the kernel did while this agent was away has not been read yet.
+    let isDraining = context.drainingUntil.map { context.now < $0 } ?? false
+    let since = isDraining ? context.now : mastership.waitsSince ?? context.now
+    state.updateMastership { $0.waitsSince = since }
+    guard !alarms.wait(for: .kernel, until: since + context.kernelPatience, context),
+      !mayAnswerBehindTheKernel(context),
+      mayHaveSuccessor(context)
+    else { return false }
+    let cause = "the kernel has not changed the addresses within \(context.kernelPatience.readable)"
+    outbox.journal(.addressesFailed(group: settings.name, cause))
+    addresses.pause.refuse(because: cause, at: context.now)
+    handovers.current = nil
+    terms.letGo()
+    let removal: UInt64 = withdraw(settings.virtualAddresses, &outbox)
+    election.stop(settings, at: context.now, &outbox)
+    let listening = State.initial(until: context.now + context.listeningTime, cleaning: removal)
+    become(listening, because: .ineligible(.addressFailure(cause)), context, &outbox)
+    return true
+  }
+
+  /// Whether this host may answer as long as the kernel has not removed the addresses: without a gate, once they were here.
+  private func mayAnswerBehindTheKernel(_ context: Context) -> Bool { !context.isGated && hooks.notified == .master }
+
+  /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.
+  private func mayHaveSuccessor(_ context: Context) -> Bool {
+    if case .vrrp = election { true } else { peers.bestSuccessor(context) != nil }
+  }
 }

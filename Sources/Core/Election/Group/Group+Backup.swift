@@ -5,6 +5,7 @@
 // the group and never grabs it. Docs/Explanation/OneMaster.md says why no two take over at once where nothing is lost.
 
 import Base
+import Settings
 
 extension Group {
   mutating func concludeBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {
@@ -13,33 +14,37 @@ extension Group {
       become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
       return true
     }
-    let master = incumbent(context)
+    let master = peers.incumbent(context)
     let isAble = ineligibility == nil || mayTakeBack(ineligibility, context)
-    if !isAble || master != nil && offerer(context) == nil { dropPermits(&outbox) }
-    if resolvePromotionHook(context, &outbox) { return true }
+    if !isAble || master != nil && peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
+    if reviewPromotionHook(context, &outbox) { return true }
     if ineligibility == nil {
       if acceptRelease(context, &outbox) { return true }
       // The voters are being asked.
-      if ballot(context) != nil, isClaiming, hasRelease(context) { return false }
+      if ballot(context) != nil, isClaiming,
+        peers.indices.contains(where: { peers.openRelease(of: $0, terms, context) != nil })
+      {
+        return false
+      }
       answerOffers(context, &outbox)
     } else {
       refuseOffers(context, &outbox)
     }
 
     if let master {
-      past.master = master
-      dropClaim(&outbox)
-      earlyClaim = nil
-      updateBackup { $0.masterlessSince = nil }
+      handovers.lastMaster = master
+      promotion.permits.stopAskingPeers(&outbox)
+      addresses.takeEarlyConflict()
+      state.updateBackup { $0.masterlessSince = nil }
       considerPreemption(of: master, ineligibility, context, &outbox)
       return false
     }
-    if handover?.phase == .request { handover = nil }
-    if ping?.isBlocked == true {
+    if handover?.phase == .request { handovers.current = nil }
+    if election.ping?.isBlocked == true {
       // There is a master. Once it is gone, the ranks take their turns from the beginning.
-      dropPermits(&outbox)
-      earlyClaim = nil
-      updateBackup { $0.masterlessSince = nil }
+      promotion.permits.drop(&outbox)
+      addresses.takeEarlyConflict()
+      state.updateBackup { $0.masterlessSince = nil }
       return false
     }
     if isAble, leaveToOwner(context, &outbox) { return true }
@@ -48,7 +53,7 @@ extension Group {
 
   /// Notes that there is no master. Never a change that leads to more.
   private mutating func noteMasterless(_ context: Context) -> Bool {
-    updateBackup { $0.masterlessSince = $0.masterlessSince ?? context.now }
+    state.updateBackup { $0.masterlessSince = $0.masterlessSince ?? context.now }
     return false
   }
 
@@ -60,42 +65,44 @@ extension Group {
     backup.masterlessSince = start
     state = .backup(backup)
     // While a successor has our release, the group is on its way.
-    guard handover?.phase != .release, ping?.holdsBack != true else { return false }
-    if let end = context.drainingUntil, wait(for: .draining, until: end, context) { return false }
+    guard handover?.phase != .release, election.ping?.holdsBack != true else { return false }
+    if let end = context.drainingUntil, alarms.wait(for: .draining, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.
-    let better = betterNodes(context)
+    let better = peers.contenders(above: ownRank(context), in: settings, context)
     // For as long as this node could not take over itself, it has not waited for anybody.
     backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
-    let waitingSince = max(start, candidacy?.since ?? start, backup.electableSince ?? context.now)
+    let waitingSince = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? context.now)
     var patienceEnds = waitingSince + patience(context) + delay * better.count
     if !isFirstLook, let former = backup.patienceEnds { patienceEnds = max(patienceEnds, former) }
     backup.patienceEnds = patienceEnds
-    let isOverdue = !wait(for: .patience, until: patienceEnds, context)
+    let isOverdue = !alarms.wait(for: .patience, until: patienceEnds, context)
     let contenders = isOverdue ? [] : contenders(among: better, backup.contest.contenders, isFirstLook: isFirstLook)
     backup.contest.update(contenders, at: context.now)
     state = .backup(backup)
     let able = candidacyEnds(context)
     let begin = max(start + handoverPatience(context), able, backup.contest.since)
-    if wait(for: .rankDelay, until: begin + delay * contenders.count, context) {
-      dropClaim(&outbox)
+    if alarms.wait(for: .rankDelay, until: begin + delay * contenders.count, context) {
+      promotion.permits.stopAskingPeers(&outbox)
       // One that has been heard again may not be a better one after all.
-      if lacksReport(context, from: { node, peer, _ in peer.record == nil && contenders.contains { $0.node == node } })
-      {
-        requestReports(context, &outbox)
+      if peers.lacksReport(
+        context,
+        from: { node, peer, _ in peer.record == nil && contenders.contains { $0.node == node } }
+      ) {
+        peers.request.send(context, &alarms, &outbox)
       }
       return false
     }
     let awaited = Set(contenders.map(\.node))
     if !isOverdue,
-      lacksReport(context, from: { node, peer, _ in !awaited.contains(node) && !peer.hasSpoken(since: able) })
+      peers.lacksReport(context, from: { node, peer, _ in !awaited.contains(node) && !peer.hasSpoken(since: able) })
     {
-      dropClaim(&outbox)
-      requestReports(context, &outbox)
+      promotion.permits.stopAskingPeers(&outbox)
+      peers.request.send(context, &alarms, &outbox)
       return false
     }
-    if !isOverdue, isClaimed(context) {
-      dropPermits(&outbox)
+    if !isOverdue, isOutbid(context) {
+      promotion.permits.drop(&outbox)
       return false
     }
     // One that needs votes waits when it asks for them.
@@ -103,7 +110,7 @@ extension Group {
     return promote(
       term: terms.next,
       because: takeoverReason(context),
-      after: [.claim(over: awaited), .hook],
+      after: [.preVote(of: awaited), .hook],
       context,
       &outbox
     )
@@ -119,14 +126,14 @@ extension Group {
   /// of that, and it of what they did when they had not; and after a link returned or a new configuration brought a node, not
   /// before a master that could not be heard until then had the time to be heard.
   private func candidacyEnds(_ context: Context) -> Instant {
-    let others = peers.indices.filter { $0 != context.here && settings.priorities[$0] != nil }
+    let others = peers.members(of: settings, context)
     let unheard = others.filter { !context.peers[$0].isAlive }
     var end = since
-    if let candidacy, unheard.count < others.count {
+    if let candidacy = promotion.candidacy, unheard.count < others.count {
       end = candidacy.rankedSince + max(context.roundTrip * 2, Timing.candidacy)
     }
     for peer in unheard {
-      for start in [coverage.linkReturnedAt, peers[peer].joinedAt] {
+      for start in [addresses.coverage.linkReturnedAt, peers[peer].joinedAt] {
         if let start { end = max(end, start + context.listeningTime) }
       }
     }
@@ -136,7 +143,7 @@ extension Group {
   /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the report
   /// of the one may arrive before that of the other.
   private func handoverPatience(_ context: Context) -> Duration {
-    guard let former = past.master else { return .zero }
+    guard let former = handovers.lastMaster else { return .zero }
     let patience = Timing.handoverPatience + context.roundTrip * 2
     let status = context.peers[former]
     // One that has left had handed over before, if it could.
@@ -150,42 +157,23 @@ extension Group {
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
     guard ineligibility == .maintenance, !context.isInSelfDoubt, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
-      past.master.map({ context.names[$0] == successor }) ?? true,
-      context.now - max(since, past.unaccepted?.at ?? since) < .seconds(2) + settings.hookPatience
+      handovers.lastMaster.map({ context.names[$0] == successor }) ?? true,
+      context.now - max(since, handovers.unaccepted?.at ?? since) < .seconds(2) + settings.hookPatience
     else { return false }
     return peers.indices.allSatisfy { node in
       !context.peers[node].isAlive || peers[node].record?.isEligible == false
     }
   }
 
-  /// The live node that holds the group or is just handing it over; nil when nobody does.
-  func incumbent(_ context: Context) -> Int? {
-    peers.indices.filter { node in
-      guard context.peers[node].isAlive, let record = peers[node].record else { return false }
-      return record.state == .master
-        || (record.handover == .release && record.handoverPeer != context.ids[context.here])
-    }.max { (peers[$0].record?.term ?? 0) < (peers[$1].record?.term ?? 0) }
-  }
-
-  /// The live nodes that would be better masters; one that has not spoken yet might be.
-  private func betterNodes(_ context: Context) -> [Contender] {
-    let own = ownRank(context)
-    return livePeers(context).compactMap { node in
-      guard let record = peers[node].record else { return Contender(node: node, rank: nil, state: nil) }
-      guard let rank = eligibleRank(of: node, context), rank > own else { return nil }
-      return Contender(node: node, rank: rank, state: record.state)
-    }
-  }
-
   /// The better nodes that are waited for. Whoever has come up since this node asked a hook is not: it has heard that somebody
   /// claims the group, and lets it finish.
   private func contenders(among better: [Contender], _ known: [Contender], isFirstLook: Bool) -> [Contender] {
-    guard permits.hook != nil, !isFirstLook else { return better }
+    guard promotion.permits.hook != nil, !isFirstLook else { return better }
     return better.filter { one in known.contains { $0.node == one.node && $0.rank != nil } }
   }
 
   private func takeoverReason(_ context: Context) -> Reason {
-    guard let former = past.master else { return .noMaster }
+    guard let former = handovers.lastMaster else { return .noMaster }
     let name = context.names[former]
     guard context.peers[former].isAlive else {
       return context.peers[former].death.map { Reason(death: $0, of: name) } ?? .noMaster
@@ -197,7 +185,7 @@ extension Group {
 
   /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is not able.
   func provenAt(_ context: Context) -> Instant? {
-    candidacy.map { max($0.since, since) + max(settings.preemptDelay, context.dampingTime) }
+    promotion.candidacy.map { max($0.since, since) + max(settings.preemptDelay, context.dampingTime) }
   }
 
   private mutating func considerPreemption(
@@ -207,23 +195,22 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     var isDue = false
-    if settings.preempt, !past.isPreemptionHeld, ineligibility == nil, isElectable(context),
-      betterNodes(context).isEmpty,
+    if settings.preempt, !handovers.isPreemptionHeld, ineligibility == nil, isElectable(context),
+      peers.contenders(above: ownRank(context), in: settings, context).isEmpty,
       context.peers[master].isTwoWay, let proven = provenAt(context), let record = peers[master].record,
       record.state == .master,
       Rank(record, address: context.addresses[master]) < ownRank(context)
     {
       // Who may not vote yet could not say yes to the offer before that has ended.
       let ready = max(proven, ballot(context)?.muteUntil ?? proven)
-      isDue = !wait(for: .damping, until: ready, context)
+      isDue = !alarms.wait(for: .damping, until: ready, context)
     }
     // The group may have moved since it was asked for: then the new master is asked.
     let asksOther = handover.map { $0.phase == .request && $0.peer != master } ?? false
     if isDue, handover == nil || asksOther {
-      begin(Handover(.request, with: master, cause: .preempted, context), context, &outbox)
+      handovers.begin(Handover(.request, with: master, cause: .preempted, context), context, &alarms, &outbox)
     } else if !isDue, handover?.phase == .request {
-      handover = nil
-      outbox.isDirty = true
+      handovers.end(&outbox)
     }
   }
 }

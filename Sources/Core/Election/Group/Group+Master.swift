@@ -5,12 +5,12 @@ import Base
 
 extension Group {
   mutating func concludeMaster(_ phase: Mastership.Phase, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    if followRouter(phase, context, &outbox) { return true }
+    if followRouter(context, &outbox) { return true }
     switch phase {
     case .acquiring:
       return considerYielding(context, &outbox) || considerSilentKernel(context, &outbox)
     case .releasing(_, let next, let retryAt):
-      if let retryAt, !wait(for: .removalRetry, until: retryAt, context) { release(next: next, &outbox) }
+      if let retryAt, !alarms.wait(for: .removalRetry, until: retryAt, context) { release(next: next, &outbox) }
       // Who hands over serves until the addresses are gone, unless another node has come to serve meanwhile.
       if case .handOver = next { return considerYielding(context, &outbox) }
       return considerSilentKernel(context, &outbox)
@@ -18,17 +18,17 @@ extension Group {
       let isFirst = holding.announcements.isFirst
       if holding.announcements.takeDue(at: context.now) {
         outbox.effects.append(.announce(group: id, servable, isFirst: isFirst))
-        enter(.holding(holding))
+        state.enter(.holding(holding))
       }
-      _ = wait(for: .announcement, until: holding.announcements.next, context)
-      if let retryAt = holding.repairs.retryAt, !wait(for: .repair, until: retryAt, context) {
-        updateHolding { $0.repairs.retryAt = nil }
+      alarms.wait(for: .announcement, until: holding.announcements.next, context)
+      if let retryAt = holding.repairs.retryAt, !alarms.wait(for: .repair, until: retryAt, context) {
+        state.updateHolding { $0.repairs.retryAt = nil }
         // A new configuration may not name them any more.
         let absent = servable.filter(holding.repairs.missing.contains)
         if !absent.isEmpty { add(absent, &outbox) }
         return true
       }
-      if router != nil { return considerGivingUp(context, &outbox) }
+      if case .vrrp = election { return considerGivingUp(context, &outbox) }
       return considerYielding(context, &outbox) || considerRivals(context, &outbox)
         || considerLettingGo(context, &outbox)
     }
@@ -37,21 +37,21 @@ extension Group {
   /// Begins a new burst of announcements.
   mutating func announceAnew(_ context: Context) {
     let wanted = settings.announcement
-    updateHolding { $0.announcements = Announcements(from: context.now, wanted) }
+    state.updateHolding { $0.announcements = Announcements(from: context.now, wanted) }
   }
 
   /// Lets go because the agent was late for longer than its lease: a backup may hold the group by now.
   mutating func stepDown(because reason: Reason, _ outbox: inout Outbox) {
     guard isMaster else { return }
-    handover = nil
+    handovers.current = nil
     release(next: .backup(reason, hasYielded: false), &outbox)
   }
 
   /// Lets go because the kernel refuses the lease, without which nothing can be answered for here.
   mutating func leaseRefused(_ cause: String, _ context: Context, _ outbox: inout Outbox) {
     guard needsLease else { return }
-    handover = nil
-    addressPause.refuse(because: cause, at: context.now)
+    handovers.current = nil
+    addresses.pause.refuse(because: cause, at: context.now)
     release(next: .fault(.addressFailure(cause)), &outbox)
   }
 
@@ -61,29 +61,29 @@ extension Group {
   private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
     if let ineligibility, ineligibility.isImmediate {
-      handover = nil
+      handovers.current = nil
       release(next: .fault(ineligibility), &outbox)
       return true
     }
     if handover != nil { return false }
-    for peer in peers { if let until = peer.refusedUntil { _ = wait(for: .successorPause, until: until, context) } }
+    for peer in peers { if let until = peer.refusedUntil { alarms.wait(for: .successorPause, until: until, context) } }
     if case .master(let mastership) = state, let former = mastership.keptThough, ineligibility?.isOfProbe != true {
-      updateMastership { $0.keptThough = nil }
+      state.updateMastership { $0.keptThough = nil }
       reason = .recovered(from: former)
       outbox.isDirty = true
     }
     switch ineligibility {
     case .leaving?, .notParticipating?, .probePending?, .probeFailing?:
       guard let ineligibility else { return false }
-      if let successor = bestSuccessor(context) {
+      if let successor = peers.bestSuccessor(context) {
         return offer(to: successor, cause: ineligibility.cause, context, &outbox)
       }
       if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
       release(next: .fault(ineligibility), &outbox)
       return true
-    case .heldElsewhere?:
-      handover = nil
-      release(next: .backup(.ineligible(.heldElsewhere(node: holder ?? "")), hasYielded: true), &outbox)
+    case .heldElsewhere(let node)?:
+      handovers.current = nil
+      release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)
       return true
     case .maintenance?:
       // Better served from here than not at all: without a successor the addresses stay.
@@ -100,8 +100,8 @@ extension Group {
   /// isolation of its own, and lets go; one that keeps the group already has heard that the others are sick.
   func mayStay(though ineligibility: Ineligibility, _ context: Context) -> Bool {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
-    let isKept = if case .master(let mastership) = state { mastership.keptThough != nil } else { false }
-    let others = livePeers(context)
+    let isKept: Bool = state.mastership?.keptThough != nil
+    let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)
       && others.allSatisfy { node in
         peers[node].record.map { !$0.isEligible || $0.state == .initial } ?? isKept
@@ -112,7 +112,7 @@ extension Group {
   private mutating func stay(though ineligibility: Ineligibility, _ outbox: inout Outbox) -> Bool {
     guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return false }
     if mastership.keptThough == nil { outbox.journal(.kept(group: settings.name, though: ineligibility)) }
-    updateMastership { $0.keptThough = ineligibility }
+    state.updateMastership { $0.keptThough = ineligibility }
     reason = .keptThough(ineligibility)
     outbox.isDirty = true
     return false
@@ -125,11 +125,13 @@ extension Group {
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here]:
-        guard canSucceed(node, context), let rank = eligibleRank(of: node, context), rank > own else { continue }
+        guard peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context), rank > own else {
+          continue
+        }
         return offer(to: node, cause: .preempted, context, &outbox)
       case .demand:
         guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
-          canSucceed(successor, context), !isLessAble(successor, context)
+          peers.canSucceed(successor, context), !isLessAble(successor, context)
         else { continue }
         return offer(to: successor, cause: .operator, context, &outbox)
       case .none, .request, .offer, .ready, .refuse, .release:
@@ -138,8 +140,8 @@ extension Group {
     }
     // Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
     let isLowered = own.priority < settings.priorities[context.here] ?? 0
-    guard own.lacking > 0 || isLowered, let successor = bestSuccessor(context),
-      let rank = eligibleRank(of: successor, context), rank > own
+    guard own.lacking > 0 || isLowered, let successor = peers.bestSuccessor(context),
+      let rank = peers.eligibleRank(of: successor, context), rank > own
     else { return false }
     if rank.lacking < own.lacking { return offer(to: successor, cause: .coverage, context, &outbox) }
     return isLowered && offer(to: successor, cause: .degraded, context, &outbox)

@@ -2,60 +2,61 @@
 
 import Base
 
-/// A handover that an operator asked for here and that has not been answered.
-package struct OperatorRequest: Hashable, Codable, Sendable {
-  /// The number that the answer names.
-  package let id: UInt64
-  /// The wanted master, by its position.
-  package internal(set) var target: Int
-  /// When the operator is told that it did not work.
-  package let deadline: Instant
-}
-
 extension Group {
   /// Begins a handover, or says why not. Without a target the best successor is taken; on a backup, this node.
-  mutating func operatorHandover(
-    id request: UInt64,
-    to target: Int?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    if router != nil { return giveUp(request, to: target, context, &outbox) }
+  mutating func operatorHandover(id request: UInt64, to target: Int?, _ context: Context, _ outbox: inout Outbox) {
     if let refusal = refusal(of: target, context) {
-      outbox.effects.append(.answer(request: request, .refused(refusal)))
-      return
+      return outbox.effects.append(.answer(request: request, .refused(refusal)))
     }
-    guard let target = target ?? (isMaster ? equalSuccessor(context) : context.here) else { return }
-    let deadline = context.now + Self.requestTime + settings.hookPatience
-    self.request = OperatorRequest(id: request, target: target, deadline: deadline)
-    peers[target].refusedUntil = nil
-    if isMaster {
-      _ = offer(to: target, cause: .operator, context, &outbox)
-    } else {
-      past.isPreemptionHeld = false
-      var demand = Handover(.demand, with: target, cause: .operator, context)
-      demand.deadline = deadline
-      begin(demand, context, &outbox)
+    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookPatience
+    switch election {
+    case .native:
+      guard let target = target ?? (isMaster ? equalSuccessor(context) : context.here) else { return }
+      handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline))
+      peers[target].refusedUntil = nil
+      if isMaster {
+        _ = offer(to: target, cause: .operator, context, &outbox)
+      } else {
+        handovers.isPreemptionHeld = false
+        var demand: Handover = Handover(.demand, with: target, cause: .operator, context)
+        demand.deadline = deadline
+        handovers.begin(demand, context, &alarms, &outbox)
+      }
+    case .vrrp(let vrrp):
+      let end: Instant = deadline + vrrp.router.settings.interval * 5
+      handovers.accept(OperatorRequest(id: request, target: context.here, deadline: end))
+      state.updateHolding { $0.isReleaseRequested = true }
     }
     evaluate(context, &outbox)
   }
 
   /// Why a handover cannot be begun; nil when it can.
   private func refusal(of target: Int?, _ context: Context) -> String? {
-    let name = settings.name
-    if request != nil { return "a handover of \(name) is already under way; ask again when it has ended" }
-    if let handover, handover.phase != .request {
-      return "a handover of \(name) is already under way; ask again when it has ended"
+    let name: String = settings.name
+    let busy: String = "a handover of \(name) is already under way; ask again when it has ended"
+    if handovers.request != nil { return busy }
+    if case .native = election, let handover, handover.phase != .request { return busy }
+    if isMaster, !isHolding { return "\(name) is changing hands just now; ask again" }
+    switch election {
+    case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
+    case .vrrp:
+      guard isHolding else { return "VRRP has no way to ask a master for \(name); hand it over there" }
+      return target == nil ? nil : "VRRP elects who takes \(name) over; leave out the node"
     }
-    if isMaster {
-      guard isHolding else { return "\(name) is changing hands just now; ask again" }
-      if target == context.here { return "\(context.names[context.here]) already is master of \(name)" }
-      guard let target = target ?? bestSuccessor(context) else {
-        return "no other node is ready to take \(name) over; `baton status \(name)` says why"
-      }
-      return inability(of: target, inPlaceOf: context.here, context)
+  }
+
+  private func refusalAsMaster(of target: Int?, _ context: Context) -> String? {
+    let name: String = settings.name
+    if target == context.here { return "\(context.names[context.here]) already is master of \(name)" }
+    guard let target = target ?? peers.bestSuccessor(context) else {
+      return "no other node is ready to take \(name) over; `baton status \(name)` says why"
     }
-    guard let master = incumbent(context) else {
+    return inability(of: target, inPlaceOf: context.here, context)
+  }
+
+  private func refusalAsBackup(of target: Int?, _ context: Context) -> String? {
+    let name: String = settings.name
+    guard let master = peers.incumbent(context) else {
       return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
     }
     let target = target ?? context.here
@@ -85,25 +86,26 @@ extension Group {
 
   /// Answers the operator when the wanted master is there, or time is up.
   mutating func resolveRequest(_ context: Context, _ outbox: inout Outbox) {
-    guard let request else { return }
-    if let router { return resolveRequest(request, router, context, &outbox) }
-    if request.target == context.here {
-      if isHolding { answer(.done(master: context.names[context.here]), &outbox) }
-    } else if context.peers[request.target].isAlive, peers[request.target].record?.state == .master, !isMaster {
-      answer(.done(master: context.names[request.target]), &outbox)
+    guard let request = handovers.request else { return }
+    switch election {
+    case .native:
+      let target: String = context.names[request.target]
+      let isDone: Bool =
+        request.target == context.here
+        ? isHolding : !isMaster && peers.report(of: request.target, context)?.state == .master
+      if isDone {
+        handovers.answer(.done(master: target), &outbox)
+      } else if !alarms.wait(for: .request, until: request.deadline, context) {
+        let time: String = (Handovers.requestTimeout + settings.hookPatience).readable
+        handovers.answer(.refused("\(target) did not take \(settings.name) over within \(time)"), &outbox)
+      }
+    case .vrrp(let vrrp):
+      if state.holding?.isReleaseRequested == true { return }
+      if !isMaster, let master = vrrp.router.master(at: context.now) {
+        handovers.answer(.done(master: context.members.name(ofRouter: master)), &outbox)
+      } else if isHolding || !alarms.wait(for: .request, until: request.deadline, context) {
+        handovers.answer(.refused("no other router took \(settings.name) over; it is served from here again"), &outbox)
+      }
     }
-    if self.request != nil, !wait(for: .request, until: request.deadline, context) {
-      let time = (Self.requestTime + settings.hookPatience).readable
-      answer(.refused("\(context.names[request.target]) did not take \(settings.name) over within \(time)"), &outbox)
-    }
-  }
-
-  /// How long an operator waits for a handover, apart from hooks that it waits for.
-  static let requestTime: Duration = .seconds(2)
-
-  mutating func answer(_ answer: HandoverAnswer, _ outbox: inout Outbox) {
-    guard let request else { return }
-    outbox.effects.append(.answer(request: request.id, answer))
-    self.request = nil
   }
 }

@@ -1,7 +1,6 @@
-// What a group reports to the other nodes, and what they report of the service here.
+// What a group reports: to the other nodes, to whoever asks for its status, and to its node's counters.
 
 import Base
-import Health
 
 extension Group {
   /// What this node reports to another one; nil for what it reports to everybody.
@@ -13,7 +12,7 @@ extension Group {
       state: publicState,
       term: terms.current,
       priority: UInt8(base),
-      effectivePriority: UInt8(base == 0 ? 0 : health.effectivePriority(base: base)),
+      effectivePriority: UInt8(base == 0 ? 0 : probes.health.effectivePriority(base: base)),
       isEligible: ineligibility == nil,
       isClaiming: isClaiming,
       hasYielded: hasYielded,
@@ -21,22 +20,18 @@ extension Group {
       handover: handover?.phase ?? .none,
       handoverPeer: handover.map { $0.isWithdrawn ? .none : context.ids[$0.peer] } ?? .none,
       cause: handover?.cause ?? .operator,
-      verdicts: health.packedVerdicts,
+      verdicts: probes.health.packedVerdicts,
       reason: (ineligibility.map { Reason.ineligible($0) } ?? reason).code
     )
-    record.lacking = UInt16(clamping: coverage.gaps.count)
+    record.lacking = UInt16(clamping: addresses.coverage.gaps.count)
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
-      record.grants = grants(to: node)
-      for other in peers.indices where other != node && context.peers[other].isAlive {
-        if peers[other].record?.state == .master { record.hearsMaster = true }
-      }
-      if let probeList {
-        record.findings = Findings(verdicts: health.packedFindings(of: context.names[node]), list: probeList)
-      }
+      record.grants = voting.grants(to: node)
+      record.hearsMaster = peers.hasMaster(besides: node, context)
+      record.findings = probes.findings(of: node, context)
     }
     return record
   }
@@ -46,20 +41,88 @@ extension Group {
     if case .backup(let backup) = state { backup.hasYielded } else { false }
   }
 
-  /// Takes what the others find of the service here. That of a node which is not in contact counts for nothing: it may
-  /// have changed, and where heartbeats do not get through, neither do probes.
-  mutating func hearFindings(_ context: Context, _ outbox: inout Outbox) {
-    guard let probeList else { return }
-    for (node, peer) in peers.enumerated() where node != context.here && settings.priorities[node] != nil {
-      let findings = context.peers[node].isTwoWay ? peer.record?.findings : nil
-      let verdicts = findings?.list == probeList ? findings?.verdicts ?? 0 : 0
-      let (news, changesBelief) = health.hear(verdicts, from: context.names[node])
-      if changesBelief { outbox.isDirty = true }
-      for item in news {
-        outbox.journal(
-          .probeSeen(group: settings.name, probe: item.probe, by: context.names[node], verdict: item.verdict)
-        )
+  /// What is said of a group that this node has no more: it takes no part.
+  consuming func lastRecord(_ context: Context) -> GroupRecord {
+    settings.priorities[context.here] = nil
+    (state, handovers.current, promotion.permits) = (.fault(.notParticipating), nil, Permits())
+    return record(context)
+  }
+
+  // MARK: Status
+
+  func status(_ context: Context) -> GroupStatus {
+    let base = settings.priorities[context.here] ?? 0
+    let router: IPAddress? = isMaster ? nil : election.router(at: context.now)
+    let master: Int? =
+      switch election {
+      case _ where isMaster: context.here
+      case .native: peers.newest(of: peers.masters(context))
+      case .vrrp: router.flatMap(context.addresses.firstIndex)
       }
+    var unheard: [Int] = []
+    if case .native(let native) = election { unheard = native.unheardMasters(settings, peers, context) }
+    return GroupStatus(
+      settings: settings,
+      state: publicState,
+      isHolding: isHolding,
+      isMoving: isMoving,
+      master: master,
+      router: master == nil ? router : nil,
+      term: terms.current,
+      effectivePriority: base == 0 ? 0 : probes.health.effectivePriority(base: base),
+      reason: reason,
+      since: since,
+      gaps: addresses.coverage.shortage(settings, context) == nil ? addresses.coverage.reasons(settings) : [],
+      hindrance: publicState == .backup ? ineligibility(context) : nil,
+      claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
+      unheardMasters: unheard,
+      health: health,
+      votes: ballot(context).map { VoteStatus(voting, peers, $0, context) },
+      records: peers.indices.map { node in
+        if node == context.here { return record(context) }
+        return peers.report(of: node, context)
+      }
+    )
+  }
+
+  /// Whether the group is on its way to another node or from there.
+  var isMoving: Bool {
+    switch phase {
+    case .acquiring, .releasing: true
+    case .holding(let holding): handover != nil || promotion.isPaced || holding.releaseHook != nil
+    case nil: handover?.phase == .release
     }
+  }
+
+  // MARK: Counters
+
+  /// What is counted of this group.
+  var traits: Census.Traits {
+    var traits: Census.Traits = needsLease ? .needsLease : []
+    if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
+    if isCleaning { traits.insert(.isCleaning) }
+    if publicState == .initial { traits.insert(.isListening) }
+    if isMoving { traits.insert(.isMoving) }
+    if isMaster || isCleaning || handover?.phase == .release { traits.insert(.isOwed) }
+    return traits
+  }
+
+  private var traitsOfQuorum: Census.Traits {
+    var traits: Census.Traits = nextElectorate == nil ? [] : .isUnsettled
+    if needsLease { traits.formUnion(needsMajority ? [.needsMandate, .needsGrants] : .needsMandate) }
+    return traits
+  }
+
+  /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
+  var nextElectorate: Electorate? { voting.nextElectorate(peers, isDefault: settings.isSafetyDefault) }
+
+  /// Who lets this node, at that position, have the group.
+  func support(of here: Int) -> Support { voting.support(of: here, peers) }
+
+  /// What is counted of the group's votes on the node at that position.
+  func entry(on here: Int) -> Tally.Entry {
+    guard settings.safety == .quorum else { return Tally.Entry() }
+    let support: Support? = needsLease && needsMajority ? support(of: here) : nil
+    return Tally.Entry(support: support, withheld: voting.withheld(from: peers))
   }
 }

@@ -7,19 +7,14 @@
 import Base
 
 extension Group {
-  /// The other live nodes that say that they are master.
-  func rivals(_ context: Context) -> [Int] {
-    peers.indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
-  }
-
   /// One of two masters yields, also where the kernel still keeps it waiting. Whether this one does.
   mutating func considerYielding(_ context: Context, _ outbox: inout Outbox) -> Bool {
     // Virtual routers settle that among themselves.
-    guard router == nil else { return false }
-    for rival in rivals(context) {
+    guard case .native = election else { return false }
+    for rival in peers.masters(context) {
       noteRival(rival, context, &outbox)
       if let reason = reasonToYield(to: rival, context) {
-        handover = nil
+        handovers.current = nil
         release(next: .backup(reason, hasYielded: true), &outbox)
         return true
       }
@@ -35,14 +30,11 @@ extension Group {
     if terms.ofMasters >= terms.current { raiseTerm(above: terms.ofMasters, context, &outbox) }
     // Somebody remembers a term that this node does not, such as one from before its memory was lost. But a term from another master that
     // lives, and is cut off from this one alone, is left to that one: the two would outbid each other, and take turns with the neighbours.
-    var highest: UInt64 = 0
-    for node in peers.indices where context.peers[node].isAlive {
-      guard let record = peers[node].record, record.state != .master, !record.hearsMaster else { continue }
-      highest = max(highest, record.term)
-    }
+    let highest: UInt64 = peers.highestOrphanedTerm(context)
     if highest > terms.current { raiseTerm(above: highest, context, &outbox) }
-    if case .master(let mastership) = state, mastership.hasRival, !isContested, rivals(context).isEmpty {
-      updateMastership { $0.hasRival = false }
+    if case .master(let mastership) = state, mastership.hasRival, !addresses.isContested, peers.masters(context).isEmpty
+    {
+      state.updateMastership { $0.hasRival = false }
       announceAnew(context)
       return true
     }
@@ -52,7 +44,7 @@ extension Group {
 
   private mutating func noteRival(_ rival: Int, _ context: Context, _ outbox: inout Outbox) {
     guard case .master(let mastership) = state, !mastership.hasRival else { return }
-    updateMastership { $0.hasRival = true }
+    state.updateMastership { $0.hasRival = true }
     // It may be waiting for what this node says now.
     if settings.keepsMaster { outbox.isDirty = true }
     outbox.journal(.rivalSeen(group: settings.name, node: context.names[rival]))
@@ -64,7 +56,7 @@ extension Group {
     // for after a partition each side's first ones were written before it heard the other.
     if let deafSince = context.peers[rival].deafSince {
       let end = deafSince + context.timing.detectionTime()
-      return wait(for: .deafRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
+      return alarms.wait(for: .deafRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
     }
     let name = context.names[rival]
     if isPreferred(rival, context) { return isJudged(by: rival, context) ? nil : .yielded(node: name) }

@@ -54,60 +54,10 @@ package struct Mastership: Hashable, Codable, Sendable {
   package struct Holding: Hashable, Codable, Sendable {
     var announcements: Announcements
     var repairs = Repairs()
-    /// Other hosts that have an address of the group, and when they last said so.
-    var claims: [AddressClaim: Instant] = [:]
+    var conflicts: ConflictLog = ConflictLog()
     /// With VRRP: whether an operator has asked to give the group up, and the hook that a planned release waits for.
     var isReleaseRequested: Bool = false
     var releaseHook: AwaitedHook?
-  }
-
-  /// Addresses that are missing while the group is held.
-  struct Repairs: Hashable, Codable, Sendable {
-    var missing: Set<VirtualAddress> = []
-    /// The additions that are under way.
-    var underWay: [UInt64: [VirtualAddress]] = [:]
-    /// When they are tried again after a refusal, or in a fight.
-    var retryAt: Instant?
-    /// How often in a row the kernel has refused.
-    private var refusals = 0
-    /// The addresses that were put back, and how that went.
-    private var fights: [VirtualAddress: Fight] = [:]
-
-    /// Somebody removes an address as often as it is put back.
-    private struct Fight: Hashable, Codable {
-      var repairedAt: Instant
-      /// How often in a row it was removed soon after it had been put back.
-      var undone = 0
-    }
-
-    /// Takes note that the kernel has refused to put addresses back, while no other node could serve them.
-    mutating func refuse(at now: Instant) {
-      retryAt = now + CoolDown.shortest.doubled(refusals, atMost: CoolDown.first)
-      refusals += 1
-    }
-
-    /// Takes note that addresses are back.
-    mutating func succeed(_ addresses: [VirtualAddress]) {
-      missing.subtract(addresses)
-      refusals = 0
-    }
-
-    /// Takes note that an address is gone; how long to wait before it is put back. The first time that is done at once. Who
-    /// then removes it again does that each time, and to be quicker than him would only keep both busy.
-    mutating func pause(after loss: VirtualAddress, at now: Instant) -> Duration {
-      guard let former = fights[loss], now - former.repairedAt < Self.peace else {
-        fights[loss] = Fight(repairedAt: now)
-        return .zero
-      }
-      let pause = Self.firstPause.doubled(former.undone, atMost: Self.longestPause)
-      fights[loss] = Fight(repairedAt: now + pause, undone: former.undone + 1)
-      return pause
-    }
-
-    private static let firstPause: Duration = .milliseconds(20)
-    private static let longestPause: Duration = .seconds(2)
-    /// How long an address must have stayed for its next loss to be the first one.
-    private static let peace: Duration = .seconds(5)
   }
 
   /// What follows when the addresses are gone.
@@ -119,29 +69,44 @@ package struct Mastership: Hashable, Codable, Sendable {
 }
 
 extension Group {
-  /// Changes what belongs to a backup.
+  /// Where the group stands on this node, with what belongs to being there.
+  package enum State: Hashable, Codable, Sendable {
+    /// Listening until this time, and until the operation that removes addresses of an earlier incarnation is done.
+    case initial(until: Instant, cleaning: UInt64?)
+    /// Ready to take over.
+    case backup(Backup)
+    /// Holding the addresses, or on the way to or from that.
+    case master(Mastership)
+    /// Something forbids to hold them.
+    case fault(Ineligibility)
+  }
+}
+
+extension Group.State {
+  var mastership: Mastership? { if case .master(let mastership) = self { mastership } else { nil } }
+  var holding: Mastership.Holding? { if case .holding(let holding)? = mastership?.phase { holding } else { nil } }
+
   mutating func updateBackup(_ change: (inout Backup) -> Void) {
-    guard case .backup(var backup) = state else { return }
+    guard case .backup(var backup) = self else { return }
     change(&backup)
-    state = .backup(backup)
+    self = .backup(backup)
   }
 
-  /// Goes to another phase of being master.
-  mutating func enter(_ phase: Mastership.Phase) {
-    updateMastership { ($0.phase, $0.waitsSince) = (phase, nil) }
-  }
-
-  /// Changes what belongs to a master.
   mutating func updateMastership(_ change: (inout Mastership) -> Void) {
-    guard case .master(var mastership) = state else { return }
+    guard case .master(var mastership) = self else { return }
     change(&mastership)
-    state = .master(mastership)
+    self = .master(mastership)
   }
 
-  /// Changes what belongs to holding the addresses.
   mutating func updateHolding(_ change: (inout Mastership.Holding) -> Void) {
-    guard case .holding(var holding) = phase else { return }
+    guard var holding else { return }
     change(&holding)
     enter(.holding(holding))
   }
+
+  /// Goes to another phase of being master.
+  mutating func enter(_ phase: Mastership.Phase) { updateMastership { ($0.phase, $0.waitsSince) = (phase, nil) } }
+
+  /// Goes on holding a group under VRRP.
+  mutating func forgetPlannedRelease() { updateHolding { ($0.isReleaseRequested, $0.releaseHook) = (false, nil) } }
 }

@@ -1,7 +1,7 @@
 // What makes a node ineligible: it may not hold a group, for a reason that people can read.
 
-import Base
 import Health
+import Base
 
 /// What forbids a node to hold a group.
 package enum Ineligibility: Hashable, Codable, Sendable {

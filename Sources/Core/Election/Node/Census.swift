@@ -66,22 +66,3 @@ extension Node {
     groups.indices.allSatisfy { census.tally[$0] == groups[$0].entry(on: settings.here) }
   }
 }
-
-extension Group {
-  /// What is counted of this group.
-  var traits: Census.Traits {
-    var traits: Census.Traits = needsLease ? .needsLease : []
-    if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
-    if isCleaning { traits.insert(.isCleaning) }
-    if publicState == .initial { traits.insert(.isListening) }
-    if isMoving { traits.insert(.isMoving) }
-    if isMaster || isCleaning || handover?.phase == .release { traits.insert(.isOwed) }
-    return traits
-  }
-
-  private var traitsOfQuorum: Census.Traits {
-    var traits: Census.Traits = nextElectorate == nil ? [] : .isUnsettled
-    if needsLease { traits.formUnion(needsMajority ? [.needsMandate, .needsGrants] : .needsMandate) }
-    return traits
-  }
-}

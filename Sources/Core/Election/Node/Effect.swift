@@ -1,14 +1,15 @@
 // Everything that a node wants done. The daemon carries these out in order, and so does the simulator (see `Execution`); those
 // that can fail report back as inputs.
 
-import Base
 import Etcd
+import Base
 import Health
+import Settings
 import VRRP
 
 /// One thing to do.
 package enum Effect: Hashable, Sendable {
-  /// Send this to a peer (its position in `Settings.nodes`) over the path that it names.
+  /// Send this to a peer (its position in `ClusterSettings.nodes`) over the path that it names.
   case send(Heartbeat, to: Int)
   /// Advertise by VRRP that this host is master of a group, or stops.
   case advertise(group: WireID, Advertisement)

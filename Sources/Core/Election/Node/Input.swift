@@ -1,8 +1,9 @@
 // Everything that can happen to a node. The daemon turns what happens on the host into these; nothing else reaches the state machines.
 
-import Base
 import Etcd
+import Base
 import Health
+import Settings
 import VRRP
 
 /// One thing that happened.
@@ -51,12 +52,12 @@ package enum Input: Hashable, Codable, Sendable {
   case maintenance(on: Bool, until: Instant?)
   /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that
   /// of thousands of groups takes longer than a lease can wait.
-  case reconfigure(Settings, fingerprint: UInt64)
+  case reconfigure(ClusterSettings, fingerprint: UInt64)
   /// The agent is asked to stop: hand everything over, then say so.
   case leave
 
   /// The same for a caller that has the time.
-  package static func reconfigure(_ settings: Settings) -> Input {
+  package static func reconfigure(_ settings: ClusterSettings) -> Input {
     .reconfigure(settings, fingerprint: settings.fingerprint)
   }
 }

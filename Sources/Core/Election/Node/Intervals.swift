@@ -2,6 +2,7 @@
 // be heard of. Whoever waits for another's lease to run out waits for the longest that it may have.
 
 import Base
+import Settings
 
 /// What a node knows of intervals beside its own.
 struct Intervals: Hashable, Codable, Sendable {
@@ -24,7 +25,7 @@ struct Intervals: Hashable, Codable, Sendable {
 
   /// Reckons with a longer interval that an earlier incarnation knew of.
   mutating func start(_ own: Duration, at now: Instant) {
-    guard let kept, kept > own, Settings.intervalRange.contains(kept) else { return }
+    guard let kept, kept > own, ClusterSettings.intervalRange.contains(kept) else { return }
     former = Former(interval: kept, until: now + Timing(interval: kept).detectionTime())
   }
 }
@@ -50,8 +51,8 @@ struct IntervalChange: Hashable, Codable, Sendable {
 extension Node {
   /// The longest interval by which this node, or one whose lease may still run, is known to live.
   func longestInterval(at now: Instant) -> Duration {
-    var longest = intervals.change?.longest ?? settings.interval
-    if let former = intervals.former, now < former.until { longest = max(longest, former.interval) }
+    var longest = schedule.intervals.change?.longest ?? settings.interval
+    if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
     for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
     return longest
   }
@@ -59,8 +60,8 @@ extension Node {
   /// Keeps that interval for the next incarnation when it has changed: a peer may die unheard while this agent is away.
   mutating func keepInterval(_ turn: inout Turn) {
     let longest = longestInterval(at: turn.now)
-    guard longest != intervals.kept else { return }
-    intervals.kept = longest
+    guard longest != schedule.intervals.kept else { return }
+    schedule.intervals.kept = longest
     turn.outbox.effects.append(.keepInterval(longest))
   }
 }

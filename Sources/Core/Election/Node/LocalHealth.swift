@@ -3,6 +3,7 @@
 // Docs/Explanation/Detection.md, "A late agent".
 
 import Base
+import Settings
 
 /// How this agent has been doing.
 package struct LocalHealth: Hashable, Codable, Sendable {
@@ -34,7 +35,7 @@ extension Node {
     if lateness > Timing.draining, health.drainingUntil.map({ turn.now > $0 + timing.interval }) ?? true {
       health.drainingUntil = turn.now + Timing.draining
     }
-    guard lateness > min(timing.interval, Context.phaseDeadline / 2) || isOver else { return }
+    guard lateness > min(timing.interval, Timing.phaseDeadline / 2) || isOver else { return }
     if health.isNoted {
       // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But the
       // lease may have run out only now.

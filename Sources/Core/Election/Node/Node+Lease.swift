@@ -2,6 +2,7 @@
 // loss makes the node let go of everything.
 
 import Base
+import Settings
 
 extension Node {
   /// Begins or ends the lease as groups have come or gone.

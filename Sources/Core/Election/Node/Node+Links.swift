@@ -1,19 +1,20 @@
-// The carriers of interfaces. Some lose theirs for a moment, as when a switch port learns or a cable is moved, and an operator
-// may have that pass without a change of masters.
+// Passes changes of the host's links on to the groups that they concern.
 
 import Base
 
 extension Node {
+  /// How long a host may be without addresses while somebody sets them anew.
+  package static let renumberingTime: Duration = .milliseconds(50)
+
   /// Takes a change of a carrier.
   mutating func setLink(_ interface: String, isUp: Bool, _ turn: inout Turn) {
-    let isFading = fadingLinks[interface] != nil
-    guard isUp == (isFading || hindrances.downLinks.contains(interface)) else { return }
+    guard isUp != links.hasCarrier(interface) else { return }
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
-    let concerned = groups(on: interface)
-    let end = grace(of: interface, until: turn.now + settings.carrierDelay, at: turn.now)
-    fadingLinks[interface] = isUp || concerned.isEmpty || end <= turn.now ? nil : end
-    if fadingLinks[interface] == nil {
-      change(interface, of: concerned, isUp: isUp, &turn)
+    let concerned: [Int] = groups(on: interface)
+    let delay: Duration = concerned.isEmpty ? .zero : settings.carrierDelay
+    if links.setCarrier(of: interface, isUp: isUp, delay: delay, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
+    {
+      update(concerned, &turn) { $0.setLink(interface, isUp: isUp, at: $1.now, &$2) }
     } else {
       update(concerned, &turn)
     }
@@ -21,47 +22,27 @@ extension Node {
 
   /// Takes whether this node's own addresses answer.
   mutating func setReach(_ isThere: Bool, through interfaces: Set<String>, _ turn: inout Turn) {
-    let patience = sessions.contains(where: \.isAlive) ? max(settings.interval, Self.renumberingTime) : nil
-    reach.set(isThere, through: interfaces, at: turn.now, grace: patience)
-    for (interface, end) in fadingLinks { fadingLinks[interface] = grace(of: interface, until: end, at: turn.now) }
+    let grace: Duration? = sessions.contains(where: \.isAlive) ? max(settings.interval, Self.renumberingTime) : nil
+    links.setReach(isThere, through: interfaces, grace: grace, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
     updateAll(&turn)
   }
 
   /// Takes for which groups this host cannot speak VRRP.
   mutating func setRouterFaults(_ faults: [WireID: String], _ turn: inout Turn) {
-    hindrances.routerFaults = faults
-    let changed: [Int] = groups.indices.filter { groups[$0].routerFault != faults[groups[$0].id] }
+    links.faults.routerFaults = faults
+    let changed: [Int] = groups.indices.filter { groups[$0].election.fault != faults[groups[$0].id] }
     update(changed, &turn) { group, context, _ in group.setRouterFault(faults[group.id], at: context.now) }
   }
 
-  /// How long a host may be without addresses while somebody sets them anew.
-  package static let renumberingTime: Duration = .milliseconds(50)
-
   /// Takes for lost what has not come back in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
-    if reach.settle(at: turn.now) { updateAll(&turn) }
-    guard !fadingLinks.isEmpty else { return }
-    let lost = fadingLinks.filter { $0.value <= turn.now }.keys.sorted()
-    for interface in lost {
-      fadingLinks[interface] = nil
-      change(interface, of: groups(on: interface), isUp: false, &turn)
+    if links.settleReach(at: turn.now) { updateAll(&turn) }
+    while let interface = links.takeLostLink(at: turn.now) {
+      update(groups(on: interface), &turn) { $0.setLink(interface, isUp: false, at: $1.now, &$2) }
     }
-  }
-
-  /// Until when an interface may be without a carrier. The others do not hear a node that has lost its last way to them: what it
-  /// holds they take when its lease has run out.
-  private func grace(of interface: String, until end: Instant, at now: Instant) -> Instant {
-    guard reach.since == nil, reach.interfaces.contains(interface) else { return end }
-    return min(end, lease.isRunning ? lease.ends ?? now : now)
   }
 
   private func groups(on interface: String) -> [Int] {
     groups.indices.filter { settings.groups[$0].watchedInterfaces.contains(interface) }
-  }
-
-  private mutating func change(_ interface: String, of concerned: [Int], isUp: Bool, _ turn: inout Turn) {
-    let now = turn.now
-    if isUp { hindrances.downLinks.remove(interface) } else { hindrances.downLinks.insert(interface) }
-    update(concerned, &turn) { group, _, outbox in group.setLink(interface, isUp: isUp, at: now, &outbox) }
   }
 }

@@ -1,6 +1,7 @@
 // What people ask of a node: handovers, maintenance, and to stop. A new configuration has a file of its own.
 
 import Base
+import Settings
 
 extension Node {
   /// Hands a group over because an operator asks for it.
@@ -43,10 +44,7 @@ extension Node {
     departure = .done
     // What would not go in time is asked to go once more, before anybody is told that this node is gone.
     for index in groups.indices where groups[index].isMaster {
-      let operation = groups[index].nextOperation()
-      let addresses = groups[index].settings.virtualAddresses
-      turn.outbox.effects.append(.closeGate(addresses))
-      turn.outbox.effects.append(.removeAddresses(group: groups[index].id, operation: operation, addresses))
+      groups[index].withdraw(groups[index].settings.virtualAddresses, &turn.outbox)
     }
     // Sent three times: nobody repeats it later.
     for _ in 0..<3 {

@@ -101,8 +101,9 @@ extension Node {
     var changed: [Int] = []
     for var record in heartbeat.groups {
       guard let group = agreement.index(of: record, from: session.id, in: directory.groups) else { continue }
-      if !groups[group].terms.isInReach(record.term) {
-        groups[group].refuseTerm(of: &record, from: session.node, named: name(of: session), &turn.outbox)
+      let term: UInt64 = record.term
+      if !groups[group].terms.isInReach(term), groups[group].peers[session.node].refuseTerm(of: &record) {
+        turn.outbox.journal(.termRefused(group: settings.groups[group].name, node: name(of: session), term: term))
       }
       if let end = record.hookEndedAt {
         let local: Instant = said - (Instant(nanoseconds: heartbeat.sentAt) - end)

@@ -1,6 +1,7 @@
 // What a node says: a heartbeat at every interval, changes at once, and both again soon, since any one datagram may get lost.
 
 import Base
+import Settings
 
 extension Node {
   /// How many heartbeats come early after a change was sent.
@@ -22,7 +23,7 @@ extension Node {
   mutating func sendHeartbeat(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     schedule.isMute = false
     if !turn.changed.isEmpty { schedule.repeats = max(schedule.repeats, Self.repeatsOfChange) }
-    if let change = intervals.change, turn.now >= change.until { intervals.change = nil }
+    if let change = schedule.intervals.change, turn.now >= change.until { schedule.intervals.change = nil }
     let rhythm = rhythm
     let spoken = sessions.indices.filter { !isLeftAlone(sessions[$0], at: turn.now) }
     var interval = rhythm
@@ -53,8 +54,8 @@ extension Node {
     guard !turn.changed.isEmpty, !schedule.isMute, schedule.next != nil else { return }
     repeatSoon(at: turn.now)
     let subjects = Set(turn.changed).sorted()
-    let flags: Heartbeat.Flags = subjects.contains { groups[$0].inquiry.isDue } ? .asks : []
-    for index in subjects { groups[index].inquiry.isDue = false }
+    let flags: Heartbeat.Flags = subjects.contains { groups[$0].peers.request.isDue } ? .asks : []
+    for index in subjects { groups[index].peers.request.isDue = false }
     for index in sessions.indices {
       let records = records(on: subjects, to: index, at: turn.now)
       for path in sessions[index].paths.indices { send(records, to: index, path: path, flags: flags, &turn) }
@@ -134,14 +135,14 @@ extension Node {
     if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
     if census.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
-    heartbeat.arbiter = arbiterStore?.identity
+    heartbeat.arbiter = polling.arbiter.store?.identity
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
   /// The bytes that naming the arbiter takes from each heartbeat.
-  private var arbiterSize: Int { arbiterStore == nil ? 0 : Heartbeat.arbiterSize }
+  private var arbiterSize: Int { polling.arbiter.store == nil ? 0 : Heartbeat.arbiterSize }
 
   /// What every heartbeat of this node says.
   var blankHeartbeat: Heartbeat {
@@ -159,7 +160,7 @@ extension Node {
       challenge: 0,
       response: 0,
       loss: 0,
-      interval: UInt32(clamping: (intervals.change?.longest ?? settings.interval).nanoseconds / 1000),
+      interval: UInt32(clamping: (schedule.intervals.change?.longest ?? settings.interval).nanoseconds / 1000),
       flags: [],
       version: .current,
       fingerprint: directory.fingerprint,

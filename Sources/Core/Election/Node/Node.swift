@@ -8,66 +8,39 @@
 // due, so that an agent that was away reads its mail before it judges those who wrote it.
 
 import Base
-import Etcd
+import Settings
 
 /// The pure whole of an agent.
 package struct Node: Hashable, Codable, Sendable {
-  /// What the operator decided.
-  package internal(set) var settings: Settings
-  /// What the configuration says. Until all nodes' configurations agree, the groups in force may have other addresses.
-  var file: Settings
-  /// What is known of the other nodes' groups.
-  package internal(set) var agreement = Agreement()
-  /// What follows from the settings and is asked for all the time.
+  /// The settings in force. Until all nodes' configurations agree, groups may have other addresses than in the file.
+  package internal(set) var settings: ClusterSettings
   package private(set) var directory: Directory
+  package internal(set) var agreement: Agreement
   /// A random number that tells this incarnation of the agent from all others.
   package let bootID: UInt64
-  /// The sessions with the peers, in the order of `Settings.peers`.
+  /// The sessions with the peers, in the order of `ClusterSettings.peers`.
   package internal(set) var sessions: [PeerSession]
   /// The groups, in the order of the configuration.
   package internal(set) var groups: [Group]
-  /// What holds for all groups together.
   var census: Census
-  /// Groups that a reload removed.
-  var removed: RemovedGroups
-  /// The numbers of the last heartbeats to each node that was ever configured. One that a reload removes and another brings
-  /// back would take the same numbers for replays.
-  var lastNumbers: [WireID: UInt64] = [:]
-  /// Whether the node is in maintenance.
+  var removed: Removed
   package internal(set) var maintenance: Maintenance
-  /// Whether the agent has been in time.
-  package internal(set) var health = LocalHealth()
-  /// This node's right to answer for what it holds.
-  package internal(set) var lease = Lease()
-  /// The intervals that this node and the others live by.
-  var intervals: Intervals
-  /// Whether its own addresses are there.
-  var reach: Reach
-  /// Interfaces that have just lost their carrier, and until when that is taken for a moment's.
-  var fadingLinks: [String: Instant] = [:]
-  /// What keeps this host from serving addresses, also ones that no group has yet.
-  var hindrances = Hindrances()
-  /// When the next heartbeats are due.
-  var schedule = HeartbeatSchedule()
-  /// Its dealings with the voters, and with an arbiter outside of the cluster.
-  var polling = Polling()
-  var arbiterLease: ArbiterLease?
-  var claims: [Claim] = []
-  var arbiterStore: ArbiterStore?
-  /// What the journal was told last.
-  var notedDispute: ArbiterDispute?
-  /// What the groups' pings of their VIPs share.
-  var pings: PingBudget = PingBudget()
-  /// Whether the agent is to end.
-  var departure = Departure.none
+  package internal(set) var health: LocalHealth = LocalHealth()
+  package internal(set) var lease: Lease = Lease()
+  var links: HostLinks
+  var schedule: HeartbeatSchedule
+  var polling: Polling
+  var budgets: Budgets = Budgets()
+  var departure: Departure = .none
   /// Heartbeats that were authentic and yet not for us, or not fresh.
-  package internal(set) var rejected = Rejections()
+  package internal(set) var rejected: Rejections = Rejections()
 
   /// A node that has not started yet.
   ///
   /// - Parameter bootID: A random number other than 0, never used before.
-  package init(settings: Settings, bootID: UInt64, memory: Memory = Memory(), at now: Instant) {
-    (self.settings, file) = (settings, settings)
+  package init(settings: ClusterSettings, bootID: UInt64, memory: Memory = Memory(), at now: Instant) {
+    self.settings = settings
+    agreement = Agreement(file: settings)
     self.bootID = bootID
     directory = Directory(settings, fingerprint: settings.fingerprint)
     sessions = settings.peers.map { PeerSession(with: $0, settings) }
@@ -82,17 +55,17 @@ package struct Node: Hashable, Codable, Sendable {
     }
     census = Census(&groups, on: settings.here)
     self.groups = groups
-    removed = RemovedGroups(terms: memory.terms)
+    removed = Removed(terms: memory.terms)
     maintenance = memory.maintenance
-    polling.voters = memory.voters
-    intervals = Intervals(kept: memory.interval)
-    reach = Reach(at: now)
+    polling = Polling(voters: memory.voters)
+    schedule = HeartbeatSchedule(keptInterval: memory.interval)
+    links = HostLinks(at: now)
   }
 
   /// Has these groups of the configuration in force from now on; sessions and groups are adapted by the caller.
   mutating func adopt(_ groups: [GroupSettings], under fingerprint: UInt64, _ turn: inout Turn) {
     let lifetime: AddressLifetime = addressLifetime
-    settings = file
+    settings = agreement.file
     settings.groups = groups
     directory = Directory(settings, fingerprint: fingerprint)
     refreshAddresses(given: lifetime, &turn)
@@ -103,7 +76,7 @@ package struct Node: Hashable, Codable, Sendable {
   /// Whether it has let go: its last effects end it, and it concludes nothing more.
   package var hasLeft: Bool { departure == .done }
   /// The time spans of the interval that this node lives by.
-  package var timing: Timing { Timing(interval: intervals.change?.shortest ?? settings.interval) }
+  package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.interval) }
   /// Whether any group is on its way to another node or from there.
   package var isMoving: Bool { census.contains(.isMoving) }
   /// How long the kernel keeps an address that nobody refreshes.
@@ -130,12 +103,7 @@ package struct Node: Hashable, Codable, Sendable {
     for index in sessions.indices { earliest = min(earliest, sessions[index].nextDeadline ?? earliest) }
     earliest = min(earliest, census.deadlines.earliest ?? earliest)
     earliest = min(earliest, maintenance.until ?? earliest, health.selfDoubtUntil ?? earliest)
-    earliest = min(
-      earliest,
-      agreement.reviewAt ?? earliest,
-      fadingLinks.values.min() ?? earliest,
-      reach.lossCountsAt ?? earliest
-    )
+    earliest = min(earliest, agreement.reviewAt ?? earliest, links.nextDeadline ?? earliest)
     if case .under(let deadline) = departure { earliest = min(earliest, deadline) }
     if lease.isRunning { earliest = min(earliest, lease.mandate ?? earliest, polling.askAt ?? earliest) }
     return earliest
@@ -161,9 +129,8 @@ package struct Node: Hashable, Codable, Sendable {
   ) -> [Effect] {
     guard !hasLeft else { return [] }
     var turn = Turn(at: now, under: lease)
-    turn.outbox.pacer = polling.pacer
-    turn.outbox.pings = pings
-    defer { (polling.pacer, pings) = (turn.outbox.pacer, turn.outbox.pings) }
+    (turn.outbox.pacer, turn.outbox.pings) = (budgets.moves, budgets.pings)
+    defer { budgets = Budgets(moves: turn.outbox.pacer, pings: turn.outbox.pings) }
     noticeLateness(&turn)
     noticeLossOfMandate(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
@@ -182,7 +149,22 @@ package struct Node: Hashable, Codable, Sendable {
     concludeDeparture(&turn)
     keepInterval(&turn)
     seal(&turn)
+    if let violation { turn.outbox.journal(.defect(violation)) }
     return turn.outbox.effects
+  }
+
+  /// The first invariant that does not hold at the end of a turn; nil when all do. `Group.violation` has those of each group.
+  private var violation: String? {
+    if groups.count != settings.groups.count { return "the groups are not those of the settings" }
+    if sessions.count != settings.nodes.count - 1 { return "the sessions are not those of the settings" }
+    if census.contains(.needsLease), !lease.isRunning, !census.contains(.isMoving) {
+      return "a group is held without a lease"
+    }
+    if lease.isRunning, lease.ends == nil { return "the lease has no end" }
+    if census.contains(.needsMandate), lease.mandate == nil, lease.isRunning, !census.contains(.isMoving) {
+      return "a group that needs a majority is held without a quorum lease"
+    }
+    return nil
   }
 
   private mutating func take(_ input: Input, _ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
@@ -195,20 +177,27 @@ package struct Node: Hashable, Codable, Sendable {
     case .routerFaults(let faults): setRouterFaults(faults, &turn)
     case .probe(let id, let name, let node, let result):
       guard let index = index(of: id),
-        groups[index].record(result, ofProbe: name, on: node, at: turn.now, &turn.outbox)
+        groups[index].probes.record(
+          result,
+          ofProbe: name,
+          on: node,
+          in: settings.groups[index].name,
+          at: turn.now,
+          &turn.outbox
+        )
       else { break }
       update([index], &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
     case .barred(let bars):
-      hindrances.bars = bars
+      links.faults.bars = bars
       let changed = groups.indices.filter { groups[$0].setBars(bars, &turn.outbox) }
       update(changed, &turn)
     case .addressesChanged(let id, let operation, let failure):
       // What is opened now is to stay open.
       if failure == nil { lengthenLease(&turn, using: &generator) }
       update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, $1, &$2) }
-      noteRemoval(of: id, operation: operation, at: turn.now)
+      if removed.noteRemoval(of: id, operation: operation) { repeatSoon(at: turn.now) }
     case .hookFinished(let id, let operation, let refusal):
       update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, $1, &$2) }
     case .hookEnded(let id): update(id, &turn) { $0.hookEnded($1, &$2) }
@@ -226,10 +215,10 @@ package struct Node: Hashable, Codable, Sendable {
   }
 
   private mutating func start(_ turn: inout Turn) {
-    intervals.start(settings.interval, at: turn.now)
+    schedule.intervals.start(settings.interval, at: turn.now)
     let listeningTime = context(at: turn.now).listeningTime
     polling.muteUntil = turn.now + listeningTime
-    reviewVoters()
+    polling.reviewVoters(directory.members)
     schedule.start(listeningFor: listeningTime, at: turn.now)
     updateAll(&turn) { $0.start($1, &$2) }
   }
@@ -267,11 +256,11 @@ package struct Node: Hashable, Codable, Sendable {
       members: directory.members,
       peers: peers,
       timing: timing,
-      formerLeaseEnds: intervals.former?.until,
-      reachSince: reach.since,
-      isCutOff: reach.isCutOff,
-      ownInterfaces: reach.interfaces,
-      fadingInterfaces: Set(fadingLinks.keys),
+      formerLeaseEnds: schedule.intervals.former?.until,
+      reachSince: links.reach.since,
+      isCutOff: links.reach.isCutOff,
+      ownInterfaces: links.reach.interfaces,
+      fadingInterfaces: links.fadingInterfaces,
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
       speakingTime: speakingTime,
@@ -311,7 +300,7 @@ package struct Node: Hashable, Codable, Sendable {
     let context = context(at: turn.now)
     for (count, index) in indices.enumerated() {
       change(&groups[index], context, &turn.outbox)
-      if count < Self.mostAtOnce {
+      if count < Pacer.mostAtOnce {
         groups[index].evaluate(context, &turn.outbox)
       } else {
         groups[index].waitForTurn(context)

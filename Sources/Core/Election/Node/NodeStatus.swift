@@ -1,15 +1,16 @@
 // How a node stands, as a plain value made by one function: whoever needs to look into a node, for a report, a metric, an
 // operator's answer or the driver itself, asks for this. Only the simulator looks deeper.
 
-import Base
 import Health
+import Base
+import Settings
 
 /// How a node stands at one moment.
 package struct NodeStatus: Sendable {
   /// When, by the node's clock.
   package let time: Instant
   /// The configuration in force, and its fingerprint.
-  package let settings: Settings
+  package let settings: ClusterSettings
   package let fingerprint: UInt64
   package let maintenance: Maintenance
   /// When the lease ends; nil when nothing is held.
@@ -89,48 +90,5 @@ extension Node {
   /// How a group stands here; nil when it is not configured (any more).
   package func status(of group: WireID, at now: Instant) -> GroupStatus? {
     index(of: group).map { groups[$0].status(context(at: now)) }
-  }
-}
-
-extension Group {
-  fileprivate func status(_ context: Context) -> GroupStatus {
-    let base = settings.priorities[context.here] ?? 0
-    return GroupStatus(
-      settings: settings,
-      state: publicState,
-      isHolding: isHolding,
-      isMoving: isMoving,
-      master: isMaster ? context.here : router == nil ? master(context) : routerNode(context),
-      router: isMaster || routerNode(context) != nil ? nil : router?.master(at: context.now),
-      term: terms.current,
-      effectivePriority: base == 0 ? 0 : health.effectivePriority(base: base),
-      reason: reason,
-      since: since,
-      gaps: shortage(context) == nil ? coverage.reasons(settings) : [],
-      hindrance: publicState == .backup ? ineligibility(context) : nil,
-      claims: claims(at: context.now),
-      unheardMasters: unheardMasters(context),
-      health: health,
-      votes: votes(context),
-      records: peers.indices.map { node in
-        if node == context.here { return record(context) }
-        return context.peers[node].isAlive ? peers[node].record : nil
-      }
-    )
-  }
-
-  /// The live node that says that it is master, in the highest term.
-  private func master(_ context: Context) -> Int? {
-    peers.indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
-      .max { (peers[$0].record?.term ?? 0) < (peers[$1].record?.term ?? 0) }
-  }
-
-  /// Whether the group is on its way to another node or from there.
-  var isMoving: Bool {
-    switch phase {
-    case .acquiring, .releasing: true
-    case .holding(let holding): handover != nil || slot != nil || holding.releaseHook != nil
-    case nil: handover?.phase == .release
-    }
   }
 }

@@ -3,8 +3,9 @@
 // this node too, within a few milliseconds. So a witness may be far away, and vote for many clusters.
 
 import Base
+import Settings
 
-extension Settings {
+extension ClusterSettings {
   /// Whether heartbeats between this node and another are rare while nobody needs them: one of the two serves nothing.
   func isOnDemand(with node: Int) -> Bool { !serves(here) || !serves(node) }
 

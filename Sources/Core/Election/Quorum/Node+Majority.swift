@@ -4,20 +4,6 @@
 
 import Base
 
-/// What a node keeps of its dealings with the voters.
-struct Polling: Hashable, Codable, Sendable {
-  /// Until when this node makes no promise, since it has just begun.
-  var muteUntil = Instant(nanoseconds: 0)
-  /// The nodes on which all have last agreed; nil before they ever have. And whether those are the nodes of this file.
-  var voters: Set<String>?
-  var isAgreed = false
-  /// When the last regular heartbeat was sent, and when it is asked for again while no majority has answered it.
-  var sentAt = Instant(nanoseconds: 0)
-  var askAt: Instant?
-  /// When further groups may move.
-  var pacer = Pacer()
-}
-
 extension Node {
   /// What groups need to know to vote; nil where nobody could ask for that.
   var ballot: Ballot? {
@@ -30,15 +16,22 @@ extension Node {
     }
     return Ballot(
       majority: settings.majority,
-      isSuspended: hasOtherVoters,
+      isSuspended: polling.hasOtherVoters(directory.members),
       muteUntil: polling.muteUntil,
       answered: answered,
       leaseEnds: leaseEnds,
       mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
       arbiterVotes: arbiterVotes,
-      arbiterLease: arbiterLease,
+      arbiterLease: polling.arbiter.lease,
       hasArbiter: settings.arbiter != nil
     )
+  }
+
+  /// Keeps the voters for the next incarnation once all agree on them.
+  mutating func agreeOnVoters(_ turn: inout Turn) {
+    guard polling.agree(sessions, directory) else { return }
+    turn.outbox.effects.append(.keepVoters(directory.members.names.sorted()))
+    updateAll(&turn)
   }
 
   // MARK: The mandate
@@ -86,7 +79,7 @@ extension Node {
 
   /// Until when the arbiter and one node let this one have a group; nil when they do not.
   private func arbitratedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
-    guard let end = support.arbitratedUntil(arbiterLease) else { return nil }
+    guard let end = support.arbitratedUntil(polling.arbiter.lease) else { return nil }
     guard arbiterDispute == nil else {
       return grantedByNodes(support, hearers, needed: settings.nodes.count).map { min($0, end) }
     }
@@ -115,7 +108,7 @@ extension Node {
         if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
         continue
       }
-      update([index], &turn) { group, _, _ in group.electorate = new }
+      update([index], &turn) { group, _, _ in group.voting.electorate = new }
     }
   }
 
@@ -153,7 +146,9 @@ extension Node {
     let missing = sessions.filter {
       ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
     }
-    let names = (missing.map(\.node) + (hasOtherVoters ? [settings.here] : [])).map { directory.members.names[$0] }
+    let names = (missing.map(\.node) + (polling.hasOtherVoters(directory.members) ? [settings.here] : [])).map {
+      directory.members.names[$0]
+    }
     let arbiter = settings.arbiter == nil ? [] : ["the arbiter"]
     // Where the rest is a majority, this host was late with their answers. A witness that nobody asked is not to blame for that.
     let isDenied = settings.nodes.count - names.count < settings.majority
@@ -187,23 +182,5 @@ extension Node {
   /// How long an answer may take before its question counts as lost.
   var askingPause: Duration {
     max(timing.challengeSpacing, (sessions.map(\.worstRoundTrip).max() ?? .zero) * 2)
-  }
-}
-
-extension Group {
-  /// What the other voters' reports say of whether all know that they are asked; nil when they say nothing new.
-  var nextElectorate: Electorate? {
-    let allVote = peers.count { $0.record?.votes == true } == peers.count - 1
-    let next = allVote ? .complete : hasDissenter ? .incomplete : electorate
-    return next == electorate ? nil : next
-  }
-
-  /// Whether a live node does not vote and nobody has asked for a quorum in words. So an upgrade changes nothing before the last
-  /// node has it, and the way back is as smooth. Where somebody has, the words may be on their way: a node that has just begun finds
-  /// that out from all the others together.
-  private var hasDissenter: Bool {
-    let records = peers.compactMap(\.record)
-    let isBeginning = electorate == .assumed && records.count == peers.count - 1
-    return (settings.isSafetyDefault || isBeginning) && records.contains { !$0.votes }
   }
 }

@@ -63,22 +63,3 @@ struct Tally: Hashable, Codable, Sendable {
     }
   }
 }
-
-extension Group {
-  /// Who lets this node, at that position, have the group.
-  func support(of here: Int) -> Support {
-    var support = Support(arbiterLease: arbiterVote?.lease)
-    if vote?.node == here { support.nodes.insert(here) }
-    for node in peers.indices where peers[node].record?.grants == true { support.nodes.insert(node) }
-    return support
-  }
-
-  /// What is counted of the group's votes on the node at that position.
-  func entry(on here: Int) -> Tally.Entry {
-    var entry = Tally.Entry()
-    guard settings.safety == .quorum else { return entry }
-    if needsLease, needsMajority { entry.support = support(of: here) }
-    for node in peers.indices where peers[node].mayCountOnVote && !grants(to: node) { entry.withheld.insert(node) }
-    return entry
-  }
-}

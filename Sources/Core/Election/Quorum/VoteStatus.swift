@@ -47,33 +47,29 @@ package struct VoteStatus: Hashable, Sendable {
   }
 }
 
-extension Group {
-  /// How the voters stand; nil where no master needs them.
-  func votes(_ context: Context) -> VoteStatus? {
-    guard let ballot = ballot(context) else { return nil }
-    return VoteStatus(
-      majority: ballot.majority,
-      isInForce: needsMajority,
-      isSuspended: ballot.isSuspended,
-      promisedTo: vote?.node,
-      others: peers.indices.filter { $0 != context.here }.map { node in
-        .init(node: node, answer: answer(of: node, ballot, context))
-      },
-      arbiter: ballot.hasArbiter ? arbiterAnswer(ballot.arbiterLease, context) : nil
-    )
+extension VoteStatus {
+  init(_ voting: Voting, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) {
+    majority = ballot.majority
+    isInForce = voting.electorate != .incomplete
+    isSuspended = ballot.isSuspended
+    promisedTo = voting.promisedTo
+    others = peers.indices.filter { $0 != context.here }.map {
+      Voter(node: $0, answer: Self.answer(of: $0, peers, ballot, context))
+    }
+    arbiter = ballot.hasArbiter ? Self.arbiterAnswer(voting, ballot) : nil
   }
 
-  private func arbiterAnswer(_ lease: ArbiterLease?, _ context: Context) -> VoteStatus.ArbiterAnswer {
-    guard let arbiterVote else { return .notAsked }
-    if let end = support(of: context.here).arbitratedUntil(lease) { return .granted(until: end) }
-    return arbiterVote.holder.map { .withheld(by: $0) } ?? .awaited
+  private static func arbiterAnswer(_ voting: Voting, _ ballot: Ballot) -> ArbiterAnswer {
+    guard let vote = voting.arbiterVote else { return .notAsked }
+    if let end = Support(arbiterLease: vote.lease).arbitratedUntil(ballot.arbiterLease) { return .granted(until: end) }
+    return vote.holder.map { .withheld(by: $0) } ?? .awaited
   }
 
-  private func answer(of node: Int, _ ballot: Ballot, _ context: Context) -> VoteStatus.Answer {
+  private static func answer(of node: Int, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) -> Answer {
     guard context.peers[node].isTwoWay else { return .silent }
     guard let record = peers[node].record, record.votes else { return .unaware }
     guard record.grants, let heardUs = ballot.answered[node] else { return .withheld }
-    let end = heardUs + context.timing.heldLease
+    let end: Instant = heardUs + context.timing.heldLease
     return .granted(until: context.now < end ? end : nil)
   }
 }

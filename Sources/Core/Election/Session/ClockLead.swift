@@ -3,6 +3,7 @@
 // machine does while it is paused or moved.
 
 import Base
+import Settings
 
 /// How far our clock is ahead of a peer's. When a heartbeat arrives it seems to be ahead by the time on the way besides.
 struct ClockLead: Hashable, Codable, Sendable {

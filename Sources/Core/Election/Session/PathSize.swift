@@ -4,6 +4,7 @@
 // nothing waits for an answer (after RFC 8899, sections 4.1 and 5.1).
 
 import Base
+import Settings
 
 /// Which datagrams a path carries.
 package struct PathSize: Hashable, Codable, Sendable {

@@ -6,6 +6,7 @@
 // peer suspect, a suspect is challenged on all paths, and any authentic answer clears it (Docs/Explanation/Detection.md).
 
 import Base
+import Settings
 
 /// A session with one peer.
 package struct PeerSession: Hashable, Codable, Sendable {
@@ -45,7 +46,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     case obituary
   }
 
-  /// The peer's position in `Settings.nodes`.
+  /// The peer's position in `ClusterSettings.nodes`.
   package private(set) var node: Int
   /// The peer's wire identity.
   package let id: WireID
@@ -84,7 +85,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     timing = Timing(interval: interval)
   }
 
-  init(with node: Int, _ settings: Settings, lastSent: UInt64 = 0) {
+  init(with node: Int, _ settings: ClusterSettings, lastSent: UInt64 = 0) {
     let peer = settings.nodes[node]
     self.init(
       node: node,
@@ -101,7 +102,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   /// The same session for a node that has another position and another number of paths in the configuration now; a new path's
   /// numbers go on from the others'.
-  func moved(to node: Int, in settings: Settings) -> PeerSession {
+  func moved(to node: Int, in settings: ClusterSettings) -> PeerSession {
     var moved = self
     moved.node = node
     moved.isOnDemand = settings.isOnDemand(with: node)
@@ -276,7 +277,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     guard heartbeat.sentAt >= lastWritten else { return false }
     report = PeerReport(heartbeat, after: former, ownBootID: ownBootID, at: now)
     let interval = Duration.microseconds(Int64(heartbeat.interval))
-    if Settings.intervalRange.contains(interval) { timing = Timing(interval: interval) }
+    if ClusterSettings.intervalRange.contains(interval) { timing = Timing(interval: interval) }
     return true
   }
 

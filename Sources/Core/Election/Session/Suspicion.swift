@@ -2,6 +2,7 @@
 // less time than the peer's lease may run (Docs/Explanation/Detection.md).
 
 import Base
+import Settings
 
 extension PeerSession {
   /// A suspicion under way.

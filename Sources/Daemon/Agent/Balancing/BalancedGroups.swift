@@ -7,6 +7,7 @@ import Election
 import Health
 import LinuxNetwork
 import Probes
+import Settings
 
 /// What tells a service from all others.
 struct ServiceName: Hashable, Sendable, CustomStringConvertible {
@@ -48,7 +49,7 @@ struct BalancedGroups: Sendable {
   func service(_ name: ServiceName) -> Balancer? { places[name].map { groups[$0.group].services[$0.service] } }
 
   /// Takes on a configuration. What stays keeps its verdicts, drains and shares.
-  mutating func configure(_ settings: Settings, at now: Instant) -> [ServiceEvent] {
+  mutating func configure(_ settings: ClusterSettings, at now: Instant) -> [ServiceEvent] {
     let former = self
     var events: [ServiceEvent] = []
     groups = settings.ownGroups.filter { !$0.services.isEmpty }.map { group in

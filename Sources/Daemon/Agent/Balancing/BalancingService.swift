@@ -8,6 +8,7 @@ import Election
 import LinuxNetwork
 import NIOCore
 import Probes
+import Settings
 import System
 
 /// The kernel's side of virtual services.
@@ -65,7 +66,7 @@ final class BalancingService: Sendable {
   }
 
   /// Learns the services, and keeps of what it knows all that still holds.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     eventLoop.execute { [self] in
       let now = BootClock.now
       var events = state.value.services.configure(settings, at: now)

@@ -5,6 +5,7 @@ import Control
 import Election
 import NIOCore
 import Recording
+import Settings
 import System
 
 /// Writes down what a node takes and draws. Used on the heartbeat loop only.
@@ -21,7 +22,7 @@ final class FlightRecorder {
 
   /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
   /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
-  static func bears(_ settings: Settings) -> Bool { settings.groups.count <= 200 && settings.addressCount <= 2000 }
+  static func bears(_ settings: ClusterSettings) -> Bool { settings.groups.count <= 200 && settings.addressCount <= 2000 }
 
   /// How often a checkpoint may be made.
   private static let pause: Duration = .seconds(10)

@@ -8,6 +8,7 @@
 import Base
 import CLinux
 import Election
+import Settings
 import Wire
 
 /// Drops what is not for a node.
@@ -20,7 +21,7 @@ struct HeartbeatFilter {
   private static let sample: UInt32 = 15
 
   /// - Parameter clusters: Whose nodes are to get their heartbeats.
-  init(_ clusters: [Settings]) {
+  init(_ clusters: [ClusterSettings]) {
     // What is too short to be looked at is worth nothing to anybody.
     let length = [
       Self.load(BPF_W | BPF_LEN),
@@ -30,7 +31,7 @@ struct HeartbeatFilter {
   }
 
   /// Accepts the heartbeats of one cluster to its node here, and goes on with anything else.
-  private static func accepting(_ settings: Settings) -> [sock_filter] {
+  private static func accepting(_ settings: ClusterSettings) -> [sock_filter] {
     let marks = HeartbeatCodec.marks(cluster: settings.clusterID, receiver: WireID(name: settings.node.name))
     // Three instructions for each mark, and one that accepts.
     let end = 3 * marks.count + 1

@@ -4,6 +4,7 @@
 import Base
 import Election
 import NIOCore
+import Settings
 import System
 import Wire
 
@@ -37,7 +38,7 @@ final class HeartbeatTransport {
   /// - Parameter shared: Sockets that several clusters of this process use.
   /// - Throws: When an address cannot be bound to, as while another agent has it.
   init(
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     _ keys: KeyRing,
     on eventLoop: any EventLoop,
     sharing shared: SharedSockets? = nil
@@ -64,7 +65,7 @@ final class HeartbeatTransport {
   }
 
   /// Learns where the peers are, and the keys.
-  func reconfigure(_ settings: Settings, _ keys: KeyRing) {
+  func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     codec.keys = keys
     for path in paths.indices {
       paths[path].peers = settings.nodes.map { node in

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 import System
 
 /// The ways to peers on which heartbeats are refused.
@@ -13,7 +14,7 @@ struct SendingFaults: Sendable {
     let peer: Int
 
     /// What happened to it, for the journal.
-    func event(_ news: News, _ settings: Settings) -> HostEvent {
+    func event(_ news: News, _ settings: ClusterSettings) -> HostEvent {
       .heartbeats(from: settings.node.boundAddresses[path], to: settings.nodes[peer].addresses[path], news)
     }
   }

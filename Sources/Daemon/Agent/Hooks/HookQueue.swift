@@ -6,6 +6,7 @@
 import Control
 import Election
 import NIOCore
+import Settings
 import System
 
 /// A program that is to be run once.

@@ -6,6 +6,7 @@ import Base
 import Control
 import Election
 import NIOCore
+import Settings
 import System
 
 /// Runs the hooks of all groups. Any thread may call it; the work is done on its loop, which belongs to it alone.
@@ -18,7 +19,7 @@ final class HookService: Sendable {
   }
 
   private struct State {
-    var settings: Settings?
+    var settings: ClusterSettings?
     /// The groups, and those of the configuration before, whose hooks may still have to be notified that they are gone.
     var groups: [WireID: GroupSettings] = [:]
     var queues: [QueueName: HookQueue] = [:]
@@ -49,7 +50,7 @@ final class HookService: Sendable {
   }
 
   /// Learns the groups and their hooks; what runs goes on.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     eventLoop.execute { [state] in
       let known = state.value.settings?.groups ?? []
       state.value.groups = Dictionary((known + settings.groups).map { (WireID(name: $0.name), $0) }) { _, new in new }

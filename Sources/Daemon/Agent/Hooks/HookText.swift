@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Settings
 import System
 
 extension HookReport.Run {
@@ -37,7 +38,7 @@ extension HookMessage {
     _ transition: Transition,
     _ time: Timestamp,
     _ group: GroupSettings,
-    _ settings: Settings
+    _ settings: ClusterSettings
   ) {
     self.init(hook, time, group, settings, from: "\(transition.from)", to: "\(transition.to)", "\(transition.reason)")
     term = transition.term
@@ -50,7 +51,7 @@ extension HookMessage {
     _ event: ServiceEvent,
     _ time: Timestamp,
     _ group: GroupSettings,
-    _ settings: Settings
+    _ settings: ClusterSettings
   ) {
     let verdicts = hook == .serverUp ? ["failing", "passing"] : ["passing", "failing"]
     self.init(hook, time, group, settings, from: verdicts[0], to: verdicts[1], event.message)
@@ -62,7 +63,7 @@ extension HookMessage {
     _ hook: Hook,
     _ time: Timestamp,
     _ group: GroupSettings,
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     from: String,
     to: String,
     _ reason: String

@@ -5,6 +5,7 @@ import Base
 import Election
 import Glibc
 import LinuxNetwork
+import Settings
 import Synchronization
 import System
 
@@ -23,7 +24,7 @@ final class ClaimWatch: Sendable {
   init() throws(SystemError) { listener = try ClaimListener() }
 
   /// Learns the addresses of the groups, and those of the other nodes, who are no strangers.
-  func configure(_ settings: Settings) throws(SystemError) {
+  func configure(_ settings: ClusterSettings) throws(SystemError) {
     // Of another host with an IPv6 address of this one, the kernel tells.
     let own = settings.node.boundAddresses.filter { $0.family == .v4 && !$0.isLoopback }
     let addresses = settings.ownGroups.flatMap(\.virtualAddresses).map(\.address) + own

@@ -5,6 +5,7 @@ import Election
 import Glibc
 import LinuxNetwork
 import Logging
+import Settings
 import System
 
 /// Why a daemon may not begin beside another one.
@@ -49,7 +50,7 @@ struct HostClaim: ~Copyable {
   /// Takes both, from a predecessor that is just ending if need be. Nothing on the host has been touched when that fails.
   ///
   /// - Parameter directories: Where the daemon keeps its files, made if need be; the state's is the last one.
-  init(_ settings: Settings, directories: [String], _ logger: Logger) throws(HostClaimError) {
+  init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(HostClaimError) {
     let deadline = BootClock.now + Self.patience
     // First of all: the directories of another daemon may belong to a user of its own, and are to stay with it.
     var holder: pid_t?
@@ -91,7 +92,7 @@ struct HostClaim: ~Copyable {
 
   /// - Parameter holder: Who has the name, once that was asked: each question costs its holder something.
   private static func take(
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     _ holder: inout pid_t?,
     _ logger: Logger
   ) throws(HostClaimError) -> ExclusiveName? {
@@ -112,7 +113,7 @@ struct HostClaim: ~Copyable {
   }
 
   /// Throws when another daemon on this host guards one of the addresses.
-  static func checkAddresses(of settings: Settings) throws(HostClaimError) {
+  static func checkAddresses(of settings: ClusterSettings) throws(HostClaimError) {
     guard settings.isGated, let gate = try? LeaseGate(name: settings.gateName) else { return }
     var others = OtherGates(gate)
     do throws(OtherGates.Conflict) {

@@ -5,6 +5,7 @@ import Base
 import Election
 import Glibc
 import LinuxNetwork
+import Settings
 import System
 
 /// The gates of other clusters on this host.
@@ -59,7 +60,7 @@ struct OtherGates {
   }
 }
 
-extension Settings {
+extension ClusterSettings {
   /// The name of the gate of this cluster, which also stands for its daemon on this host.
   var gateName: String { LeaseGate.name(ofCluster: cluster) }
 

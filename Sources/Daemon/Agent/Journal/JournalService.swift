@@ -5,6 +5,7 @@ import Base
 import Control
 import Election
 import NIOCore
+import Settings
 
 /// Keeps the journal. Any thread may note something; all else is for the control loop.
 final class JournalService: Sendable {
@@ -112,7 +113,7 @@ final class JournalService: Sendable {
   }
 
   /// Learns which groups are counted for.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     let groups = Set(settings.groups.map(\.name))
     eventLoop.execute { [state] in state.value.tally.keep(groups) }
   }

@@ -7,6 +7,7 @@ import Control
 import Election
 import Etcd
 import Probes
+import Settings
 import Synchronization
 
 /// Passes on what a node and its arbiter have to say to each other. Any thread may use it.
@@ -87,7 +88,7 @@ final class ArbiterService: Sendable {
 extension EtcdSettings {
   /// The same with the members in the order in which this node asks them. One on its own host is there for as long as it is, and one on
   /// another node's host falls silent with that one, just when it is needed.
-  fileprivate func ordered(for settings: Settings) -> EtcdSettings {
+  fileprivate func ordered(for settings: ClusterSettings) -> EtcdSettings {
     let own = settings.node.addresses
     let others = settings.peers.flatMap { settings.nodes[$0].addresses }
     var ordered = self

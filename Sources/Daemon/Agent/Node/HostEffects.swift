@@ -4,6 +4,7 @@ import Base
 import Control
 import Election
 import NIOCore
+import Settings
 import System
 import Wire
 
@@ -144,7 +145,7 @@ final class HostEffects: EffectHandler {
   }
 
   /// Takes a configuration that is about to come into force, and the keys that belong to it.
-  func reconfigure(_ settings: Settings, _ keys: KeyRing) {
+  func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     transport.reconfigure(settings, keys)
     neighbours.configure(settings)
     pinger.configure(settings)

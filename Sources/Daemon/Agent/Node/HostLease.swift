@@ -8,6 +8,7 @@
 import Base
 import Election
 import LinuxNetwork
+import Settings
 import System
 
 /// Keeps the gate. Used on the heartbeat loop only.
@@ -54,7 +55,7 @@ final class HostLease {
   ///     a fifth of the default.
   ///   - open: Opens the kernel's tables.
   init(
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     _ journal: JournalService,
     timePerAddress: Duration = .microseconds(50),
     open: ((String) throws(LeaseGateError) -> LeaseGate) = { name throws(LeaseGateError) in

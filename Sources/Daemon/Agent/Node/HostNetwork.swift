@@ -7,6 +7,7 @@ import Election
 import Glibc
 import LinuxNetwork
 import NIOCore
+import Settings
 import System
 
 /// Changes addresses for a node, and reports to it what others change. Used on the heartbeat loop only.
@@ -42,7 +43,7 @@ final class HostNetwork {
   var missingRouting: [RoutingEntry: Errno] { kernel.missingRouting }
 
   /// Learns which addresses and interfaces the node cares for. The tables are to be read after that.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     view.configure(settings)
     hasRoutes = settings.ownGroups.contains { !$0.routes.isEmpty }
     kernel.configure(settings.routingPlan)
@@ -153,7 +154,7 @@ final class HostNetwork {
 
   /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of an
   /// address are looked for before it answers, a carrier may come late, and link-local addresses come and go with IPv6.
-  private func concernsOwnAddress(_ event: NetworkEvent, _ settings: Settings) -> Bool {
+  private func concernsOwnAddress(_ event: NetworkEvent, _ settings: ClusterSettings) -> Bool {
     switch event {
     // Each refresh of a virtual address is reported, and that may be a link-local one.
     case .addressAdded(let address) where address.isOurs: settings.node.boundAddresses.contains(address.address)
@@ -213,7 +214,7 @@ final class HostNetwork {
 
   /// Tells the node how this host stands to the interfaces and addresses of a configuration, before that comes into force: nothing
   /// new is taken for servable that is not. The tables are to be read once it is.
-  func prepare(for settings: Settings, _ driver: NodeDriver) {
+  func prepare(for settings: ClusterSettings, _ driver: NodeDriver) {
     let former = view.interfaces
     configure(settings)
     driver.handle(view.interfaces.subtracting(former).map { .link(interface: $0, isUp: view.isUp($0)) })

@@ -4,6 +4,7 @@
 import Base
 import Election
 import LinuxNetwork
+import Settings
 
 /// This host as its kernel reports it. Pure.
 struct HostView: Sendable {
@@ -32,7 +33,7 @@ struct HostView: Sendable {
   }
 
   /// Learns the configured addresses. The tables are to be read after that.
-  mutating func configure(_ settings: Settings) {
+  mutating func configure(_ settings: ClusterSettings) {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
     interfaces = Set(settings.groups.flatMap(\.watchedInterfaces))

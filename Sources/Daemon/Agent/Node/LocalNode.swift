@@ -8,6 +8,7 @@ import LinuxNetwork
 import NIOCore
 import Probes
 import Recording
+import Settings
 import System
 import Wire
 
@@ -115,11 +116,11 @@ final class LocalNode: DrivenNode {
 
 /// Settings with what follows from them, worked out where no heartbeat waits for that.
 private struct PreparedSettings: Sendable {
-  let settings: Settings
+  let settings: ClusterSettings
   let fingerprint: UInt64
   let guarded: GuardedAddresses
 
-  init(_ settings: Settings) {
+  init(_ settings: ClusterSettings) {
     (self.settings, fingerprint, guarded) = (settings, settings.fingerprint, settings.guardedAddresses)
   }
 }
@@ -127,7 +128,7 @@ private struct PreparedSettings: Sendable {
 extension NIOLoopBound<LocalNode> {
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
   /// one: they come right after a heartbeat.
-  func reconfigure(_ settings: Settings, keys: KeyRing) {
+  func reconfigure(_ settings: ClusterSettings, keys: KeyRing) {
     let (new, count) = (PreparedSettings(settings), settings.addressCount)
     let applied = eventLoop.flatSubmit {
       let former = value.driver.settings

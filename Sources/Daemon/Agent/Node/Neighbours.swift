@@ -4,6 +4,7 @@ import Base
 import Election
 import LinuxNetwork
 import NIOCore
+import Settings
 import System
 
 /// Announces addresses. Used on the heartbeat loop only.
@@ -101,7 +102,7 @@ final class Neighbours {
   }
 
   /// Learns a new configuration.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     // It takes long for thousands, and is done before the next question is sent.
     kernel.perform { [claims, journal] in
       do throws(SystemError) {

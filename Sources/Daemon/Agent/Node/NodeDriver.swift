@@ -10,6 +10,7 @@ import Control
 import Election
 import NIOCore
 import Recording
+import Settings
 import System
 
 /// Carries out what a node wants done. Used on the heartbeat loop only.
@@ -59,7 +60,7 @@ final class NodeDriver: HeartbeatReceiver {
   /// How the node stands now.
   var status: NodeStatus { node.status(at: clock()) }
   /// The configuration in force.
-  var settings: Settings { node.settings }
+  var settings: ClusterSettings { node.settings }
   /// How long the kernel keeps an address that nobody refreshes.
   var addressLifetime: AddressLifetime { ask { $0.addressLifetime } }
   /// The addresses that are here, as far as the node knows.
@@ -108,8 +109,8 @@ final class NodeDriver: HeartbeatReceiver {
   /// The same for several that happened together: what comes of them is one change, or one for each thousand, so that a heartbeat
   /// can be sent in between.
   func handleTogether(_ inputs: [Input]) {
-    for start in stride(from: 0, to: inputs.count, by: Node.mostAtOnce) {
-      turn(Array(inputs[start...].prefix(Node.mostAtOnce)))
+    for start in stride(from: 0, to: inputs.count, by: Pacer.mostAtOnce) {
+      turn(Array(inputs[start...].prefix(Pacer.mostAtOnce)))
     }
     settle()
   }

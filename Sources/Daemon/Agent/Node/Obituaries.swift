@@ -4,6 +4,7 @@
 import Base
 import Election
 import Guardian
+import Settings
 
 /// The newest obituary for each path to each peer. Used on the heartbeat loop only.
 struct Obituaries {
@@ -15,7 +16,7 @@ struct Obituaries {
   }
 
   /// Keeps an obituary in place of an earlier one.
-  mutating func keep(_ datagram: [UInt8], for heartbeat: Heartbeat, to peer: Int, _ settings: Settings) {
+  mutating func keep(_ datagram: [UInt8], for heartbeat: Heartbeat, to peer: Int, _ settings: ClusterSettings) {
     let path = Int(heartbeat.path)
     let sources = settings.node.boundAddresses
     guard sources.indices.contains(path), settings.nodes[peer].addresses.indices.contains(path) else { return }

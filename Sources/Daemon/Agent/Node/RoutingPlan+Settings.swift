@@ -3,8 +3,9 @@
 import Base
 import Election
 import LinuxNetwork
+import Settings
 
-extension Settings {
+extension ClusterSettings {
   /// What goes with the groups that this node may hold.
   var routingPlan: RoutingPlan {
     var plan = RoutingPlan(

@@ -5,6 +5,7 @@ import Guardian
 import Health
 import NIOCore
 import Probes
+import Settings
 import Supervision
 
 /// A node that has begun.
@@ -18,7 +19,7 @@ struct RunningNode: Sendable {
   let isRealtime: Bool
 
   /// What the guardian is to do should this process die or hang.
-  func duties(_ settings: Settings) -> Duties {
+  func duties(_ settings: ClusterSettings) -> Duties {
     var duties = Duties(
       addresses: settings.groups.flatMap(\.virtualAddresses),
       gate: isGated ? settings.gateName : nil,
@@ -31,7 +32,7 @@ struct RunningNode: Sendable {
   }
 }
 
-extension Settings {
+extension ClusterSettings {
   /// The probes that this node runs.
   var probeSpecifications: [ProbeKey: ProbeSpecification] {
     Dictionary(

@@ -5,6 +5,7 @@ import Base
 import Election
 import LinuxNetwork
 import NIOCore
+import Settings
 import System
 
 /// Carries out `Effect.pingVIPs`. Used on the heartbeat loop only.
@@ -82,9 +83,9 @@ final class VIPPinger {
   }
 
   /// Forgets the nodes of the former configuration.
-  func configure(_ settings: Settings) { session?.exchange = Self.exchange(settings) }
+  func configure(_ settings: ClusterSettings) { session?.exchange = Self.exchange(settings) }
 
-  private static func exchange(_ settings: Settings) -> PingExchange {
+  private static func exchange(_ settings: ClusterSettings) -> PingExchange {
     var peers: [IPAddress: String] = [:]
     for node in settings.peers.map({ settings.nodes[$0] }) where !node.isWitness {
       for address in node.addresses + node.bind { peers[address] = node.name }

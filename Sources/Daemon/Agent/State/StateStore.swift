@@ -4,6 +4,7 @@ import Base
 import Control
 import Election
 import NIOCore
+import Settings
 
 /// Keeps the state file. Any thread may call it; the work is done on its loop.
 final class StateStore: Sendable {
@@ -41,7 +42,7 @@ final class StateStore: Sendable {
   }
 
   /// Learns the groups, and keeps their addresses and what goes with them at once: they are about to be used.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     change(at: .now) { state in
       let former = state.file
       for group in settings.groups { state.groups[WireID(name: group.name)] = group.name }

@@ -5,6 +5,7 @@ import Configuration
 import Control
 import Election
 import Health
+import Settings
 
 extension Snapshot {
   /// Reports on a group.

@@ -5,6 +5,7 @@ import Control
 import Election
 import Glibc
 import Probes
+import Settings
 import System
 
 /// Everything that reports are made of.
@@ -38,7 +39,7 @@ struct Snapshot: Sendable {
   /// The addresses of this host on interfaces without neighbours, and those interfaces.
   var quietAddresses: [IPAddress: String] = [:]
 
-  var settings: Settings { node.settings }
+  var settings: ClusterSettings { node.settings }
 
   func wallClock(_ instant: Instant) -> Timestamp { time + (instant - node.time) }
   func milliseconds(since instant: Instant) -> Int64 { (node.time - instant).nanoseconds / 1_000_000 }
@@ -56,7 +57,7 @@ struct Snapshot: Sendable {
       node: settings.node.name,
       version: "\(Version.current)",
       uptimeMilliseconds: time.milliseconds - started.milliseconds,
-      configuration: Settings.text(ofFingerprint: node.fingerprint),
+      configuration: ClusterSettings.text(ofFingerprint: node.fingerprint),
       intervalMilliseconds: Double(settings.interval.nanoseconds) / 1_000_000,
       realtime: isRealtime,
       maintenance: MaintenanceReport(on: node.maintenance.isOn, until: node.maintenance.until.map(wallClock)),

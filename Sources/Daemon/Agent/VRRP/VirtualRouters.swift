@@ -7,6 +7,7 @@ import Glibc
 import Guardian
 import LinuxNetwork
 import NIOCore
+import Settings
 import System
 import VRRP
 
@@ -76,7 +77,7 @@ final class VirtualRouters {
   }
 
   /// Follows a configuration, or changes of interfaces and addresses.
-  func configure(_ settings: Settings) {
+  func configure(_ settings: ClusterSettings) {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
     virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
@@ -111,7 +112,7 @@ final class VirtualRouters {
   }
 
   /// Closes what belongs to groups that are gone.
-  func closeRemoved(_ settings: Settings) {
+  func closeRemoved(_ settings: ClusterSettings) {
     let configured = settings.groupIDs
     routers = routers.filter { configured.contains($0.key) }
     settleLinks()
@@ -195,7 +196,7 @@ final class VirtualRouters {
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
-    _ settings: Settings,
+    _ settings: ClusterSettings,
     _ here: [InterfaceAddress]
   ) -> RouterSocket.Place? {
     guard let family = group.virtualAddresses.first?.address.family, let interface = group.vrrpInterface else {
@@ -360,6 +361,6 @@ final class VirtualRouters {
   }
 }
 
-extension Settings {
+extension ClusterSettings {
   fileprivate var groupIDs: Set<WireID> { Set(groups.map { WireID(name: $0.name) }) }
 }

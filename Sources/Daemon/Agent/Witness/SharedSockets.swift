@@ -4,6 +4,7 @@
 import Base
 import Election
 import NIOCore
+import Settings
 import System
 import Wire
 
@@ -15,7 +16,7 @@ final class SharedSockets {
   private struct Line {
     let socket: HeartbeatSocket
     /// By the clusters' identities on the wire.
-    var members: [UInt64: Settings]
+    var members: [UInt64: ClusterSettings]
     var receivers: [UInt64: Receiver] = [:]
   }
 
@@ -27,7 +28,7 @@ final class SharedSockets {
   /// The socket that is bound to an endpoint, for one more cluster.
   ///
   /// - Throws: When the endpoint cannot be bound to, as while another agent has it.
-  func open(_ endpoint: Endpoint, for settings: Settings) throws(SystemError) -> HeartbeatSocket {
+  func open(_ endpoint: Endpoint, for settings: ClusterSettings) throws(SystemError) -> HeartbeatSocket {
     if var line = lines[endpoint] {
       line.members[settings.clusterID] = settings
       line.socket.attach(HeartbeatFilter(Array(line.members.values)))

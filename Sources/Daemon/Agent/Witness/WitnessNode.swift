@@ -4,6 +4,7 @@ import Base
 import Control
 import Election
 import NIOCore
+import Settings
 import System
 import Wire
 
@@ -23,7 +24,7 @@ final class WitnessNode: DrivenNode {
   }
 
   /// Applies a new configuration that was found to be good, and the keys that belong to it.
-  func reconfigure(_ settings: Settings, keys: KeyRing) {
+  func reconfigure(_ settings: ClusterSettings, keys: KeyRing) {
     host.transport.reconfigure(settings, keys)
     host.sending.removeAll()
     driver.handle(.reconfigure(settings))

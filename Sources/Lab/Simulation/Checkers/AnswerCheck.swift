@@ -33,6 +33,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Watches who answers.
 final class AnswerCheck {

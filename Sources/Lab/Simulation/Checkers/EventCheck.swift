@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Watches what agents note.
 final class EventCheck {

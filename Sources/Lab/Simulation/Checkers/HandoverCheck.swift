@@ -17,6 +17,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Watches what becomes of groups whose handover has failed.
 final class HandoverCheck {

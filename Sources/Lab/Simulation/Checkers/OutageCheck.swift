@@ -21,6 +21,7 @@
 import Base
 import Configuration
 import Election
+import Settings
 
 /// Watches what a failure costs.
 final class OutageCheck {

@@ -6,6 +6,7 @@
 
 import Base
 import Election
+import Settings
 
 /// Compares reasons with the world.
 final class ReasonCheck {

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 
 extension World {
   /// Carries out an agent's effects until they are done or something stops it.

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 import Supervision
 
 extension World {

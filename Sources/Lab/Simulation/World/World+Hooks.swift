@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Settings
 
 extension World {
   /// Runs a hook that is waited for.

@@ -3,6 +3,7 @@
 import Base
 import Election
 import Health
+import Settings
 import Supervision
 
 extension World {
@@ -92,7 +93,7 @@ extension World {
   }
 
   /// An agent tells its node of the interfaces that a configuration brings, before that comes into force.
-  func watchLinks(of settings: Settings, on host: Int) {
+  func watchLinks(of settings: ClusterSettings, on host: Int) {
     guard let agent = hosts[host].agent else { return }
     let former = agent.interfaces
     agent.interfaces = Set(settings.groups.flatMap(\.virtualAddresses).map(\.interface))

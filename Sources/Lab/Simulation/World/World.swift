@@ -7,6 +7,7 @@
 import Base
 import Configuration
 import Election
+import Settings
 import Wire
 
 /// A broken promise: what the simulation is there to find.
@@ -87,7 +88,7 @@ package final class World {
   }
 
   /// The settings that a host reads from a plan's text.
-  func settings(of host: Int, _ plan: Plan) throws(ConfigurationErrors) -> Settings {
+  func settings(of host: Int, _ plan: Plan) throws(ConfigurationErrors) -> ClusterSettings {
     try plan.settings()[host]
   }
 

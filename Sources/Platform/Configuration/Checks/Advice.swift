@@ -2,12 +2,12 @@
 // operator can decide whether that is what was wanted.
 
 import Base
-import Election
+import Settings
 
 /// Looks for what an operator will want to know.
 struct Advice {
   let draft: Draft
-  let settings: Settings
+  let settings: ClusterSettings
   let diagnostics: DiagnosticCollector
   /// This host's name; nil when the file is read for another host.
   let hostName: String?

@@ -3,7 +3,7 @@
 // elsewhere.
 
 import Base
-import Election
+import Settings
 
 /// Compares the parts of a draft with each other and makes settings of it.
 struct ConsistencyCheck {
@@ -16,7 +16,7 @@ struct ConsistencyCheck {
   let tick: Duration
 
   /// The settings; nil when something is wrong, which has been reported then.
-  func settings() -> Settings? {
+  func settings() -> ClusterSettings? {
     let here = here()
     checkPaths()
     draft.nodes.forEach(checkBind)
@@ -45,10 +45,10 @@ struct ConsistencyCheck {
       settings.interfaces = Dictionary(node.interfaces.map { ($0.name.value, $0.own) }, uniquingKeysWith: { $1 })
       return settings
     }
-    var settings = Settings(
+    var settings = ClusterSettings(
       cluster: cluster,
-      interval: draft.heartbeat.interval?.value ?? Settings.defaultInterval,
-      port: draft.heartbeat.port ?? Settings.defaultPort,
+      interval: draft.heartbeat.interval?.value ?? ClusterSettings.defaultInterval,
+      port: draft.heartbeat.port ?? ClusterSettings.defaultPort,
       nodes: nodes,
       here: here,
       groups: draft.groups.map { group($0).renamingInterfaces(nodes[here].ownName) }

@@ -1,7 +1,7 @@
 // How many files batond has open at once at most: every connection, timer, pipe and watched process is one.
 
-import Election
 import Health
+import Settings
 
 extension NodeConfiguration {
   /// An upper bound that is good enough to set a limit by.

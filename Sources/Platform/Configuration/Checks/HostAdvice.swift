@@ -2,13 +2,13 @@
 // all of this is advice.
 
 import Base
-import Election
 import Health
+import Settings
 
 /// Compares a file with the network of the host that it is for.
 struct HostAdvice {
   let draft: Draft
-  let settings: Settings
+  let settings: ClusterSettings
   let diagnostics: DiagnosticCollector
   let network: LocalNetwork
   /// By interface: the networks of its addresses, and those that it has routes to.
@@ -18,7 +18,7 @@ struct HostAdvice {
   private let neighbourhood: NetworkIndex
   private let loopbacks: Set<String>
 
-  init(draft: Draft, settings: Settings, diagnostics: DiagnosticCollector, network: LocalNetwork) {
+  init(draft: Draft, settings: ClusterSettings, diagnostics: DiagnosticCollector, network: LocalNetwork) {
     (self.draft, self.settings, self.diagnostics, self.network) = (draft, settings, diagnostics, network)
     addresses = network.interfaces.mapValues { NetworkIndex($0) }
     routes = network.routes.mapValues { NetworkIndex($0) }

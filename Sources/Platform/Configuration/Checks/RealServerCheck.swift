@@ -2,14 +2,14 @@
 // group says that this is meant. Only the host can tell, not the file.
 
 import Base
-import Election
+import Settings
 
 /// Finds virtual addresses that a host has as a real server.
 package enum RealServerCheck {
   /// What is wrong with a group on this host, a sentence for each address; the way out is `suggestion`.
   ///
   /// - Parameter quiet: The addresses that this host has on interfaces without neighbours, and those interfaces.
-  package static func problems(of group: GroupSettings, in settings: Settings, quiet: [IPAddress: String]) -> [String] {
+  package static func problems(of group: GroupSettings, in settings: ClusterSettings, quiet: [IPAddress: String]) -> [String] {
     guard settings.isGated, !group.isDirectReturn, group.priorities[settings.here] != nil else { return [] }
     return group.virtualAddresses.compactMap { virtual in
       guard let interface = quiet[virtual.address], interface != virtual.interface else { return nil }

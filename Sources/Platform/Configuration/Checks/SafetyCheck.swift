@@ -1,7 +1,7 @@
 // What is guaranteed when the network splits, and whether the cluster can guarantee it.
 
 import Base
-import Election
+import Settings
 
 extension Draft {
   /// The kernel counts a lease in whole ticks. At 5 ms what is left of one is at times shorter than the way to the voters and back.
@@ -11,7 +11,7 @@ extension Draft {
   var defaultSafety: Safety {
     // Whoever names an arbiter wants it to decide.
     if arbiter != nil { return .quorum }
-    let interval = heartbeat.interval?.value ?? Settings.defaultInterval
+    let interval = heartbeat.interval?.value ?? ClusterSettings.defaultInterval
     return nodes.count >= 3 && !nodes.count.isMultiple(of: 2) && gate && interval >= Self.shortestQuorum
       ? .quorum : .available
   }

@@ -2,7 +2,7 @@
 // `rejectBesidesVRRP`.
 
 import Base
-import Election
+import Settings
 import VRRP
 
 extension Advice {

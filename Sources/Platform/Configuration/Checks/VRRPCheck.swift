@@ -1,7 +1,7 @@
 // What VRRP asks of a configuration: times and versions that go together, and numbers that are not used twice.
 
 import Base
-import Election
+import Settings
 import VRRP
 
 extension DraftGroup {
@@ -119,7 +119,7 @@ struct VRRPCheck {
       )
     }
     // A host dies at any moment between two advertisements. The others wait for three intervals from the last one.
-    let heartbeat = draft.heartbeat.interval?.value ?? Settings.defaultInterval
+    let heartbeat = draft.heartbeat.interval?.value ?? ClusterSettings.defaultInterval
     let answer = Timing(interval: heartbeat).latestAnswer
     guard router.interval * 2 < answer else { return }
     diagnostics.error(

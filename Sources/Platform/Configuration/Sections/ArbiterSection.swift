@@ -1,9 +1,9 @@
 // `arbiter: { etcd: { endpoints: [https://10.0.0.21:2379] } }`: who decides from outside of the cluster.
 
 import Base
-import Election
 import Etcd
 import Health
+import Settings
 
 /// `arbiter:` as written.
 struct DraftArbiter {

@@ -1,8 +1,8 @@
 // The top of the file, and the small sections that need no file of their own: every key with its reader and default.
 
 import Base
-import Election
 import Health
+import Settings
 
 extension Reader where Value == Draft {
   /// The whole file.
@@ -71,7 +71,7 @@ extension Reader where Value == DraftHeartbeat {
   fileprivate static var heartbeat: Reader {
     section("the heartbeat's settings", example: "{ interval: 100ms }") { map in
       DraftHeartbeat(
-        interval: map.located("interval", .duration(in: Settings.intervalRange)),
+        interval: map.located("interval", .duration(in: ClusterSettings.intervalRange)),
         port: map.optional("port", .port),
         pingsVIP: map.located("ping-vip", .bool)
       )

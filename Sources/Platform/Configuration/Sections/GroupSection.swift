@@ -1,7 +1,7 @@
 // `groups:`, the virtual addresses that move together, and who may hold them.
 
 import Base
-import Election
+import Settings
 
 extension Reader where Value == [DraftGroup] {
   static var groups: Reader {

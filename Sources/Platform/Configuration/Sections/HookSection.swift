@@ -1,6 +1,6 @@
 // `hooks:`, the programs that hear of a group's changes or are asked before them.
 
-import Election
+import Settings
 
 /// What holds for a hook unless the file says otherwise.
 package enum HookDefaults {

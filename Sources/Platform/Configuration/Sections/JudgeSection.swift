@@ -2,8 +2,8 @@
 // name of a probe of the group or a rule again. And `when-all-fail`, for the time when it holds nowhere.
 
 import Base
-import Election
 import Health
+import Settings
 
 extension Reader where Value == ProbeRule {
   /// A rule in which these probes may be mentioned.

@@ -2,8 +2,8 @@
 // `ProbeSpecification.Kind`, a file in `ProbeKinds` that reads its keys, and its place in `ProbeKind.all`.
 
 import Base
-import Election
 import Health
+import Settings
 
 /// What holds for a probe unless the file says otherwise.
 package enum ProbeDefaults {

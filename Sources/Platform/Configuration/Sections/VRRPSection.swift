@@ -1,7 +1,7 @@
 // `protocol:` of a group and what belongs to it: who elects the master, the nodes of the cluster or VRRP.
 
 import Base
-import Election
+import Settings
 import VRRP
 
 /// Who elects the master of a group.

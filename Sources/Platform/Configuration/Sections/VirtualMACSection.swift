@@ -1,7 +1,7 @@
 // `virtual-mac:` of a group, and what does not go together with it.
 
 import Base
-import Election
+import Settings
 
 /// The value of `virtual-mac:`.
 enum DraftVirtualMAC: Hashable {

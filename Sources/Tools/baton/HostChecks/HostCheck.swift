@@ -4,9 +4,9 @@
 
 import Base
 import Configuration
-import Election
 import Glibc
 import LinuxNetwork
+import Settings
 import System
 
 /// Compares a configuration with the host that it is checked on.
@@ -15,7 +15,7 @@ package struct HostCheck {
   let path: String
   let network: LocalNetwork
 
-  var settings: Settings { configuration.settings }
+  var settings: ClusterSettings { configuration.settings }
   /// The groups that this host may serve.
   var groups: [GroupSettings] { settings.groups.filter { $0.priorities[settings.here] != nil } }
 

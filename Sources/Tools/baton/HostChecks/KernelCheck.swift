@@ -2,9 +2,9 @@
 
 import Base
 import Configuration
-import Election
 import Glibc
 import LinuxNetwork
+import Settings
 import System
 
 extension HostCheck {

@@ -2,9 +2,9 @@
 
 import Base
 import Configuration
-import Election
 import Glibc
 import LinuxNetwork
+import Settings
 
 extension HostCheck {
   /// What keeps the groups' virtual MAC addresses from being made or answered for, once for each interface.

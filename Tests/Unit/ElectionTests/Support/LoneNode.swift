@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 import Simulation
 import Testing
 
@@ -12,7 +13,7 @@ struct LoneNode {
   private var dice = Dice(seed: 1)
   private var sequence: UInt64 = 0
 
-  init(_ settings: Settings, memory: Node.Memory = Node.Memory()) {
+  init(_ settings: ClusterSettings, memory: Node.Memory = Node.Memory()) {
     node = Node(settings: settings, bootID: 7, memory: memory, at: now)
   }
 
@@ -72,7 +73,7 @@ extension Effect {
 }
 
 /// What the first host of a simulated cluster reads.
-func settings(_ change: (inout Plan) -> Void = { _ in }) throws -> Settings {
+func settings(_ change: (inout Plan) -> Void = { _ in }) throws -> ClusterSettings {
   var plan = Plan()
   change(&plan)
   return try plan.configuration(of: 0).settings

@@ -1,0 +1,79 @@
+// What a group knows of its VIPs on this host, in whatever state it is: which of them the host can serve, and why it leaves them alone.
+
+import Base
+import Settings
+
+/// The VIPs of one group on this host.
+struct AddressState: Hashable, Codable, Sendable {
+  var coverage: Coverage = Coverage()
+  /// The pause after the kernel refused the addresses, or another host answered for them.
+  var pause: CoolDown = CoolDown()
+  /// That host, while it is the cause of the pause.
+  private var foreignOwner: ForeignOwner?
+  /// A conflict that was seen while no node had the addresses.
+  private var earlyConflict: AddressClaim?
+  /// The node that serves all of the addresses in a group whose name is unknown here.
+  private(set) var holder: String?
+  /// Whether a node that has to give way serves any of them in such a group.
+  private(set) var isContested: Bool = false
+  /// Addresses that have left the group, by the operations that remove them.
+  var departing: [UInt64: [IPAddress]] = [:]
+
+  /// Takes who serves the addresses under another name. Whether that has changed.
+  mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
+    defer { (self.holder, self.isContested) = (holder, isContested) }
+    return (self.holder, self.isContested) != (holder, isContested)
+  }
+
+  // MARK: Conflicts
+
+  /// Notes a conflict while the addresses are not here.
+  ///
+  /// - Parameter prevents: Whether it is to prevent a takeover.
+  mutating func note(_ conflict: AddressClaim, prevents: Bool) {
+    foreignOwner?.noteAnswer()
+    if prevents { earlyConflict = conflict }
+  }
+
+  /// The conflict that prevents a takeover, which is forgotten with that.
+  @discardableResult
+  mutating func takeEarlyConflict() -> AddressClaim? { earlyConflict.take() }
+
+  /// Leaves the group to a host that has one of its addresses.
+  mutating func yield(to conflict: AddressClaim, rule: ConflictRule, _ peers: PeerTable, _ context: Context) {
+    foreignOwner = ForeignOwner(rule: rule, peers, context)
+    pause.refuse(because: conflict.description, until: context.now + ForeignOwner.longestPause)
+  }
+
+  /// Drops what a state has no use for.
+  mutating func enter(_ state: GroupState) {
+    if state == .fault || state == .master { earlyConflict = nil }
+    if state == .initial { foreignOwner = nil }
+  }
+
+  // MARK: Pauses
+
+  /// Ends the pause when its time is up or its cause is gone.
+  ///
+  /// - Parameter isAlone: Whether no other host could hold the group.
+  mutating func reviewPause(
+    isAlone: Bool,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard let refusal = pause.refusal else { return }
+    if alarms.wait(for: .addressPause, until: refusal.end(isAlone: isAlone), context),
+      foreignOwner?.isGone(settings, peers, context, &alarms, &outbox) != true
+    {
+      return
+    }
+    pause.end()
+    foreignOwner = nil
+  }
+
+  /// Has the kernel asked again without waiting, since the cause of its refusal may be gone.
+  mutating func forgetKernelRefusal() { if foreignOwner == nil { pause.end() } }
+}

@@ -1,0 +1,214 @@
+// What follows from the facts. Each pass looks at all of them; a pass that changes the state is followed by another.
+
+import Base
+
+extension Group {
+  /// Draws every conclusion that the facts allow.
+  mutating func evaluate(_ context: Context, _ outbox: inout Outbox) {
+    learnTerms(context, &outbox)
+    probes.hear(peers, in: settings, context, &outbox)
+    // A handful is the longest chain of conclusions there is.
+    for _ in 0..<Self.longestChain {
+      alarms = Alarms()
+      peers.request.takesAnyReport = false
+      noteCandidacy(context, &outbox)
+      reviewPing(context, &outbox)
+      castVote(context, &outbox)
+      resolveRequest(context, &outbox)
+      if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
+        promotion.settleSlot(context, &alarms)
+        sendPing(context, &outbox)
+        settleMasterHook(context, &outbox)
+        observeMaster(context, &outbox)
+        cancelUnneededHooks(&outbox)
+        if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
+        return
+      }
+    }
+    outbox.journal(.defect("\(settings.name) does not settle: \(publicState), \(reason)"))
+    cancelUnneededHooks(&outbox)
+  }
+
+  private static let longestChain = 8
+
+  /// Puts off all conclusions for a moment.
+  mutating func waitForTurn(_ context: Context) {
+    alarms = Alarms()
+    alarms.set(.turn, at: context.now + .milliseconds(1))
+  }
+
+  /// The first invariant that does not hold once all conclusions are drawn; nil when all do. A violation is logged and fails the
+  /// simulation. It is no trap: an agent that goes on still has its lease to keep it from answering beside another master.
+  func violation(_ context: Context) -> String? {
+    if isMaster, isClaiming { return "a master asks for permits" }
+    if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
+    if handover?.phase == .release, isMaster { return "a master says that it has released the group" }
+    if isHolding, hooks.notified != .master { return "the addresses are here, and the hooks do not know" }
+    if peers.count != context.peers.count { return "the group knows other nodes than the agent" }
+    if let next = alarms.next, next.at < context.now { return "the alarm \(next.alarm) lies in the past" }
+    return nil
+  }
+
+  /// Concludes what belongs to the state. Whether anything changed that may lead to more.
+  private mutating func conclude(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    if !isMaster { election.updateVRRP { $0.keepListening(context) } }
+    return switch state {
+    case .initial(let until, let cleaning): concludeInitial(until, cleaning, context, &outbox)
+    case .backup:
+      switch election {
+      case .native: concludeBackup(context, &outbox)
+      case .vrrp: concludeRouterBackup(context, &outbox)
+      }
+    case .master(let mastership): concludeMaster(mastership.phase, context, &outbox)
+    case .fault(let former): concludeFault(former, context, &outbox)
+    }
+  }
+
+  private mutating func concludeInitial(
+    _ until: Instant,
+    _ cleaning: UInt64?,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    guard cleaning == nil else {
+      if let refusal = addresses.pause.refusal, !alarms.wait(for: .cleaningRetry, until: refusal.until, context) {
+        addresses.pause.end()
+        clean(until: until, &outbox)
+      }
+      return false
+    }
+    if case .vrrp(var vrrp) = election {
+      defer { election = .vrrp(vrrp) }
+      if vrrp.awaitsRouters(since: since, settings, peers, context, &alarms) { return false }
+    }
+    let until = max(until, context.listeningEnds(since: since))
+    let others = peers.members(of: settings, context)
+    let allHeard = others.allSatisfy { context.peers[$0].isAlive && peers[$0].record != nil }
+    if !allHeard, alarms.wait(for: .listening, until: until, context) { return false }
+    // A peer that is being admitted, or was and has not spoken of the group, is about to: it is listened to as well,
+    // but not for ever, for it may be a recording, or know nothing of the group.
+    let isAboutToSpeak = others.contains { context.peers[$0].isAlive && peers[$0].record == nil }
+    let patience = until + context.listeningTime * 2
+    let contact = isAboutToSpeak ? patience : context.contactUntil.map { min($0, patience) }
+    if !allHeard, let contact, alarms.wait(for: .contact, until: contact, context) { return false }
+    let ineligibility = ineligibility(context)
+    if case .probePending? = ineligibility { return false }
+    // It becomes a candidate only now, and those who have long been may be about to act.
+    promotion.stand(with: nil, at: context.now)
+    if let ineligibility, ineligibility.isFault {
+      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
+    } else {
+      become(.backup(Backup()), because: allHeard ? .peersHeard : .listened, context, &outbox)
+    }
+    return true
+  }
+
+  private mutating func concludeFault(
+    _ former: Ineligibility,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    if reviewPromotionHook(context, &outbox) { return true }
+    refuseOffers(context, &outbox)
+    if addresses.pause.refusal != nil {
+      addresses.reviewPause(isAlone: isAlone(context), settings, peers, context, &alarms, &outbox)
+    }
+    guard let current = ineligibility(context), current.isFault else {
+      switch former {
+      // What was not heard while the link was down is no evidence: the node listens like one that starts. So does one that has
+      // left the addresses to another host, to hear whether that still has them.
+      case .ownAddressLost, .linkDown, .vrrpUnavailable,
+        .addressFailure where yields(context):
+        let listening = State.initial(until: context.now + context.listeningTime, cleaning: nil)
+        become(listening, because: .recovered(from: former), context, &outbox)
+        askForOwners(context, &outbox)
+      default: become(.backup(Backup()), because: .recovered(from: former), context, &outbox)
+      }
+      return true
+    }
+    if takeBackInSickness(current, context, &outbox) { return true }
+    if current != former {
+      state = .fault(current)
+      reason = .ineligible(current)
+      outbox.isDirty = true
+    }
+    return false
+  }
+
+  /// Changes the state, says why, and has it sent at once.
+  mutating func become(
+    _ new: State,
+    because reason: Reason,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    let former = publicState
+    state = new
+    self.reason = reason
+    since = context.now
+    outbox.isDirty = true
+    if former != publicState {
+      outbox.journal(
+        .transition(group: settings.name, from: former, to: publicState, term: terms.current, reason: reason)
+      )
+    }
+    if publicState != .backup { promotion.permits.drop(&outbox) }
+    addresses.enter(publicState)
+    // A master notifies when the addresses are here.
+    if publicState != .master { notifyHook(of: publicState, &outbox) }
+  }
+
+  private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {
+    let rank = ineligibility(context) == nil ? ownRank(context) : nil
+    guard rank != promotion.candidacy?.rank else { return }
+    if rank?.lacking != promotion.candidacy?.rank.lacking { outbox.isDirty = true }
+    // One that listens has asked when it began to.
+    if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(context, &outbox) }
+    // Who refused what this node could have kept has not answered whether it takes what this node must give up.
+    if rank == nil { peers.forgetRefusals() }
+    promotion.stand(with: rank, at: context.now)
+  }
+
+  /// Begins or ends the pings of the VIPs as the facts call for.
+  private mutating func reviewPing(_ context: Context, _ outbox: inout Outbox) {
+    guard case .native(var native) = election, context.pingsVIP || native.ping != nil else { return }
+    if context.pingsVIP, !isMaster, !context.isLeaving, handover?.phase != .release, settings.isPingable,
+      settings.priorities[context.here] != nil,
+      native.needsPing(after: promotion.candidacy == nil ? nil : handovers.lastMaster, settings, peers, context)
+    {
+      native.keepPinging(id, isListening: publicState == .initial, settings, peers, context, &alarms, &outbox)
+    } else {
+      native.stopPinging(id, &outbox)
+    }
+    election = .native(native)
+  }
+
+  private mutating func sendPing(_ context: Context, _ outbox: inout Outbox) {
+    guard case .native(var native) = election, native.ping != nil else { return }
+    native.sendPing(id, to: servable, context, &alarms, &outbox)
+    election = .native(native)
+  }
+
+  /// Tells the journal who holds the group, if that has changed.
+  private mutating func observeMaster(_ context: Context, _ outbox: inout Outbox) {
+    let isWatching: Bool = publicState != .initial && !isMaster
+    switch election {
+    case .native(var native):
+      native.observe(isWatching: isWatching, settings.name, peers, promotion, context, &alarms, &outbox)
+      election = .native(native)
+    case .vrrp(var vrrp):
+      vrrp.observe(isWatching: isWatching, settings.name, term: terms.current, context, &alarms, &outbox)
+      election = .vrrp(vrrp)
+    }
+  }
+
+  private mutating func learnTerms(_ context: Context, _ outbox: inout Outbox) {
+    for (node, peer) in peers.enumerated() where context.peers[node].isAlive {
+      if let record = peer.record { terms.hear(record.term, ofMaster: record.state == .master) }
+    }
+    if !isMaster, terms.catchUp() { keepTerm(&outbox) }
+  }
+
+  /// Has the term kept for the next incarnation.
+  func keepTerm(_ outbox: inout Outbox) { outbox.effects.append(.keepTerm(group: id, terms.current)) }
+}

@@ -1,0 +1,231 @@
+// Both sides of a handover, as `Handover` draws them: the master offers the group, and takes it back should the successor fail; the
+// successor answers offers, and accepts what is released to it.
+
+import Base
+
+extension Group {
+  /// Looks whether the phase is answered, failed, or to be sent again. Whether the state changed.
+  mutating func resolveHandover(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    guard let handover else { return false }
+    let record = peers[handover.peer].record
+    let answer = record.flatMap { $0.handoverPeer == context.ids[context.here] ? $0.handover : nil }
+    switch handover.phase {
+    case .none:
+      handovers.current = nil
+      return true
+    case .request:
+      return false
+    case .demand:
+      // Ends with the operator's request.
+      if handovers.request == nil { return endHandover(&outbox) }
+    case .offer:
+      guard isHolding else { return false }
+      if answer == .ready {
+        let reason: Reason = .handedOverTo(node: context.names[handover.peer], cause: handover.cause)
+        guard prepareRelease(because: reason, context, &outbox) else { break }
+        release(next: .handOver(to: handover.peer, cause: handover.cause), &outbox)
+        return true
+      }
+      if answer == .refuse || !peers.canSucceed(handover.peer, context) {
+        let name = context.names[handover.peer]
+        failOffer(to: handover.peer, because: "\(name) is not ready to take over", context, &outbox)
+        return true
+      }
+    case .ready:
+      guard peers.offerer(context) == handover.peer, case .backup = state else { return endHandover(&outbox) }
+    case .refuse:
+      if peers.offerer(context) != handover.peer { return endHandover(&outbox) }
+    case .release:
+      let isAlive = context.peers[handover.peer].isAlive
+      if isAlive, let record, record.state == .master, record.term >= terms.current { return endHandover(&outbox) }
+      // What it refused before it heard of the release, which names a new term, was the offer.
+      if !isAlive || answer == .refuse && record.map({ $0.term >= terms.current }) ?? false {
+        return releaseFailed(to: handover.peer, context, &outbox)
+      }
+      if !handover.isWithdrawn, !alarms.wait(for: .withdrawal, until: handover.deadline - Handover.withdrawal, context)
+      {
+        handovers.current?.isWithdrawn = true
+        outbox.isDirty = true
+      }
+    }
+    return repeatPhase(context, &outbox)
+  }
+
+  /// Sends the phase again, or gives it up. Whether the state changed.
+  private mutating func repeatPhase(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    // A hook that was run meanwhile may have given it more time.
+    guard let handover else { return true }
+    if !alarms.wait(for: .phaseDeadline, until: handover.deadline, context) {
+      // A successor that is alive has to say that it has not taken over: its report may be what got lost.
+      peers.request.takesAnyReport =
+        handover.phase == .release && !peers.hasReported(handover.peer, since: handover.deadline, context)
+        && context.now < handover.deadline + patience(context)
+      guard peers.request.takesAnyReport else { return expire(handover, context, &outbox) }
+      peers.request.isDue = true
+    }
+    handovers.repeatPhase(context, &alarms, &outbox)
+    return false
+  }
+
+  private mutating func expire(_ handover: Handover, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    let name = context.names[handover.peer]
+    switch handover.phase {
+    case .offer: failOffer(to: handover.peer, because: "\(name) did not answer the offer", context, &outbox)
+    case .release: return releaseFailed(to: handover.peer, context, &outbox)
+    case .none, .request, .demand, .ready, .refuse: handovers.current = nil
+    }
+    return true
+  }
+
+  /// Always a change.
+  private mutating func endHandover(_ outbox: inout Outbox) -> Bool {
+    handovers.end(&outbox)
+    return true
+  }
+
+  // MARK: The master
+
+  /// The same for a move that nothing forces: no address is given up for it.
+  func equalSuccessor(_ context: Context) -> Int? {
+    peers.bestSuccessor(context).flatMap { isLessAble($0, context) ? nil : $0 }
+  }
+
+  /// Whether a node can serve fewer of the addresses than the one that holds the group.
+  func isLessAble(_ node: Int, than master: Int? = nil, _ context: Context) -> Bool {
+    let lacking = { (node: Int) in
+      node == context.here ? addresses.coverage.gaps.count : Int(peers[node].record?.lacking ?? 0)
+    }
+    return lacking(node) > lacking(master ?? context.here)
+  }
+
+  /// Asks a node whether it can take over, unless many other groups move first. Whether it did.
+  mutating func offer(
+    to successor: Int,
+    cause: HandoverCause,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    if cause != .operator, waitForSlot(of: .handover, context, &outbox) { return false }
+    let patience = settings.hooks[.beforePromote]?.timeout ?? .zero
+    handovers.begin(
+      Handover(.offer, with: successor, cause: cause, patience: patience, context),
+      context,
+      &alarms,
+      &outbox
+    )
+    // What the node answered to an earlier offer is no answer to this one.
+    peers[successor].record?.handover = .none
+    outbox.journal(.handoverBegan(group: settings.name, to: context.names[successor], cause: cause))
+    return true
+  }
+
+  /// Gives an offer up; the group stays here, unless there is another successor to be asked.
+  mutating func failOffer(
+    to successor: Int,
+    because cause: String,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    abandonMove()
+    // One that has died meanwhile is asked anew when it is heard again.
+    if context.peers[successor].isAlive { peers[successor].refusedUntil = context.now + .seconds(10) }
+    outbox.isDirty = true
+    outbox.journal(.handoverFailed(group: settings.name, to: context.names[successor], cause: cause))
+    if handovers.request?.target == successor { handovers.answer(.refused(cause), &outbox) }
+  }
+
+  /// The successor has not accepted what was released to it: the election goes on without it. Always a change.
+  mutating func releaseFailed(to successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    let name = context.names[successor]
+    failOffer(to: successor, because: "\(name) did not take over", context, &outbox)
+    let time: Instant = max(context.now, context.selfDoubtUntil ?? context.now)
+    handovers.noteUnaccepted(Handovers.UnacceptedRelease(successor: name, term: terms.current, at: time))
+    guard peers.incumbent(context) == nil else { return true }
+    let ineligibility = ineligibility(context)
+    let mayTakeBack =
+      switch state {
+      // What it has just read may be older than what it has just sent.
+      case .backup: (ineligibility == nil || ineligibility == .maintenance) && !context.isInSelfDoubt
+      case .fault: ineligibility.map { mayStay(though: $0, context) } ?? false
+      case .initial, .master: false
+      }
+    if mayTakeBack { _ = promote(term: terms.next, because: .successorFailed(node: name), context, &outbox) }
+    return true
+  }
+
+  /// Takes back what nobody has accepted since this node let go of it, once all others are as sick: the last of them may have
+  /// fallen ill while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were
+  /// asked for anything else end with a fault.
+  mutating func takeBackInSickness(_ sickness: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
+      peers.incumbent(context) == nil,
+      mayStay(though: sickness, context)
+    else {
+      promotion.permits.drop(&outbox)
+      return false
+    }
+    if promotion.permits.hook == nil {
+      guard promotion.permits.pause.refusal == nil, !context.isInSelfDoubt,
+        addresses.coverage.fadingLink(settings, context) == nil
+      else { return false }
+      // One that was well may have taken it meanwhile.
+      if peers.lacksReport(context, from: { _, peer, _ in !peer.hasSpoken(since: release.at) }) {
+        peers.request.send(context, &alarms, &outbox)
+        return false
+      }
+    }
+    return promote(term: terms.next, because: .successorFailed(node: release.successor), context, &outbox)
+  }
+
+  // MARK: The successor
+
+  /// Accepts the group if its old master has released it to this node. Whether it did.
+  mutating func acceptRelease(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    for node in peers.indices {
+      // Where another node is master in its term, or a later one, a release has come too late.
+      guard let record = peers.openRelease(of: node, terms, context),
+        !peers.hasMaster(besides: node, since: record.term, context)
+      else { continue }
+      let reason = Reason.handedOverBy(node: context.names[node], cause: record.cause)
+      let isDone = promote(
+        term: terms.accepting(record.term),
+        because: reason,
+        masterSince: peers[node].masterSince,
+        context,
+        &outbox
+      )
+      if isDone { terms.noteAccepted(record.term) }
+      return isDone
+    }
+    return false
+  }
+
+  /// Says that this node is ready, to a master that offers.
+  mutating func answerOffers(_ context: Context, _ outbox: inout Outbox) {
+    guard let master = peers.offerer(context), let record = peers[master].record else { return }
+    if record.handover == .release, !terms.isOpen(record.term) { return refuseOffers(context, &outbox) }
+    if handover?.phase == .ready, handover?.peer == master { return }
+    if !isElectable(context) { return refuseOffers(context, &outbox) }
+    // Without a vote of its own, it might wait for a majority while nobody answers.
+    if let ballot = ballot(context), needsMajority, alarms.wait(for: .vote, until: ballot.muteUntil, context) { return }
+    // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
+    let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)
+    guard obtain(.hook, for: reason, context, &outbox) else { return }
+    let patience = settings.hooks[.beforeRelease]?.timeout ?? .zero
+    handovers.begin(
+      Handover(.ready, with: master, cause: record.cause, patience: patience, context),
+      context,
+      &alarms,
+      &outbox
+    )
+  }
+
+  /// Says that this node cannot take over, to a master that offers or has released. A release that was refused is never
+  /// accepted: the old master takes the group back as soon as it hears that.
+  mutating func refuseOffers(_ context: Context, _ outbox: inout Outbox) {
+    guard let master = peers.offerer(context), handover?.phase != .release else { return }
+    if let record = peers[master].record, record.handover == .release { terms.noteRefused(record.term) }
+    if handover?.phase == .refuse, handover?.peer == master { return }
+    handovers.begin(Handover(.refuse, with: master, cause: .operator, context), context, &alarms, &outbox)
+  }
+}

@@ -1,0 +1,133 @@
+// A group under a new configuration: whoever serves goes on.
+
+import Settings
+import VRRP
+import Base
+
+extension Group {
+  /// Applies new settings: addresses that are new are added, and ones that are gone removed, in place.
+  mutating func reconfigure(
+    _ new: GroupSettings,
+    _ formerPositions: [Int?],
+    _ names: [String],
+    _ staying: Set<VirtualAddress>,
+    _ host: HostFaults,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    let old = settings
+    settings = new
+    peers.rearrange(formerPositions, at: context.now)
+    probes.reconfigure(new, peers: names)
+    survey(host, &outbox)
+    movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
+    if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
+      changeAddresses(from: old, staying, &outbox)
+    }
+    if old.announcement != new.announcement { announceAnew(context) }
+    if old.vrrp != new.vrrp { changeProtocol(host, context, &outbox) }
+    // Who serves goes on, and needs a majority once all voters know that they are asked.
+    if old.safety != new.safety { voting.electorate = .incomplete }
+    if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&outbox) }
+    // The causes of pauses may be gone.
+    if new != old, publicState == .fault { addresses.forgetKernelRefusal() }
+    if new.hooks[.beforePromote] != old.hooks[.beforePromote] {
+      promotion.permits.forgetRefusals()
+      outbox.isDirty = true
+    }
+  }
+
+  /// Goes on under another name. What was under way under the old one is not waited for: its end would be reported to a group
+  /// that is gone.
+  ///
+  /// - Parameters:
+  ///   - isCopy: Whether the group goes on besides, and this is a part of it.
+  ///   - term: The highest term known of a group of the new name, which there may have been before.
+  mutating func rename(to new: GroupSettings, isCopy: Bool, term: UInt64, _ outbox: inout Outbox) {
+    if isCopy {
+      handovers.disownRequest()
+      hooks.disown()
+    } else {
+      handovers.answer(.refused("the configuration has changed, and the group has another name"), &outbox)
+      abandonMove()
+    }
+    (handovers.current, promotion.permits) = (nil, Permits())
+    voting.releaseArbiter()
+    state.forgetPlannedRelease()
+    cancelUnneededHooks(&outbox)
+    // What the others say of a group with other addresses is about another group.
+    if settings.virtualAddresses != new.virtualAddresses { peers.reset() }
+    id = WireID(name: new.name)
+    addresses.departing = [:]
+    state.updateHolding { $0.repairs.underWay = [:] }
+    terms.hear(term, ofMaster: true)
+    _ = isMaster ? term > terms.current && terms.raise(above: term) : terms.catchUp()
+    keepTerm(&outbox)
+  }
+
+  /// Ends the group, which is not configured any more.
+  ///
+  /// - Returns: The operation that removes its addresses.
+  mutating func dissolve(sparing staying: Set<VirtualAddress>, _ context: Context, _ outbox: inout Outbox) -> UInt64 {
+    handovers.answer(.refused("the configuration has changed, and the group is gone"), &outbox)
+    let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
+    election.stop(settings, at: context.now, &outbox)
+    (handovers.current, promotion.permits) = (nil, Permits())
+    state.forgetPlannedRelease()
+    cancelUnneededHooks(&outbox)
+    reason = .ineligible(.notParticipating)
+    notifyHook(of: .fault, &outbox)
+    return operation
+  }
+
+  /// Follows the nodes that are referred to by position; what concerns one that is gone has failed.
+  private mutating func movePeers(_ outbox: inout Outbox, to position: (Int) -> Int?) {
+    if let handover, position(handover.peer) == nil { abandonMove() }
+    if case .releasing(let operation, .handOver(let peer, let cause), let retryAt) = phase {
+      let next: Mastership.AfterRelease =
+        position(peer).map { .handOver(to: $0, cause: cause) } ?? .backup(.noMaster, hasYielded: false)
+      state.enter(.releasing(operation: operation, next: next, retryAt: retryAt))
+    }
+    handovers.movePeers(to: position, &outbox)
+    voting.movePeers(to: position)
+  }
+
+  /// Follows a configuration with another protocol, or other settings of it.
+  private mutating func changeProtocol(_ host: HostFaults, _ context: Context, _ outbox: inout Outbox) {
+    let former: ElectionProtocol = election
+    election = ElectionProtocol(settings)
+    election.updateVRRP { [id, needsLease] in
+      $0.fault = host.routerFaults[id]
+      if needsLease { $0.router.becomeMaster(at: context.now) }
+    }
+    if case (.vrrp, .vrrp) = (former, election) { return }
+    if case .native(var native) = former { native.stopPinging(id, &outbox) }
+    handovers.answer(.refused("the configuration has changed, and the group has another protocol"), &outbox)
+    abandonMove()
+  }
+
+  private mutating func changeAddresses(
+    from old: GroupSettings,
+    _ staying: Set<VirtualAddress>,
+    _ outbox: inout Outbox
+  ) {
+    let (wanted, former) = (Set(settings.virtualAddresses), Set(old.virtualAddresses))
+    let gone = old.virtualAddresses.filter { !wanted.contains($0) && !staying.contains($0) }
+    if !gone.isEmpty {
+      let operation: UInt64 = withdraw(gone, &outbox)
+      if isMaster { addresses.departing[operation] = gone.map(\.address) }
+    }
+    if case .initial(let until, .some) = state { clean(until: until, &outbox) }
+    switch phase {
+    case .acquiring: state.enter(.acquiring(operation: acquire(&outbox)))
+    case .holding(let holding):
+      state.updateHolding { $0.repairs.missing.formIntersection(wanted) }
+      // An answer that was on its way to the old name is asked for again.
+      let missing = old.name == settings.name ? [] : holding.repairs.missing
+      let added = servable.filter { !former.contains($0) || missing.contains($0) }
+      if !added.isEmpty { add(added, &outbox) }
+    case .releasing(_, let next, _): release(next: next, &outbox)
+    case nil: break
+    }
+  }
+}

@@ -1,0 +1,88 @@
+// The verdicts of a group's probes: this node's own, and what the peers find of the service here.
+
+import Health
+import Base
+import Settings
+
+/// The health of a group's service on this node.
+struct GroupProbes: Hashable, Codable, Sendable {
+  private(set) var health: GroupHealth
+  /// Identifies the list of probes in heartbeats; nil unless nodes probe each other's services.
+  private var list: WireID?
+
+  /// - Parameter peers: The names of the other nodes that take part.
+  init(_ settings: GroupSettings, peers: [String]) {
+    health = GroupHealth(settings.probes, rule: settings.rule, peers: peers)
+    list = settings.asksPeers ? settings.probeList : nil
+  }
+
+  mutating func reconfigure(_ settings: GroupSettings, peers: [String]) {
+    health.reconfigure(settings.probes, rule: settings.rule, peers: peers)
+    list = settings.asksPeers ? settings.probeList : nil
+  }
+
+  /// Why the probes make this node ineligible; nil when they do not.
+  var fault: Ineligibility? {
+    guard let fault = health.fault else { return nil }
+    return fault.outcome.map { .probeFailing(name: fault.name, outcome: $0) } ?? .probePending(name: fault.name)
+  }
+
+  /// What this node finds of the service on another one.
+  func findings(of node: Int, _ context: Context) -> Findings? {
+    guard let list else { return nil }
+    return Findings(verdicts: health.packedFindings(of: context.names[node]), list: list)
+  }
+
+  /// Takes the result of a probe of the service here, or on another node; whether anything can be concluded from it.
+  mutating func record(
+    _ result: ProbeResult,
+    ofProbe name: String,
+    on node: String?,
+    in group: String,
+    at now: Instant,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    guard let index = health.index(of: name) else { return false }
+    let now = Duration.nanoseconds(now.nanoseconds)
+    let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
+    let gain = health.probes[index].gain
+    let change = health.record(result, at: index, of: node, now: now)
+    // Nearly all results: a thousand probes make a thousand of them in a second.
+    guard !isConfirmed else { return false }
+    let probe = health.probes[index]
+    if change != nil || probe.gain != gain { outbox.isDirty = true }
+    if let change {
+      outbox.journal(
+        .probeChanged(
+          group: group,
+          probe: name,
+          of: node,
+          isPassing: change.to == .passing,
+          detail: "\(change.result.outcome)"
+        )
+      )
+    }
+    // That a probe which fails adds nothing is said by its failure.
+    if probe.gain != gain, probe.state == .passing {
+      outbox.journal(.probeWeighs(group: group, probe: name, weight: probe.gain))
+    }
+    return true
+  }
+
+  /// Takes what the others find of the service here. That of a node which is not in contact counts for nothing: it may
+  /// have changed, and where heartbeats do not get through, neither do probes.
+  mutating func hear(_ peers: PeerTable, in settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) {
+    guard let list else { return }
+    for (node, peer) in peers.enumerated() where node != context.here && settings.priorities[node] != nil {
+      let findings = context.peers[node].isTwoWay ? peer.record?.findings : nil
+      let verdicts = findings?.list == list ? findings?.verdicts ?? 0 : 0
+      let (news, changesBelief) = health.hear(verdicts, from: context.names[node])
+      if changesBelief { outbox.isDirty = true }
+      for item in news {
+        outbox.journal(
+          .probeSeen(group: settings.name, probe: item.probe, by: context.names[node], verdict: item.verdict)
+        )
+      }
+    }
+  }
+}

@@ -1,0 +1,88 @@
+// The handover that a group takes part in, what still matters of earlier ones, and the operator who waits for one.
+//
+// It stands beside the kind of election: a VRRP group, too, refuses the offers of a peer whose file names another protocol.
+
+import Base
+
+/// A handover that an operator asked for here and that has not been answered.
+struct OperatorRequest: Hashable, Codable, Sendable {
+  /// The number that the answer names.
+  let id: UInt64
+  /// The wanted master, by its position.
+  fileprivate(set) var target: Int
+  /// When the operator is told that it did not work.
+  let deadline: Instant
+}
+
+/// The handovers of one group on this node.
+struct Handovers: Hashable, Codable, Sendable {
+  /// A release that the successor has not accepted.
+  struct UnacceptedRelease: Hashable, Codable, Sendable {
+    let successor: String
+    let term: UInt64
+    /// When that turned out.
+    let at: Instant
+  }
+
+  var current: Handover?
+  private(set) var request: OperatorRequest?
+  /// The last live master that was seen, or the successor.
+  var lastMaster: Int?
+  private(set) var unaccepted: UnacceptedRelease?
+  /// Whether the operator moved the group away from here, so that this node does not take it back by preemption.
+  var isPreemptionHeld: Bool = false
+
+  /// How long an operator waits for a handover, apart from hooks that it waits for.
+  static let requestTimeout: Duration = .seconds(2)
+
+  /// Goes to a phase, and has it sent at once and again.
+  mutating func begin(_ new: Handover, _ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+    current = new
+    if new.phase != .request { alarms.wait(for: .phaseRepeat, until: min(new.repeatAt, new.deadline), context) }
+    outbox.isDirty = true
+  }
+
+  /// Ends what this node sends of a handover, and tells the peers.
+  mutating func end(_ outbox: inout Outbox) {
+    current = nil
+    outbox.isDirty = true
+  }
+
+  /// Has the phase sent again when that is due.
+  mutating func repeatPhase(_ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+    guard var handover = current, !alarms.wait(for: .phaseRepeat, until: handover.repeatAt, context) else { return }
+    handover.noteSent(context)
+    current = handover
+    outbox.isDirty = true
+    alarms.wait(for: .phaseRepeat, until: handover.repeatAt, context)
+  }
+
+  mutating func notePromotion() { (current, lastMaster, isPreemptionHeld) = (nil, nil, false) }
+
+  mutating func noteUnaccepted(_ release: UnacceptedRelease) {
+    (unaccepted, lastMaster, isPreemptionHeld) = (release, nil, false)
+  }
+
+  // MARK: The operator
+
+  mutating func accept(_ new: OperatorRequest) { request = new }
+
+  /// Answers the operator, if one waits.
+  mutating func answer(_ answer: HandoverAnswer, _ outbox: inout Outbox) {
+    if let request = request.take() { outbox.effects.append(.answer(request: request.id, answer)) }
+  }
+
+  /// Forgets the request, which the group answers of which this one is a copy.
+  mutating func disownRequest() { request = nil }
+
+  /// Follows a reload that gives the nodes other positions.
+  mutating func movePeers(to position: (Int) -> Int?, _ outbox: inout Outbox) {
+    if let peer = current.flatMap({ position($0.peer) }) { current?.peer = peer }
+    if let target = request.flatMap({ position($0.target) }) {
+      request?.target = target
+    } else {
+      answer(.refused("the configuration has changed, and the wanted node is gone"), &outbox)
+    }
+    lastMaster = lastMaster.flatMap(position)
+  }
+}

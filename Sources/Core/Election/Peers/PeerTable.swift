@@ -1,0 +1,174 @@
+// What the other nodes have reported of one group, and every question that their reports alone answer: who is master, who could
+// succeed, whose report is missing. A report counts only while its node is alive.
+
+import Base
+import Settings
+
+/// One `PeerRecord` for each node, by its position in `ClusterSettings.nodes`. This node's own stays empty.
+package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
+  private var peers: [PeerRecord]
+  var request: StateRequest = StateRequest()
+
+  init(count: Int) { peers = Array(repeating: PeerRecord(), count: count) }
+
+  package var startIndex: Int { 0 }
+  package var endIndex: Int { peers.count }
+
+  package internal(set) subscript(node: Int) -> PeerRecord {
+    _read { yield peers[node] }
+    _modify { yield &peers[node] }
+  }
+
+  /// Follows a reload.
+  ///
+  /// - Parameter formerPositions: Where each node stood before; nil for a new one.
+  mutating func rearrange(_ formerPositions: [Int?], at now: Instant) {
+    peers = formerPositions.map { $0.map { peers[$0] } ?? PeerRecord(joinedAt: now) }
+  }
+
+  /// Forgets all reports.
+  mutating func reset() { peers = Array(repeating: PeerRecord(), count: count) }
+
+  /// Lets nodes that refused an offer be asked again.
+  mutating func forgetRefusals() { for node in indices { peers[node].refusedUntil = nil } }
+
+  // MARK: Who takes part
+
+  /// The last report of a node that is alive.
+  func report(of node: Int, _ context: Context) -> GroupRecord? {
+    context.peers[node].isAlive ? peers[node].record : nil
+  }
+
+  /// The other nodes that have a priority in the group.
+  func members(of settings: GroupSettings, _ context: Context) -> [Int] {
+    indices.filter { $0 != context.here && settings.priorities[$0] != nil }
+  }
+
+  /// Those of them that are alive.
+  func liveMembers(of settings: GroupSettings, _ context: Context) -> [Int] {
+    indices.filter { settings.priorities[$0] != nil && context.peers[$0].isAlive }
+  }
+
+  /// Those of them that are not heard.
+  func silentMembers(of settings: GroupSettings, _ context: Context) -> [Int] {
+    members(of: settings, context).filter { !context.peers[$0].isAlive }
+  }
+
+  /// The rank of a node; nil when it is not alive, has not reported, or is ineligible.
+  func eligibleRank(of node: Int, _ context: Context) -> Rank? {
+    guard let record = report(of: node, context), record.isEligible else { return nil }
+    return Rank(record, address: context.addresses[node])
+  }
+
+  /// The live members that outrank this node. One that has not reported yet might.
+  func contenders(above own: Rank, in settings: GroupSettings, _ context: Context) -> [Contender] {
+    liveMembers(of: settings, context).compactMap { node in
+      guard let record = peers[node].record else { return Contender(node: node, rank: nil, state: nil) }
+      guard let rank = eligibleRank(of: node, context), rank > own else { return nil }
+      return Contender(node: node, rank: rank, state: record.state)
+    }
+  }
+
+  /// The best rank of the backups that ask for permits and hear this node; nil when none does.
+  func bestClaimant(_ context: Context) -> Rank? {
+    indices.compactMap { node -> Rank? in
+      guard context.peers[node].isTwoWay, let record = peers[node].record, record.isClaiming, record.state == .backup
+      else { return nil }
+      return eligibleRank(of: node, context)
+    }.max()
+  }
+
+  // MARK: Who is master
+
+  /// The live nodes that report to be master.
+  func masters(_ context: Context) -> [Int] {
+    indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
+  }
+
+  /// The one of some nodes that reports the highest term.
+  func newest(of nodes: [Int]) -> Int? { nodes.max { peers[$0].record?.term ?? 0 < peers[$1].record?.term ?? 0 } }
+
+  /// The live node that holds the group, or is handing it to a third one; nil when there is none.
+  func incumbent(_ context: Context) -> Int? {
+    newest(
+      of: indices.filter { node in
+        guard let record = report(of: node, context) else { return false }
+        return record.state == .master
+          || (record.handover == .release && record.handoverPeer != context.ids[context.here])
+      }
+    )
+  }
+
+  /// Whether a live node other than this one is master in a term or a later one.
+  func hasMaster(besides other: Int, since term: UInt64 = 0, _ context: Context) -> Bool {
+    for node in indices where node != other && context.peers[node].isAlive {
+      if peers[node].record?.state == .master, peers[node].record?.term ?? 0 >= term { return true }
+    }
+    return false
+  }
+
+  /// The highest term that live nodes report which neither are master nor hear another one.
+  func highestOrphanedTerm(_ context: Context) -> UInt64 {
+    indices.reduce(0) { highest, node in
+      guard let record = report(of: node, context), record.state != .master, !record.hearsMaster else { return highest }
+      return Swift.max(highest, record.term)
+    }
+  }
+
+  // MARK: Handovers
+
+  /// Whether a node could take over now.
+  func canSucceed(_ node: Int, _ context: Context) -> Bool {
+    guard context.peers[node].isTwoWay, eligibleRank(of: node, context) != nil, peers[node].record?.state == .backup
+    else { return false }
+    return peers[node].refusedUntil.map { $0 <= context.now } ?? true
+  }
+
+  /// The highest-ranked node that could take over; nil when there is none.
+  func bestSuccessor(_ context: Context) -> Int? {
+    indices.filter { canSucceed($0, context) }
+      .compactMap { node in eligibleRank(of: node, context).map { (node, $0) } }
+      .max { $0.1 < $1.1 }?.0
+  }
+
+  /// The live node that offers the group to this one, or has released it. A release that was accepted counts as well: once
+  /// this node is not master any more it refuses it, for the old master may never have heard that it was.
+  func offerer(_ context: Context) -> Int? {
+    indices.first { node in
+      guard let record = report(of: node, context), record.handoverPeer == context.ids[context.here] else {
+        return false
+      }
+      return record.handover == .offer || record.handover == .release
+    }
+  }
+
+  /// The report of a live node that has released the group to this one, which has neither accepted nor refused it.
+  func openRelease(of node: Int, _ terms: Terms, _ context: Context) -> GroupRecord? {
+    guard let record = report(of: node, context), record.handover == .release,
+      record.handoverPeer == context.ids[context.here], terms.isOpen(record.term)
+    else { return nil }
+    return record
+  }
+
+  // MARK: Missing reports
+
+  /// Whether a report is missing from a live node that knows the group. It may have become eligible, or even master, and its
+  /// report of that got lost: so it is asked, until it answers or is dead. Whoever has not spoken of the group in its present
+  /// incarnation, under the configuration that it has, may not know it, and is not waited for here.
+  func lacksReport(
+    _ context: Context,
+    from isAwaited: (_ node: Int, _ peer: PeerRecord, _ status: PeerStatus) -> Bool
+  ) -> Bool {
+    indices.contains { node in
+      let status: PeerStatus = context.peers[node]
+      return status.isAlive && peers[node].knowsGroup(status) && isAwaited(node, peers[node], status)
+    }
+  }
+
+  /// Whether a node has reported after it heard what was sent here then; or, as it may not hear this node any more, at a later
+  /// time, however long its heartbeats are on their way.
+  func hasReported(_ node: Int, since instant: Instant, _ context: Context) -> Bool {
+    guard let said = peers[node].said, let answered = peers[node].answered else { return false }
+    return answered >= instant || said - context.roundTrip >= instant
+  }
+}

@@ -1,0 +1,27 @@
+// Asks the peers to report on a group. A node that is about to act on a peer's last report first makes sure that it still holds,
+// since the report of a change may have been lost.
+
+import Base
+
+/// Whether and when the peers are asked to report on a group.
+struct StateRequest: Hashable, Codable, Sendable {
+  private var askedAt: Instant?
+  /// Whether the request is still to be sent.
+  var isDue: Bool = false
+  /// Any report is news, even if it repeats the last one.
+  var takesAnyReport: Bool = false
+
+  /// The least time between two requests.
+  private static let spacing: Duration = .milliseconds(10)
+
+  /// Asks now and every few milliseconds.
+  mutating func send(_ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+    takesAnyReport = true
+    let spacing: Duration = max(Self.spacing, context.speakingTime)
+    if let askedAt, alarms.wait(for: .reports, until: askedAt + spacing, context) { return }
+    askedAt = context.now
+    isDue = true
+    outbox.isDirty = true
+    alarms.wait(for: .reports, until: context.now + spacing, context)
+  }
+}

@@ -1,0 +1,131 @@
+// What a promotion waits for. A permit changes nothing by itself: whoever asks for it is a backup that would take over now,
+// or has been offered the group, and the answer is one more fact that the promotion needs. It counts only while the reason
+// for asking stands. So an answer that comes late, or never, or to an agent that has died meanwhile, can make no master.
+//
+// The peers see that a node waits for permits (`GroupRecord.isClaiming`), and leave the group alone meanwhile.
+
+import Base
+import Settings
+
+/// Something that a promotion needs.
+enum Permit {
+  /// A majority of all nodes lets this one have the group, in this term.
+  case majority(UInt64)
+  /// These better nodes, which were waited for, have answered that they let this one go first. What holds them up may end
+  /// just now, as when all wait for a report of the same node.
+  case preVote(of: Set<Int>)
+  /// The `before-promote` hook, such as one that fences the old master, has no objection.
+  case hook
+}
+
+/// The permits that are being asked for, or granted.
+struct Permits: Hashable, Codable, Sendable {
+  /// Since when this node asks its peers, for a pre-vote or a majority.
+  private(set) var askedAt: Instant?
+  /// Until when this node leaves the votes to others that want the group as well.
+  private(set) var withdrawnUntil: Instant?
+  /// Whether a voter has refused this node the group: somebody else may have it.
+  var isRefused: Bool = false
+  private(set) var hook: HookAnswer?
+  /// The pause after the hook refused.
+  private(set) var pause: CoolDown = CoolDown()
+
+  enum HookAnswer: Hashable, Codable, Sendable {
+    /// It runs; after this time its silence is a refusal.
+    case awaited(operation: UInt64, until: Instant)
+    case granted
+  }
+
+  /// Whether this node is about to take the group, and has the peers leave it alone.
+  var isClaiming: Bool { withdrawnUntil == nil && (hook != nil || askedAt != nil) }
+
+  /// Gives up what was asked for, and what was granted.
+  mutating func drop(_ outbox: inout Outbox) {
+    if isClaiming { outbox.isDirty = true }
+    (askedAt, hook, isRefused) = (nil, nil, false)
+  }
+
+  // MARK: Asking the peers
+
+  /// Begins to ask unless this node does already. Since when it does.
+  mutating func askPeers(since start: Instant, _ outbox: inout Outbox) -> Instant {
+    if let askedAt { return askedAt }
+    askedAt = start
+    outbox.isDirty = true
+    return start
+  }
+
+  mutating func stopAskingPeers(_ outbox: inout Outbox) {
+    isRefused = false
+    if askedAt.take() != nil { outbox.isDirty = true }
+  }
+
+  /// Leaves the votes to others for a while.
+  mutating func withdraw(until end: Instant, _ outbox: inout Outbox) {
+    (askedAt, withdrawnUntil) = (nil, end)
+    outbox.isDirty = true
+  }
+
+  /// Whether there was a withdrawal to end.
+  @discardableResult
+  mutating func endWithdrawal() -> Bool { withdrawnUntil.take() != nil }
+
+  // MARK: The hook
+
+  /// The operation of the hook while it is waited for.
+  var awaitedHook: UInt64? { if case .awaited(let operation, _)? = hook { operation } else { nil } }
+
+  mutating func awaitHook(_ operation: UInt64, until end: Instant, _ outbox: inout Outbox) {
+    hook = .awaited(operation: operation, until: end)
+    outbox.isDirty = true
+  }
+
+  /// Takes the hook's answer, if it is still waited for.
+  mutating func hookFinished(
+    _ operation: UInt64,
+    refusal: String?,
+    in group: String,
+    at now: Instant,
+    _ outbox: inout Outbox
+  ) {
+    guard case .awaited(operation, let until) = hook else { return }
+    if let refusal {
+      refuse(refusal, in: group, at: now, &outbox)
+    } else if now < until {
+      hook = .granted
+    }
+  }
+
+  /// Takes the hook's timeout for a refusal, and ends a pause that is over. Whether anything changed.
+  ///
+  /// - Parameter isAlone: Whether no other host could hold the group.
+  mutating func reviewHook(
+    isAlone: Bool,
+    _ settings: GroupSettings,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    if case .awaited(_, let until) = hook, !alarms.wait(for: .promotionHook, until: until, context) {
+      let timeout: Duration = settings.hooks[.beforePromote]?.timeout ?? .zero
+      refuse("no answer within \(timeout.readable)", in: settings.name, at: context.now, &outbox)
+      return true
+    }
+    guard let refusal = pause.refusal, !alarms.wait(for: .promotionPause, until: refusal.end(isAlone: isAlone), context)
+    else { return false }
+    pause.end()
+    outbox.isDirty = true
+    return true
+  }
+
+  /// Forgets the hook's refusals, and the pause after them.
+  mutating func forgetRefusals() { pause = CoolDown() }
+
+  /// Stays a backup for a while, so that another node can take over.
+  private mutating func refuse(_ cause: String, in group: String, at now: Instant, _ outbox: inout Outbox) {
+    hook = nil
+    pause.refuse(because: cause, at: now)
+    outbox.isDirty = true
+    outbox.journal(.promotionRefused(group: group, cause: cause))
+  }
+}

@@ -1,0 +1,58 @@
+// Who elects a group's master: the nodes by their heartbeats, or routers by VRRP. Addresses, probes, hooks, permits and the guards of
+// the start are the same for both, and stand outside.
+
+import Settings
+import VRRP
+import Base
+
+/// The kind of a group's election, with what only that kind needs.
+enum ElectionProtocol: Hashable, Codable, Sendable {
+  case native(NativeElection)
+  case vrrp(VRRPElection)
+
+  init(_ settings: GroupSettings) {
+    self = settings.vrrp.map { .vrrp(VRRPElection($0)) } ?? .native(NativeElection())
+  }
+
+  /// Changes a VRRP election; nil for another kind.
+  @discardableResult
+  mutating func updateVRRP<Result>(_ change: (inout VRRPElection) -> Result) -> Result? {
+    guard case .vrrp(var vrrp) = self else { return nil }
+    defer { self = .vrrp(vrrp) }
+    return change(&vrrp)
+  }
+
+  /// The pings of the VIPs; nil while none are sent.
+  var ping: VIPPing? { if case .native(let native) = self { native.ping } else { nil } }
+
+  /// Why this host cannot take part in the election; nil when it can.
+  var fault: String? { if case .vrrp(let vrrp) = self { vrrp.fault } else { nil } }
+
+  /// The master that VRRP has elected, unless that is this host.
+  func router(at now: Instant) -> IPAddress? {
+    if case .vrrp(let vrrp) = self { vrrp.router.master(at: now) } else { nil }
+  }
+
+  /// Takes that silence until now is no evidence.
+  mutating func listen(at now: Instant) { updateVRRP { $0.router.listen(at: now) } }
+
+  /// Takes that the addresses are gone.
+  mutating func stop(_ settings: GroupSettings, at now: Instant, _ outbox: inout Outbox) {
+    updateVRRP { $0.stop(settings, at: now, &outbox) }
+  }
+}
+
+/// Who holds a group, as the journal was told last. It decides nothing. Every node notes it, whatever its state: one that may not take
+/// the group itself is the one that can tell for how long nobody did.
+enum ObservedMaster<Holder: Hashable & Codable & Sendable>: Hashable, Codable, Sendable {
+  /// Nothing was noted: this node listens, or holds the group itself.
+  case unknown
+  case held(by: Holder)
+  /// Nobody, since then.
+  case vacant(since: Instant, isNoted: Bool)
+}
+
+extension Timing {
+  /// By then a takeover is over, even of many groups at once.
+  static let vacancy: Duration = .seconds(1)
+}

@@ -1,0 +1,152 @@
+// What only the nodes' own election needs: the pings of the VIPs while no master is heard, and who was last seen to be master.
+// `VIPPing` decides what the answers to pings mean.
+
+import Base
+import Settings
+
+/// The native election of one group.
+struct NativeElection: Hashable, Codable, Sendable {
+  /// Nil while the master is heard.
+  private(set) var ping: VIPPing?
+  private var observed: ObservedMaster<Int> = .unknown
+
+  // MARK: Pings
+
+  /// Whether a node that may ping has a reason to.
+  ///
+  /// - Parameter former: The last master, if this node is a candidate to follow it.
+  func needsPing(after former: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
+    if let master = peers.incumbent(context) { return context.suspects.contains(master) && ping?.vacantSince == nil }
+    guard !peers.silentMembers(of: settings, context).isEmpty else { return false }
+    // A master that has said that it lets go is believed. But whoever cannot follow it now may miss its unheard return.
+    guard let former, ping?.vacantSince == nil else { return true }
+    let status: PeerStatus = context.peers[former]
+    return !status.isAlive && status.death != .farewell && status.death != .obituary
+  }
+
+  /// Begins the pings or goes on with them, and ends their waits.
+  ///
+  /// - Parameter isListening: Whether a master may still be about to be heard.
+  mutating func keepPinging(
+    _ group: WireID,
+    isListening: Bool,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    let former: VIPPing = ping ?? VIPPing(isScout: outbox.pings.enlist(group))
+    var new: VIPPing = former
+    if !isListening, peers.incumbent(context) == nil { new.noteVacancy(at: context.now, context.timing, outbox.pings) }
+    let turn: Duration = new.isBlocked ? Self.turnAmongSilent(besides: new.answerer, settings, peers, context) : .zero
+    if let end = new.expire(at: context.now, turn: turn, context.timing, outbox.pings) { alarms.set(.ping, at: end) }
+    if former.isScout, !new.isScout { outbox.pings.dismiss { $0 == group } }
+    if former.isConfirmed, !new.isBlocked {
+      let silence: Duration = context.now - (former.echoedAt ?? context.now)
+      outbox.journal(.vipUnanswered(group: settings.name, node: unheardMaster(settings, peers, context), for: silence))
+    }
+    ping = new
+  }
+
+  mutating func stopPinging(_ group: WireID, _ outbox: inout Outbox) {
+    if ping?.isScout == true { outbox.pings.dismiss { $0 == group } }
+    ping = nil
+  }
+
+  /// Pings the VIPs if that is due.
+  mutating func sendPing(
+    _ group: WireID,
+    to servable: [VirtualAddress],
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard let due = ping?.schedule(at: context.now, context.timing, &outbox.pings),
+      !alarms.wait(for: .ping, until: due, context)
+    else { return }
+    if let addresses = ping?.ask(about: servable, at: context.now), !addresses.isEmpty {
+      outbox.effects.append(.pingVIPs(group: group, addresses, askedAt: context.now))
+    }
+    // This may have been the last question that a wait needed.
+    if ping?.holdsBack == true { alarms.set(.ping, at: context.now + .milliseconds(1)) }
+    if let next = ping?.schedule(at: context.now, context.timing, &outbox.pings) { alarms.set(.ping, at: next) }
+  }
+
+  /// Takes an answer to a ping.
+  mutating func hear(
+    _ answer: VIPAnswer,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    guard let former = ping else { return }
+    ping?.hear(answer, at: context.now, &outbox.pings)
+    guard ping?.isConfirmed == true, !former.isConfirmed else { return }
+    if former.isScout { outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
+    outbox.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, context)))
+  }
+
+  /// The nodes of which one serves the VIPs unheard; none while nobody is known to.
+  func unheardMasters(_ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> [Int] {
+    guard let ping, ping.isConfirmed else { return [] }
+    return ping.answerer.flatMap { context.names.firstIndex(of: $0) }.map { [$0] }
+      ?? peers.silentMembers(of: settings, context)
+  }
+
+  private func unheardMaster(_ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> String {
+    unheardMasters(settings, peers, context).map { context.names[$0] }.joined(separator: " or ")
+  }
+
+  /// How long better nodes that are not heard either get to take over first, and to be found by a ping. Only their configured
+  /// priorities are known.
+  private static func turnAmongSilent(
+    besides master: String?,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context
+  ) -> Duration {
+    let silent: [Int] = peers.silentMembers(of: settings, context)
+    guard silent.count > 1 else { return .zero }
+    let rank: (Int) -> Rank = { Rank(priority: settings.priorities[$0] ?? 0, address: context.addresses[$0]) }
+    let better: Int = silent.count { context.names[$0] != master && rank($0) > rank(context.here) }
+    return (context.timing.rankDelay + context.timing.interval + context.pacing + settings.hookPatience) * better
+  }
+
+  // MARK: The journal
+
+  /// Notes who holds the group if that has changed, and that nobody does once a takeover should have been over.
+  ///
+  /// - Parameter isWatching: Whether this node neither listens nor is master.
+  mutating func observe(
+    isWatching: Bool,
+    _ group: String,
+    _ peers: PeerTable,
+    _ promotion: Promotion,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard isWatching else { return observed = .unknown }
+    if let holder = peers.incumbent(context) {
+      guard observed != .held(by: holder) else { return }
+      observed = .held(by: holder)
+      return outbox.journal(
+        .masterSeen(group: group, node: context.names[holder], term: peers[holder].record?.term ?? 0)
+      )
+    }
+    // Another node, out of hearing, may have the votes, or answer pings.
+    guard !promotion.permits.isRefused, ping?.isBlocked != true else { return observed = .unknown }
+    var start: Instant = context.now
+    if case .vacant(let since, let isNoted) = observed {
+      if isNoted { return }
+      start = since
+    }
+    let end: Instant = start + max(Timing.vacancy, context.timing.detectionTime() * 2) + context.pacing
+    observed = .vacant(since: start, isNoted: context.now >= end)
+    if context.now >= end { return outbox.journal(.vacant(group: group, for: context.now - start)) }
+    // A candidate looks at the group often enough.
+    if promotion.candidacy == nil { alarms.wait(for: .vacancy, until: end, context) }
+  }
+}

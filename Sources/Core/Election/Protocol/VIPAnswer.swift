@@ -1,0 +1,40 @@
+// What comes back when a node pings a VIP. It is not authenticated, so all that it can do is to put a takeover off.
+
+import Base
+import Settings
+
+/// An answer for a VIP from the MAC address of a configured node, or from the group's virtual one.
+package struct VIPAnswer: Hashable, Codable, Sendable {
+  /// What was answered.
+  package enum Kind: Hashable, Codable, Sendable {
+    /// ARP or neighbour discovery, which switches and clouds also answer for dead hosts.
+    case resolved
+    /// The echo request that follows.
+    case echoed
+  }
+
+  package let kind: Kind
+  /// The interface of the VIP.
+  package let interface: String
+  /// As in `Effect.pingVIPs`. No packet of this question was sent earlier.
+  package let askedAt: Instant
+  /// Whose MAC address it is; nil for the virtual one.
+  package let node: String?
+
+  package init(_ kind: Kind, on interface: String, askedAt: Instant, by node: String?) {
+    (self.kind, self.interface, self.askedAt, self.node) = (kind, interface, askedAt, node)
+  }
+}
+
+extension GroupSettings {
+  /// Whether an answer for a VIP shows that a master lives. Real servers of `direct-return` have the VIP too, and votes or VRRP
+  /// decide by themselves.
+  package var isPingable: Bool { safety == .available && vrrp == nil && !isDirectReturn }
+}
+
+extension Timing {
+  /// How long a takeover waits at least for the answer to a ping, if the pings before were answered.
+  package static let pingTimeout: Duration = .milliseconds(10)
+  /// How long a VIP may leave echoes unanswered while ARP is answered, before it counts as not served.
+  package static let echoTimeout: Duration = .seconds(2)
+}

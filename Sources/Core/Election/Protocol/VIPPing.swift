@@ -1,0 +1,161 @@
+// Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP that still
+// answers then has a live master. Docs/Explanation/Detection.md describes the rules.
+//
+// Unanswered pings are counted as well as timed, since an agent that was away has asked nothing.
+
+import Base
+import Settings
+
+/// The pings of one group, for as long as its master is not heard.
+struct VIPPing: Hashable, Codable, Sendable {
+  /// What the answers mean for a takeover.
+  enum Stage: Hashable, Codable, Sendable {
+    /// The master's lease may still run, so an answer proves nothing.
+    case early
+    /// The lease is over and early pings were answered: the takeover waits for one more.
+    case deciding
+    /// The VIP has been served since then. It is not confirmed where only the scouts' answers suggest that.
+    case blocked(since: Instant, isConfirmed: Bool)
+    /// Nothing stands against a takeover.
+    case unanswered
+  }
+
+  /// When the last questions were asked that were answered on one interface.
+  private struct Answers: Hashable, Codable {
+    let interface: String
+    var resolved: Instant?
+    var echoed: Instant?
+  }
+
+  private(set) var stage: Stage = .early
+  /// Since when no lease of the silent master can run.
+  private(set) var vacantSince: Instant?
+  /// Who answered last; nil for nobody, or for the virtual MAC address.
+  private(set) var answerer: String?
+  /// Whether it asks without pacing, as it does until a takeover is decided.
+  private(set) var isScout: Bool
+  private var answers: [Answers] = []
+  /// When the last few questions were asked.
+  private var questions: [Instant] = []
+  /// How many were asked since the last answer or the end of the lease.
+  private var attempts: Int = 0
+  private var slot: Instant?
+
+  /// So many questions in a row must be unanswered.
+  static let burst: Int = 5
+
+  init(isScout: Bool) { self.isScout = isScout }
+
+  /// Whether a takeover has to wait.
+  var holdsBack: Bool { stage == .deciding || isBlocked }
+  var isBlocked: Bool { if case .blocked = stage { true } else { false } }
+  /// Whether this group's own VIPs were seen to be served.
+  var isConfirmed: Bool { if case .blocked(_, true) = stage { true } else { false } }
+
+  /// When the last question was asked that was answered on every interface.
+  var echoedAt: Instant? { oldest(answers.map(\.echoed)) }
+  private var resolvedAt: Instant? { oldest(answers.map(\.resolved)) }
+
+  private func oldest(_ times: [Instant?]) -> Instant? { times.contains(nil) ? nil : times.compactMap(\.self).min() }
+
+  // MARK: Facts
+
+  /// Takes an answer.
+  mutating func hear(_ answer: VIPAnswer, at now: Instant, _ budget: inout PingBudget) {
+    guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
+    let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)
+    answers[index].resolved = max(answers[index].resolved ?? asked, asked)
+    guard answer.kind == .echoed else { return }
+    answers[index].echoed = max(answers[index].echoed ?? asked, asked)
+    guard let echoed = echoedAt, echoed != former else { return }
+    let isBlocking: Bool = vacantSince.map { echoed >= $0 } ?? false
+    budget.noteEcho(askedAt: asked, isBlocking: isBlocking, at: now)
+    answerer = answer.node
+    if isBlocking { (stage, isScout) = (.blocked(since: echoed, isConfirmed: true), false) }
+    if isBlocking || stage == .early { attempts = 0 }
+  }
+
+  /// Takes that the lease of whoever was master must have ended.
+  mutating func noteVacancy(at now: Instant, _ timing: Timing, _ budget: PingBudget) {
+    guard stage == .early else { return }
+    (vacantSince, attempts) = (now, 0)
+    stage = Self.isRecent(isScout ? echoedAt : budget.echoedAt, at: now, timing) ? .deciding : .unanswered
+    if stage == .unanswered { isScout = false }
+  }
+
+  private static func isRecent(_ time: Instant?, at now: Instant, _ timing: Timing) -> Bool {
+    time.map { now - $0 <= timing.detectionTime() + timing.interval } ?? false
+  }
+
+  // MARK: Conclusions
+
+  /// Ends a wait whose time is up.
+  ///
+  /// - Parameter turn: How much longer than the best silent node this one waits.
+  /// - Returns: When the present wait ends; nil if there is none, or if more pings must go unanswered first.
+  mutating func expire(at now: Instant, turn: Duration, _ timing: Timing, _ budget: PingBudget) -> Instant? {
+    guard let end = deadline(turn: turn, timing, budget) else { return nil }
+    guard now >= end else { return end }
+    let isPresumed: Bool = stage == .deciding && !isScout && Self.isRecent(budget.blockedAt, at: now, timing)
+    (stage, isScout) = (isPresumed ? .blocked(since: now, isConfirmed: false) : .unanswered, false)
+    return nil
+  }
+
+  private func deadline(turn: Duration, _ timing: Timing, _ budget: PingBudget) -> Instant? {
+    let timeout: Duration = budget.timeout(timing)
+    switch stage {
+    case .early, .unanswered: return nil
+    case .deciding where isScout: return attempts < Self.burst ? nil : vacantSince.map { $0 + timeout }
+    case .deciding: return vacantSince.map { $0 + timeout * 2 }
+    case .blocked(let since, _):
+      guard questions.count == Self.burst, let first = questions.first, first > since else { return nil }
+      let detection: Duration = timing.detectionTime()
+      let resolved: Instant = max(resolvedAt ?? since, since)
+      var end: Instant = since + max(Timing.echoTimeout, detection)
+      if first > resolved { end = min(end, resolved + detection) }
+      return max(end + turn, first + timeout)
+    }
+  }
+
+  // MARK: Asking
+
+  /// When the next question is due; nil for never. A paced one gets its slot when its time has come.
+  mutating func schedule(at now: Instant, _ timing: Timing, _ budget: inout PingBudget) -> Instant? {
+    guard isScout || stage != .early else { return nil }
+    let due: Instant = questions.last.map { $0 + spacing(timing, budget) } ?? now
+    guard !isScout, now >= due else { return due }
+    if slot == nil { slot = budget.reserve(at: now) }
+    return slot
+  }
+
+  private func spacing(_ timing: Timing, _ budget: PingBudget) -> Duration {
+    guard attempts < Self.burst else { return stage == .early ? timing.interval / 4 : timing.interval }
+    switch stage {
+    case .deciding where isScout: return attempts == 0 ? .zero : budget.timeout(timing) / Self.burst
+    case .early: return attempts > 0 ? max(timing.interval / 20, .milliseconds(1)) : timing.interval / 4
+    case .blocked where attempts > 0: return max(timing.interval / 8, .milliseconds(1))
+    case .unanswered where attempts == 0: return .zero
+    case .deciding, .blocked, .unanswered: return timing.interval
+    }
+  }
+
+  /// Notes a question about a group's addresses.
+  ///
+  /// - Returns: Those to ping: the first of each family on each interface.
+  mutating func ask(about addresses: [VirtualAddress], at now: Instant) -> [VirtualAddress] {
+    var chosen: [VirtualAddress] = []
+    for address in addresses {
+      let isCovered: Bool = chosen.contains {
+        $0.address.family == address.address.family && $0.interface == address.interface
+      }
+      if !isCovered { chosen.append(address) }
+    }
+    let former: [Answers] = answers
+    answers = chosen.map(\.interface).uniqued().map { name in
+      former.first { $0.interface == name } ?? Answers(interface: name)
+    }
+    questions = Array(questions.suffix(Self.burst - 1)) + [now]
+    (attempts, slot) = (min(attempts + 1, Self.burst), nil)
+    return chosen
+  }
+}

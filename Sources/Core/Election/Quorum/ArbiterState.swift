@@ -1,0 +1,96 @@
+// The arbiter makes a majority with one node only because all nodes ask the same one. So each node names its etcd cluster in its heartbeats.
+// While another node may be using a different one, etcd's vote stands in for no node's. What a node said last holds beyond its silence,
+// which is just when it matters.
+
+import Etcd
+import Base
+
+/// Why the arbiter's vote does not stand in for a node's.
+package struct ArbiterDispute: Hashable, Codable, Sendable, CustomStringConvertible {
+  /// The node that may be using another etcd cluster.
+  package let node: String
+  /// The one that it named last; nil when it names none.
+  package let theirs: StoreIdentity?
+  package let own: StoreIdentity
+
+  package init(node: String, theirs: StoreIdentity?, own: StoreIdentity) {
+    (self.node, self.theirs, self.own) = (node, theirs, own)
+  }
+
+  package var description: String {
+    let remedy: String = "give all hosts endpoints of one cluster and reload"
+    guard let theirs else {
+      return
+        "etcd's vote does not count: the endpoints are of different clusters, and \(node) has not said which it uses; \(remedy)"
+    }
+    let cause: String =
+      theirs == own
+      ? "this host changed to etcd cluster \(own) after it last heard \(node)"
+      : "\(node) last used another etcd cluster (\(theirs)) than this host (\(own))"
+    return
+      "etcd's vote does not count: \(cause); \(remedy), or, if etcd was rebuilt and \(node) is off, restart batond here"
+  }
+}
+
+/// What all that the arbiter has granted counts under.
+struct ArbiterLease: Hashable, Codable, Sendable {
+  let id: UInt64
+  /// By this node's clock, which may be slow.
+  let ends: Instant
+}
+
+/// What a node knows of the etcd cluster that it asks.
+struct ArbiterStore: Hashable, Codable, Sendable {
+  let identity: StoreIdentity
+  /// Whether none of the endpoints is known to belong to another one.
+  let isUnanimous: Bool
+  /// When it took the place of another one; nil for the first.
+  let changedAt: Instant?
+}
+
+/// What a node knows of the arbiter, whichever group it is about.
+struct ArbiterState: Hashable, Codable, Sendable {
+  var lease: ArbiterLease?
+  /// The votes that were asked for last.
+  var claims: [Claim] = []
+  private(set) var store: ArbiterStore?
+  /// What the journal was told last.
+  private var notedDispute: ArbiterDispute?
+
+  /// Takes in which etcd cluster is asked from now on.
+  mutating func use(_ identity: StoreIdentity, isUnanimous: Bool, at now: Instant) {
+    var changedAt: Instant? = store?.changedAt
+    if let former = store, former.identity != identity { (changedAt, lease) = (now, nil) }
+    store = ArbiterStore(identity: identity, isUnanimous: isUnanimous, changedAt: changedAt)
+  }
+
+  /// The first node that may be using another etcd cluster; nil when there is none.
+  func dispute(_ sessions: [PeerSession], _ members: Members) -> ArbiterDispute? {
+    guard let store, let session = sessions.first(where: { !$0.hasLeft && !isInAccord($0, with: store) }) else {
+      return nil
+    }
+    return ArbiterDispute(node: members.names[session.node], theirs: session.report?.arbiter, own: store.identity)
+  }
+
+  /// Tells the journal when a dispute begins or ends. Whether one does.
+  mutating func settleDispute(isConfigured: Bool, _ sessions: [PeerSession], _ members: Members, _ outbox: inout Outbox)
+    -> Bool
+  {
+    guard store != nil else { return false }
+    if !isConfigured { store = nil }
+    let dispute: ArbiterDispute? = dispute(sessions, members)
+    guard dispute != notedDispute else { return false }
+    notedDispute = dispute
+    outbox.journal(.arbiterDisputed(dispute))
+    return true
+  }
+
+  private func isInAccord(_ session: PeerSession, with store: ArbiterStore) -> Bool {
+    // Release 0.1.0 names none, nor does a node that has not reached etcd yet.
+    guard let theirs = session.report?.arbiter else { return store.isUnanimous }
+    guard theirs == store.identity else { return false }
+    // Two nodes that do not hear each other could each have changed to the other's.
+    guard let changedAt = store.changedAt, let lastHeard = session.lastHeard else { return true }
+    return lastHeard >= changedAt
+  }
+}

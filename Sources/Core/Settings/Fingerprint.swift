@@ -1,0 +1,83 @@
+// What must be equal on all nodes, as one number: two nodes with different ones are told so. Whoever adds a setting adds it
+// here as well, unless it is each node's own; a test asks for it.
+
+import VRRP
+import Base
+
+extension ClusterSettings {
+  /// The wire identity of the cluster.
+  package var clusterID: UInt64 { fnv1a(cluster.utf8) }
+
+  /// A hash over everything that must be equal on all nodes; two nodes with different fingerprints are told so. In
+  /// which order nodes and groups are listed makes no difference.
+  package var fingerprint: UInt64 {
+    // All nodes have the same names in their files, whatever their hosts call the interfaces.
+    let names = Dictionary(node.interfaces.map { ($1, $0) }, uniquingKeysWith: min)
+    let written = names.isEmpty ? groups : groups.map { $0.renamingInterfaces { names[$0] ?? $0 } }
+    var bytes = CanonicalBytes()
+    bytes.write(cluster, interval, Int(port), Unordered(nodes), Unordered(written.map(fields)))
+    if let arbiter { bytes.write("arbiter", arbiter.prefix, arbiter.onLoss.rawValue) }
+    return fnv1a(bytes.bytes)
+  }
+
+  /// A fingerprint as people read and compare it: 16 hexadecimal digits.
+  package static func text(ofFingerprint value: UInt64) -> String {
+    let digits = String(value, radix: 16)
+    return String(repeating: "0", count: 16 - digits.count) + digits
+  }
+
+  /// What must be equal of a group. Priorities go by the nodes' names. A heartbeat lists verdicts by position, so the order
+  /// of probes counts.
+  private func fields(of group: GroupSettings) -> Fields {
+    Fields(
+      group.name,
+      group.virtualAddresses,
+      Unordered(zip(nodes, group.priorities).map { Fields($0.name, $1) }),
+      group.preempt,
+      group.preemptDelay,
+      group.probes,
+      group.rule,
+      group.whenAllFail.rawValue,
+      Unordered(group.hooks.map { Fields($0.key.rawValue, $0.value) }),
+      Later("safety", group.safety.rawValue, isUsed: group.safety != .available && !group.isSafetyDefault),
+      Later("vrrp", group.vrrp?.canonical ?? [], isUsed: group.vrrp != nil),
+      Later("on-conflict", group.onConflict.rawValue, isUsed: group.onConflict != .keep),
+      Later("announce", group.announcement, isUsed: group.announcement != AnnouncementSettings()),
+      Later("direct-return", true, isUsed: group.isDirectReturn),
+      Later("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
+      // Each has one text.
+      Later("routing", group.routing.map(\.description), isUsed: !group.routing.isEmpty),
+      Later("services", Unordered(group.services), isUsed: !group.services.isEmpty),
+      Later("prefix-route", Unordered(Array(group.withoutPrefixRoute)), isUsed: !group.withoutPrefixRoute.isEmpty),
+      Later("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil)
+    )
+  }
+}
+
+extension RouterSettings {
+  /// One text for each of its settings.
+  fileprivate var canonical: [String] {
+    let password = password.map { "\($0.bytes)" } ?? ""
+    // Settings that 0.1.0 lacks count only where they are used, so that its files keep their fingerprints.
+    let later: [String?] = [
+      interface.map { "interface \($0)" }, multicastGroup.map { "multicast-group \($0)" },
+      unadvertised.isEmpty ? nil : "unadvertised \(unadvertised)",
+    ]
+    let first: [String] = [
+      "\(number)", "\(version)", DurationText.format(interval), password, "\(peers)", checksum.rawValue,
+    ]
+    return first + later.compactMap(\.self)
+  }
+}
+
+extension NodeSettings: Canonical {
+  func write(to bytes: inout CanonicalBytes) { bytes.write(name, addresses) }
+}
+
+extension AnnouncementSettings: Canonical {
+  func write(to bytes: inout CanonicalBytes) { bytes.write(count, interval, refresh, interfaces) }
+}
+
+extension HookCommand: Canonical {
+  func write(to bytes: inout CanonicalBytes) { bytes.write(arguments, user, timeout) }
+}

@@ -1,0 +1,18 @@
+// Where a group speaks VRRP, and which addresses it names there.
+
+import VRRP
+import Base
+
+extension GroupSettings {
+  /// The interface of its advertisements; nil without VRRP.
+  package var vrrpInterface: String? { vrrp.flatMap { $0.interface ?? virtualAddresses.first?.interface } }
+
+  /// The interfaces whose carriers matter to it; some may be named twice.
+  package var watchedInterfaces: [String] { virtualAddresses.map(\.interface) + (vrrp?.interface.map { [$0] } ?? []) }
+
+  /// The addresses in its advertisements: those of the first one's family, unless they are left out.
+  package var advertisedAddresses: [IPAddress] {
+    guard let vrrp, let family = virtualAddresses.first?.address.family else { return [] }
+    return virtualAddresses.map(\.address).filter { $0.family == family && !vrrp.unadvertised.contains($0) }
+  }
+}

@@ -1,0 +1,116 @@
+// What the configuration says of one group.
+
+import Balancing
+import Health
+import VRRP
+import Base
+
+/// What is guaranteed when the network splits.
+package enum Safety: String, Hashable, Codable, Sendable, CaseIterable {
+  /// Somebody answers on every side that has a node: two hosts may answer until the network is whole again.
+  case available
+  /// Somebody answers on the side that has a majority, and nobody on any other.
+  case quorum
+}
+
+/// What a master does about another host that has one of its addresses.
+package enum ConflictRule: String, Hashable, Sendable, CaseIterable, Codable {
+  /// It goes on, and says so.
+  case keep
+  /// It gives the group up, and tries again later.
+  case yield
+}
+
+/// Virtual addresses that move together.
+package struct GroupSettings: Hashable, Codable, Sendable {
+  /// The group's name, unique in the cluster.
+  package var name: String
+  /// The addresses that the master holds; at least one.
+  package var virtualAddresses: [VirtualAddress]
+  /// Those of them that count as served even while their interfaces have no carrier.
+  package var untracked: Set<VirtualAddress> = []
+  /// What a host has besides them while it has any: routes, and rules that say who goes by them.
+  package var routes: [VirtualRoute] = []
+  package var rules: [VirtualRule] = []
+  /// What the host that has the addresses spreads over other servers.
+  package var services: [ServiceSpecification] = []
+  /// Those of the addresses whose network is never reached through their interface on their account.
+  package var withoutPrefixRoute: Set<VirtualAddress> = []
+  /// The MAC address at which neighbours find the addresses, whoever has them; nil for that of each host.
+  package var virtualMAC: VirtualMAC?
+  /// Each node's priority, 1 to 254, in the order of `ClusterSettings.nodes`; nil for a node that takes no part.
+  package var priorities: [Int?]
+  /// Whether a higher-ranked node takes the group back when it returns.
+  package var preempt: Bool
+  /// How long a returning node must be healthy before it asks for the group.
+  package var preemptDelay: Duration
+  /// The probes of the local service.
+  package var probes: [ProbeSpecification]
+  /// What must hold among probes; nil when each speaks for itself.
+  package var rule: ProbeRule?
+  /// What a master does whose service is sick while no live node may hold the group.
+  package var whenAllFail: WhenAllFail = .keep
+
+  /// What becomes of a group whose service is sick everywhere.
+  package enum WhenAllFail: String, Hashable, Sendable, CaseIterable, Codable {
+    /// It stays where it is.
+    case keep
+    /// It is given up, and nobody answers.
+    case drop
+  }
+  /// How VRRP elects the master, in place of the nodes; nil where they do.
+  package var vrrp: RouterSettings?
+  /// What is guaranteed when the network splits, and whether that is so because nobody has said anything.
+  package var safety = Safety.available
+  package var isSafetyDefault = false
+  /// What a master does about another host that has one of the addresses.
+  package var onConflict: ConflictRule = .keep
+  /// How the neighbours are told where the addresses are.
+  package var announcement = AnnouncementSettings()
+  /// Whether hosts are real servers of a balancer that lets them answer directly: they have the addresses on `lo` as well.
+  package var isDirectReturn = false
+  /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.
+  package var availabilityTarget: Double?
+  /// The programs that hear of changes or are asked before them.
+  package var hooks: [Hook: HookCommand] = [:]
+
+  package init(
+    name: String,
+    virtualAddresses: [VirtualAddress],
+    priorities: [Int?],
+    preempt: Bool,
+    preemptDelay: Duration,
+    probes: [ProbeSpecification]
+  ) {
+    self.name = name
+    self.virtualAddresses = virtualAddresses
+    self.priorities = priorities
+    self.preempt = preempt
+    self.preemptDelay = preemptDelay
+    self.probes = probes
+  }
+
+  /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
+  package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
+  /// Routes and rules, in the order in which they are added.
+  package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
+  /// The interface that carries an address for its virtual MAC address; nil when it has none.
+  package func virtualInterface(of address: VirtualAddress) -> VirtualInterface? {
+    virtualMAC?.interface(of: address)
+  }
+  /// All that a host has with the addresses.
+  package var resources: [RoutingEntry] {
+    virtualAddresses.compactMap(virtualInterface).uniqued().map(RoutingEntry.interface) + routing
+      + services.flatMap(\.traffic).map(RoutingEntry.service)
+  }
+  /// The group's probes, and those of the servers of its services.
+  package var allProbes: [ProbeSpecification] { probes + services.flatMap(\.servers).compactMap(\.probe) }
+  /// Whether nodes ask each other's services.
+  package var asksPeers: Bool { probes.contains { $0.peers != nil } }
+  /// The identity of the list of probes: a word of verdicts goes by their position, so it can be read only by a node
+  /// whose probes have the same names in the same order.
+  package var probeList: WireID { WireID(name: probes.map(\.name).joined(separator: " ")) }
+
+  /// The most probes a group may have: a heartbeat carries four bits for each in one 64-bit word.
+  package static let maximumProbes = 16
+}

@@ -1,0 +1,61 @@
+// One file serves all hosts, and hosts may call their interfaces otherwise. The groups' names are those of the file; each node
+// says what its host calls them.
+
+import Health
+import VRRP
+import Base
+
+extension NodeSettings {
+  /// What the host calls an interface of the file.
+  package func ownName(of interface: String) -> String { interfaces[interface] ?? interface }
+}
+
+extension GroupSettings {
+  /// The same group where interfaces have other names.
+  package func renamingInterfaces(_ name: (String) -> String) -> GroupSettings {
+    var group = self
+    group.virtualAddresses = virtualAddresses.map { $0.renamingInterface(name) }
+    group.untracked = Set(untracked.map { $0.renamingInterface(name) })
+    group.withoutPrefixRoute = Set(withoutPrefixRoute.map { $0.renamingInterface(name) })
+    group.routes = routes.map { $0.renamingInterface(name) }
+    group.rules = rules.map { $0.renamingInterface(name) }
+    group.announcement.interfaces = announcement.interfaces.map(name)
+    group.vrrp?.interface = vrrp?.interface.map(name)
+    group.probes = probes.map { $0.renamingInterface(name) }
+    for (index, service) in services.enumerated() {
+      for (position, server) in service.servers.enumerated() {
+        group.services[index].servers[position].probe = server.probe?.renamingInterface(name)
+      }
+    }
+    return group
+  }
+}
+
+extension ProbeSpecification {
+  fileprivate func renamingInterface(_ name: (String) -> String) -> ProbeSpecification {
+    guard case .watch(let watch) = kind else { return self }
+    var probe = self
+    probe.kind = .watch(watch.renamingInterface(name))
+    return probe
+  }
+}
+
+extension VirtualAddress {
+  fileprivate func renamingInterface(_ name: (String) -> String) -> VirtualAddress {
+    VirtualAddress(address: address, prefixLength: prefixLength, interface: name(interface))
+  }
+}
+
+extension Watch {
+  fileprivate func renamingInterface(_ name: (String) -> String) -> Watch {
+    switch self {
+    case .interface(var watch):
+      watch.name = name(watch.name)
+      return .interface(watch)
+    case .gateway(var watch):
+      watch.interface = watch.interface.map(name)
+      return .gateway(watch)
+    default: return self
+    }
+  }
+}
