@@ -61,7 +61,7 @@ package struct Claimant: Hashable, Sendable {
   }
 
   private let identity: Identity
-  private var claims: [String: Claim] = [:]
+  private var claims: [String: LockRequest] = [:]
   private var lease: Lease?
   /// That there is a new lease. What was granted under the last one counts until votes can be had under this one.
   private var newLease: ArbiterNews?
@@ -92,7 +92,7 @@ package struct Claimant: Hashable, Sendable {
   // MARK: Facts
 
   /// All that the node wants from now on.
-  package mutating func claim(_ new: [Claim]) {
+  package mutating func claim(_ new: [LockRequest]) {
     claims = Dictionary(new.map { ($0.group, $0) }, uniquingKeysWith: { _, last in last })
     for (group, news) in told where news.claim != claims[group]?.number { told[group] = nil }
   }
@@ -268,7 +268,7 @@ package struct Claimant: Hashable, Sendable {
     }.keys.min()
   }
 
-  private mutating func pursue(_ claim: Claim, _ record: Record, _ lease: UInt64, _ batch: inout Batch) {
+  private mutating func pursue(_ claim: LockRequest, _ record: Record, _ lease: UInt64, _ batch: inout Batch) {
     if let holder = record.holder {
       let isOwn = holder.incarnation == identity.incarnation && holder.claim == claim.number && record.lease == lease
       if isOwn, holder.term >= claim.term {
@@ -309,14 +309,14 @@ package struct Claimant: Hashable, Sendable {
 
   /// Whether a vote may go from its holder to this node: what an earlier agent of this one had is gone, and so is what another node has
   /// let go of in words.
-  private func isFree(_ holder: Holder, for claim: Claim) -> Bool {
+  private func isFree(_ holder: Holder, for claim: LockRequest) -> Bool {
     holder.node == identity.node
       || claim.releases.contains { $0.incarnation == holder.incarnation && holder.term < $0.term }
   }
 
   private func key(of group: String, _ part: String) -> String { "\(identity.prefix)\(group)/\(part)" }
 
-  private mutating func tell(_ item: ArbiterNews, of claim: Claim) {
+  private mutating func tell(_ item: ArbiterNews, of claim: LockRequest) {
     guard told[claim.group] != item else { return }
     told[claim.group] = item
     news.append(item)

@@ -39,7 +39,7 @@ struct Fields: Canonical {
 }
 
 /// A setting that older releases do not have. Where it is not used it writes nothing, so that old and new agree.
-struct Later: Canonical {
+struct OptionalField: Canonical {
   private let name: String
   private let value: any Canonical
   private let isUsed: Bool

@@ -39,17 +39,21 @@ extension ClusterSettings {
       group.rule,
       group.whenAllFail.rawValue,
       Unordered(group.hooks.map { Fields($0.key.rawValue, $0.value) }),
-      Later("safety", group.safety.rawValue, isUsed: group.safety != .available && !group.isSafetyDefault),
-      Later("vrrp", group.vrrp?.canonical ?? [], isUsed: group.vrrp != nil),
-      Later("on-conflict", group.onConflict.rawValue, isUsed: group.onConflict != .keep),
-      Later("announce", group.announcement, isUsed: group.announcement != AnnouncementSettings()),
-      Later("direct-return", true, isUsed: group.isDirectReturn),
-      Later("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
+      OptionalField("safety", group.safety.rawValue, isUsed: group.safety != .available && !group.isSafetyDefault),
+      OptionalField("vrrp", group.vrrp?.canonical ?? [], isUsed: group.vrrp != nil),
+      OptionalField("on-conflict", group.onConflict.rawValue, isUsed: group.onConflict != .keep),
+      OptionalField("announce", group.announcement, isUsed: group.announcement != AnnouncementSettings()),
+      OptionalField("direct-return", true, isUsed: group.isDirectReturn),
+      OptionalField("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
       // Each has one text.
-      Later("routing", group.routing.map(\.description), isUsed: !group.routing.isEmpty),
-      Later("services", Unordered(group.services), isUsed: !group.services.isEmpty),
-      Later("prefix-route", Unordered(Array(group.withoutPrefixRoute)), isUsed: !group.withoutPrefixRoute.isEmpty),
-      Later("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil)
+      OptionalField("routing", group.routing.map(\.description), isUsed: !group.routing.isEmpty),
+      OptionalField("services", Unordered(group.services), isUsed: !group.services.isEmpty),
+      OptionalField(
+        "prefix-route",
+        Unordered(Array(group.withoutPrefixRoute)),
+        isUsed: !group.withoutPrefixRoute.isEmpty
+      ),
+      OptionalField("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil)
     )
   }
 }

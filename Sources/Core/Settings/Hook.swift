@@ -63,7 +63,7 @@ package struct HookCommand: Hashable, Codable, Sendable {
 
 extension GroupSettings {
   /// How much longer a handover may take because it waits for hooks.
-  package var hookPatience: Duration {
+  package var hookTimeout: Duration {
     (hooks[.beforeRelease]?.timeout ?? .zero) + (hooks[.beforePromote]?.timeout ?? .zero)
   }
 }

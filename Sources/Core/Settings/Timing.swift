@@ -80,7 +80,7 @@ package struct Timing: Hashable, Codable, Sendable {
   /// started, a detection time of listening by its own clock; or a successor that the old master has named. So it is
   /// longer than those by the drift and the time that news may take.
   package var rankDelay: Duration {
-    max(detectionTime(), Self.handoverPatience).scaled(by: 1 + Self.drift) + Self.candidacy
+    max(detectionTime(), Self.handoverTimeout).scaled(by: 1 + Self.drift) + Self.candidacy
   }
 
   /// How long a node that has just become able to take over, or changed its rank, waits before it does: the others may have
@@ -89,13 +89,13 @@ package struct Timing: Hashable, Codable, Sendable {
 
   /// How long an agent that was later than this reads what was said meanwhile, before it takes a group over that nobody
   /// seems to hold.
-  package static let draining: Duration = .milliseconds(5)
+  package static let catchUp: Duration = .milliseconds(5)
 
   /// How long a new master is waited for whose predecessor has said that it is one: a heartbeat of a slow agent or two lost ones.
-  package static let handoverPatience: Duration = candidacy * 4
+  package static let handoverTimeout: Duration = candidacy * 4
 
   /// How long a kernel may take to change addresses before another node is better. All that was asked of it before comes first.
-  package func kernelPatience(forAddresses count: Int) -> Duration {
+  package func kernelTimeout(forAddresses count: Int) -> Duration {
     max(detectionTime(), Self.phaseDeadline) + .milliseconds(5) * count
   }
 

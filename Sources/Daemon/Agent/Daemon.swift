@@ -29,7 +29,7 @@ package final class Daemon {
   /// What an earlier incarnation left.
   private let memory: StateFile
   private let services: Services
-  private let claim: HostClaim
+  private let claim: InstanceLock
 
   /// Runs the daemon until it has to stop; to be called on the main thread, before any other thread exists.
   ///
@@ -40,7 +40,7 @@ package final class Daemon {
     FileLimit.raise()
     let signals = Signals.block()
     let manager = ServiceManager()
-    let beginning = Beginning(
+    let beginning = Startup(
       path: options.configuration,
       logger: logger,
       signals: signals,
@@ -80,7 +80,7 @@ package final class Daemon {
     _ logger: Logger
   ) throws {
     (self.options, self.guardian, self.manager, self.logger) = (options, guardian, manager, logger)
-    claim = try HostClaim(settings, directories: [options.runtimeDirectory, options.stateDirectory], logger)
+    claim = try InstanceLock(settings, directories: [options.runtimeDirectory, options.stateDirectory], logger)
     memory = StateFile.remembered(in: options.stateDirectory, logger)
     services = Services(memory, stateDirectory: options.stateDirectory, logger: logger)
   }
@@ -88,7 +88,7 @@ package final class Daemon {
   /// Whoever has the socket has the directory: a second daemon fails here, unless the first is just ending.
   private func openControlSocket(for group: String?) throws -> ControlServer {
     let isServed = { (error: any Error) in if case ControlServerError.alreadyServed = error { true } else { false } }
-    return try HostClaim.retry(until: BootClock.now + HostClaim.patience, while: isServed) {
+    return try InstanceLock.retry(until: BootClock.now + InstanceLock.patience, while: isServed) {
       try ControlServer.start(
         runtimeDirectory: options.runtimeDirectory,
         group: group,

@@ -58,7 +58,7 @@ final class Services: Sendable {
   let eventLoop: any EventLoop
   private let status: StatusService
   private let watchers: Watchers
-  private let recorder: Recorder
+  private let recorder: DiskWriter
   let flights: FlightFiles
 
   /// - Parameters:
@@ -72,7 +72,7 @@ final class Services: Sendable {
     signOfLife: TimeAmount = JournalService.signOfLife
   ) {
     eventLoop = threads.control
-    recorder = Recorder(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
+    recorder = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
     let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [recorder] problem in
       guard let problem else { return recorder.log(.notice, "events can be kept on disk again") }
       recorder.log(.error, "\(problem); events are not kept on disk until it can be written")

@@ -43,7 +43,7 @@ package final class GuardianProcess {
   private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Message.maximumSize, alignment: 8)
 
   private var watch: Watch
-  private var agent: Companion?
+  private var agent: PeerProcess?
   private var channel: Channel?
   private var assembly = DutiesAssembly()
   private var release = Release()
@@ -162,7 +162,7 @@ package final class GuardianProcess {
     }
   }
 
-  private func take(_ duties: Duties) {
+  private func take(_ duties: CleanupPlan) {
     do throws(SystemError) {
       release = try Release(duties, closeGate: duties.gate.map(Release.closer))
     } catch {

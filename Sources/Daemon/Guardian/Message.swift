@@ -13,7 +13,7 @@ import Glibc
 import Supervision
 
 /// What a guardian does for its agent.
-package struct Duties: Hashable, Sendable {
+package struct CleanupPlan: Hashable, Sendable {
   /// Every virtual address that the agent may hold.
   package var addresses: [VirtualAddress]
   /// Every route and rule that it may have with them, in the order in which they are added.
@@ -155,7 +155,7 @@ package enum Message: Hashable, Sendable {
   private static let routingAtOnce = 128
 
   /// All that duties take: routes and rules first, of which a guardian of an older release knows nothing.
-  package static func all(of duties: Duties) -> [Message] {
+  package static func all(of duties: CleanupPlan) -> [Message] {
     let routing = stride(from: 0, to: duties.routing.count, by: routingAtOnce).map { offset in
       Message.routing(Array(duties.routing[offset...].prefix(routingAtOnce)))
     }
@@ -166,7 +166,7 @@ package enum Message: Hashable, Sendable {
 /// Some of the addresses, with all else that the duties say.
 package struct DutiesPart: Hashable, Sendable {
   /// The duties, with this part's addresses only.
-  package var duties: Duties
+  package var duties: CleanupPlan
   /// How many addresses came before.
   package var offset: Int
   /// How many there are in all parts together.
@@ -176,7 +176,7 @@ package struct DutiesPart: Hashable, Sendable {
   package static let capacity = 512
 
   /// Cuts duties into parts: one at least.
-  package static func all(of duties: Duties) -> [DutiesPart] {
+  package static func all(of duties: CleanupPlan) -> [DutiesPart] {
     let total = duties.addresses.count
     return stride(from: 0, to: max(total, 1), by: capacity).map { offset in
       var part = DutiesPart(duties: duties, offset: offset, total: total)
@@ -201,7 +201,7 @@ package struct DutiesAssembly: Sendable {
   ///
   /// - Returns: The duties, when this was the last part; nil while more are to come, or when this one does not follow
   ///   the one before.
-  package mutating func add(_ part: DutiesPart) -> Duties? {
+  package mutating func add(_ part: DutiesPart) -> CleanupPlan? {
     if part.offset == 0 { collected.removeAll() }
     guard part.offset == collected.count else { return nil }
     collected += part.duties.addresses

@@ -128,7 +128,7 @@ extension Message {
       let offset = reader.number(UInt32.self), let total = reader.number(UInt32.self),
       let count = reader.number(UInt16.self)
     else { return nil }
-    var duties = Duties(
+    var duties = CleanupPlan(
       addresses: [],
       gate: gate.isEmpty ? nil : gate,
       patience: .nanoseconds(patience),

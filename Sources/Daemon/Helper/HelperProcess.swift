@@ -11,7 +11,7 @@ import System
 
 /// A helper at work.
 package final class HelperProcess: Sendable {
-  private let allowance: Allowance
+  private let allowance: Allowlist
   private let program: Program
   private let say: @Sendable (String) -> Void
   private let end: @Sendable () -> Void
@@ -35,7 +35,7 @@ package final class HelperProcess: Sendable {
     _ say: @escaping @Sendable (String) -> Void,
     _ end: @escaping @Sendable () -> Void
   ) {
-    allowance = Allowance(configuration: configuration)
+    allowance = Allowlist(configuration: configuration)
     self.hasLifeline = hasLifeline
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }

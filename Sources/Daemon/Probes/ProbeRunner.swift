@@ -47,7 +47,7 @@ package final class ProbeRunner: Sendable {
   private let probes: NIOLoopBoundBox<[ProbeKey: ScheduledProbe]>
   private let watching: WatchClients
   private let prober: NIOLoopBoundBox<ProberLink?>
-  private let turns: NIOLoopBoundBox<Turns>
+  private let turns: NIOLoopBoundBox<ConcurrencyLimiter>
   private let luck: @Sendable () -> Double
   private let results: NIOLoopBoundBox<ResultBatch>
 
@@ -70,7 +70,7 @@ package final class ProbeRunner: Sendable {
     probes = .makeBoxSendingValue([:], eventLoop: loop)
     self.watching = watching
     prober = .makeBoxSendingValue(nil, eventLoop: loop)
-    turns = .makeBoxSendingValue(Turns(limit: ProbeLoad.defaultAtOnce), eventLoop: loop)
+    turns = .makeBoxSendingValue(ConcurrencyLimiter(limit: ProbeLoad.defaultAtOnce), eventLoop: loop)
     self.luck = luck
     let batch = ResultBatch(on: loop) { [probes] finished in
       // One that could not ask gets what the others hold between their attempts.
@@ -133,7 +133,7 @@ package final class ProbeRunner: Sendable {
   }
 
   /// Has the arbiter know what this node wants.
-  package func claim(_ claims: [Claim]) { loop.execute { [prober] in prober.value?.claim(claims) } }
+  package func claim(_ claims: [LockRequest]) { loop.execute { [prober] in prober.value?.claim(claims) } }
 
   /// Says who hears of the arbiter, on the runner's thread.
   package func hearArbiter(

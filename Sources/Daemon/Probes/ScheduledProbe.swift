@@ -21,11 +21,11 @@ final class ScheduledProbe {
 
   private let specification: ProbeSpecification
   private let loop: any EventLoop
-  private let turns: Turns
+  private let turns: ConcurrencyLimiter
   private let luck: () -> Double
   private let report: (ProbeResult) -> Void
   private var client: (any ProbeClient)?
-  private var rhythm: Rhythm
+  private var rhythm: ProbeSchedule
   private var state = State.resting
   private var timer: Scheduled<Void>?
   private var timerDeadline = NIODeadline.distantFuture
@@ -48,7 +48,7 @@ final class ScheduledProbe {
   init(
     _ specification: ProbeSpecification,
     on loop: any EventLoop,
-    turns: Turns,
+    turns: ConcurrencyLimiter,
     luck: @escaping () -> Double,
     client makeClient: (@escaping (ProbeResult) -> Void) -> any ProbeClient,
     report: @escaping (ProbeResult) -> Void
@@ -58,7 +58,7 @@ final class ScheduledProbe {
     self.turns = turns
     self.luck = luck
     self.report = report
-    rhythm = Rhythm(specification, start: Self.time(loop.now), phase: luck())
+    rhythm = ProbeSchedule(specification, start: Self.time(loop.now), phase: luck())
     client = makeClient { [weak self] result in self?.take(result) }
   }
 

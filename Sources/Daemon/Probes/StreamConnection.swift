@@ -10,7 +10,7 @@ import NIOCore
 import NIOPosix
 
 /// What a connection does after its first answer.
-enum Afterlife {
+enum KeepAlivePolicy {
   /// It is closed.
   case none
   /// It stands until the connection of the next attempt does, and is watched for its end.
@@ -22,7 +22,7 @@ enum Afterlife {
 /// What a probe says on a stream, and to whom.
 struct Conversation {
   let target: Target
-  let afterlife: Afterlife
+  let afterlife: KeepAlivePolicy
   /// Begins a dialogue for a new connection; nil where the handshake is all that is asked.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }

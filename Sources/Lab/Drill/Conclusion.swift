@@ -2,7 +2,7 @@
 
 import Base
 
-extension Rehearsal {
+extension DrillSuite {
   /// What is about to happen, and how long it takes.
   package var announcement: String {
     let runs = repeats * agents.count
@@ -26,7 +26,7 @@ package struct Conclusion: Sendable {
   /// - Parameters:
   ///   - results: What the scenarios showed.
   ///   - interval: The time between two heartbeats.
-  package init(_ results: [Rehearsal.Result], interval: Duration) {
+  package init(_ results: [DrillSuite.Result], interval: Duration) {
     var missed: [Scenario] = []
     var open: [Scenario] = []
     for result in results {

@@ -63,7 +63,7 @@ struct DayMeasurement {
       for number in 0..<probes { plan.questions.append(.kind(kind, number: number, rhythm: rhythm)) }
     }
     narrate("services: a day of \(attempts) attempts each: \(kinds.map(\.title).joined(separator: "; "))")
-    let stand = try Stand(agent: agent, plan: plan, workspace: workspace)
+    let stand = try ProbeTestbed(agent: agent, plan: plan, workspace: workspace)
     defer { stand.tearDown() }
     try stand.waitUntilWell(plan.questions.map { $0.question(on: stand.host).name })
     let before = try tallies(of: kinds, stand)
@@ -101,7 +101,7 @@ struct DayMeasurement {
   private static func kind(of name: String) -> ProbeKind? { ProbeKind(rawValue: String(name.prefix { !$0.isNumber })) }
 
   /// What the probes' histories say.
-  private func tallies(of kinds: [ProbeKind], _ stand: Stand) throws(DrillError) -> [ProbeKind: Tally] {
+  private func tallies(of kinds: [ProbeKind], _ stand: ProbeTestbed) throws(DrillError) -> [ProbeKind: Tally] {
     let report: ProbesReport
     do {
       report = try agent.client(of: stand.host).probes()

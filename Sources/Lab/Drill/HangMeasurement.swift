@@ -27,7 +27,7 @@ struct HangMeasurement {
     plan.probes = false
     plan.servers = kinds.map(\.server)
     plan.questions = kinds.map { .kind($0, rhythm: Self.rhythm) }
-    let stand = try Stand(agent: agent, plan: plan, workspace: workspace)
+    let stand = try ProbeTestbed(agent: agent, plan: plan, workspace: workspace)
     defer { stand.tearDown() }
     let bounds = try agent.printedBounds(on: stand.host)
     let tap = try RequestTap(in: stand.host.namespace, ports: Set(kinds.map(\.server.port)))

@@ -44,7 +44,9 @@ enum HeartbeatTap {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
         while let frame = socket.receive() {
-          guard let time = socket.arrival, Datagram(frame: frame, port: ClusterSettings.defaultPort) != nil else { continue }
+          guard let time = socket.arrival, Datagram(frame: frame, port: ClusterSettings.defaultPort) != nil else {
+            continue
+          }
           if let last { gaps.append(time - last) }
           last = time
         }
@@ -66,7 +68,8 @@ enum HeartbeatTap {
       while MonotonicClock.now < deadline, result.heartbeat.withLock({ $0.isEmpty }) {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
-        guard let frame = socket.receive(), let datagram = Datagram(frame: frame, port: ClusterSettings.defaultPort) else {
+        guard let frame = socket.receive(), let datagram = Datagram(frame: frame, port: ClusterSettings.defaultPort)
+        else {
           continue
         }
         if datagram.payload.count > Heartbeat.emptySize { result.heartbeat.withLock { $0 = datagram.payload } }

@@ -44,7 +44,8 @@ struct HostileMeasurement {
     plan.questions = HostileServer.attacks.map { .question($0.probe(Self.rhythm)) }
     var hostile: ChildProcess?
     defer { hostile?.end() }
-    let stand = try Stand(agent: agent, plan: plan, isPair: true, workspace: workspace) { (lab) throws(DrillError) in
+    let stand = try ProbeTestbed(agent: agent, plan: plan, isPair: true, workspace: workspace) {
+      (lab) throws(DrillError) in
       // What they do is to be measured, not how much of the processor they take.
       hostile = try HostileServer.start(on: lab.hosts[0], niceness: 19, workspace: workspace)
     }
@@ -84,7 +85,7 @@ struct HostileMeasurement {
   }
 
   /// Watches for a while.
-  private func watch(_ stand: Stand) throws(DrillError) -> Stretch {
+  private func watch(_ stand: ProbeTestbed) throws(DrillError) -> Stretch {
     guard let process = stand.agentProcess else { throw DrillError("find", agent.name, "it has ended") }
     var stretch = Stretch()
     let end = MonotonicClock.now + duration

@@ -52,7 +52,7 @@ package struct JSONReport: Encodable {
   ///   - results: What the scenarios showed.
   ///   - resources: What the agents used.
   ///   - interval: The time between two heartbeats.
-  package init(_ results: [Rehearsal.Result], resources: [ResourceUse], interval: Duration) {
+  package init(_ results: [DrillSuite.Result], resources: [ResourceUse], interval: Duration) {
     self.interval = interval.milliseconds
     passed = results.allSatisfy { $0.verdict.map { $0 == .pass } ?? true } && resources.allSatisfy(\.isWithinBudget)
     scenarios = results.map(Self.entry)
@@ -70,7 +70,7 @@ package struct JSONReport: Encodable {
     }
   }
 
-  private static func entry(_ result: Rehearsal.Result) -> Entry {
+  private static func entry(_ result: DrillSuite.Result) -> Entry {
     let outages = result.runs.map(\.outage)
     let (verdict, reasons): (String?, [String]) =
       switch result.verdict {

@@ -31,7 +31,7 @@ package struct LeaseMeasurement: Sendable {
   /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings = [try connection(workspace, narrate), try throughput(workspace, narrate)]
-    var drill = Rehearsal(agents: [agent])
+    var drill = DrillSuite(agents: [agent])
     drill.interval = interval
     drill.duration = duration
     drill.fallbackService = fallbackService

@@ -7,7 +7,7 @@ package enum Report {
   /// The table and what is to be said about it.
   ///
   /// - Parameter interval: The time between two heartbeats.
-  package static func text(_ results: [Rehearsal.Result], interval: Duration) -> String {
+  package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {
     var table = Table(
       header: [
         "scenario", "agent", "client outage", "worst", "lost probes", "two hosts", "takeovers", "budget", "verdict",
@@ -36,7 +36,7 @@ package enum Report {
     return lines.joined(separator: "\n")
   }
 
-  private static func cells(of result: Rehearsal.Result) -> [String] {
+  private static func cells(of result: DrillSuite.Result) -> [String] {
     guard !result.runs.isEmpty else {
       return [result.agent, result.failures.isEmpty ? "n/a" : "failed", "", "", "", "", "", result.verdict?.word ?? ""]
     }
@@ -58,7 +58,7 @@ package enum Report {
     return runs.contains(where: \.twoHostsToTheEnd) ? "≥ " + longest : longest
   }
 
-  private static func remarks(on result: Rehearsal.Result) -> [String] {
+  private static func remarks(on result: DrillSuite.Result) -> [String] {
     guard let verdict = result.verdict else {
       return result.failures.map { "failed \(result.scenario.rawValue), \(result.agent): \($0)" }
     }

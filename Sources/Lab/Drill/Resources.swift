@@ -38,7 +38,7 @@ package struct ResourceUse: Encodable, Sendable {
   ///
   /// - Parameter most: Loads with more groups than this are left out.
   package static func measure(
-    _ drill: Rehearsal,
+    _ drill: DrillSuite,
     groupsAtMost most: Int = .max,
     workspace: Workspace,
     narrate: (String) -> Void

@@ -81,7 +81,7 @@ package struct ServiceMeasurement: Sendable {
       var problems: [String] = []
       for number in 0..<runs {
         narrate("services: kill -9, \(kind.title) (\(number + 1) of \(runs))")
-        var exercise = Exercise(scenario: .serviceCrash, agent: agent, interval: interval)
+        var exercise = ScenarioRun(scenario: .serviceCrash, agent: agent, interval: interval)
         exercise.probed = kind
         exercise.phase = (Double(number) + .random(in: 0..<1)) / Double(runs)
         exercise.fallbackService = fallbackService

@@ -61,17 +61,17 @@ package struct Upgrade: Sendable {
   ///
   /// - Returns: What was seen on the way there and on the way back.
   /// - Throws: When the cluster did not come to be, or a daemon does not end.
-  package func run(workspace: Workspace) throws(DrillError) -> [Passage] {
-    var runs: [[Passage]] = [try judgedRun(workspace)]
+  package func run(workspace: Workspace) throws(DrillError) -> [UpgradeResult] {
+    var runs: [[UpgradeResult]] = [try judgedRun(workspace)]
     while runs.count < Budget.runsForMedian, runs[0].contains(where: \.isOnlySlow) {
       narrate("a move was slow; once more, for the median of \(Budget.runsForMedian) runs")
       runs.append(try judgedRun(workspace))
     }
-    return runs[0].indices.compactMap { way in Passage.deciding(among: runs.map { $0[way] }) }
+    return runs[0].indices.compactMap { way in UpgradeResult.deciding(among: runs.map { $0[way] }) }
   }
 
   /// One run, or another in its place where this machine was too busy to judge.
-  private func judgedRun(_ workspace: Workspace) throws(DrillError) -> [Passage] {
+  private func judgedRun(_ workspace: Workspace) throws(DrillError) -> [UpgradeResult] {
     var passages = try runOnce(workspace)
     for _ in 0..<Self.furtherRuns {
       guard passages.contains(where: { if case .notJudged = $0.verdict { true } else { false } }) else { break }
@@ -83,7 +83,7 @@ package struct Upgrade: Sendable {
 
   private static let furtherRuns = 3
 
-  private func runOnce(_ workspace: Workspace) throws(DrillError) -> [Passage] {
+  private func runOnce(_ workspace: Workspace) throws(DrillError) -> [UpgradeResult] {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let bench = try Bench(
@@ -113,7 +113,7 @@ package struct Upgrade: Sendable {
         measurement.problems = step.problems
         return measurement
       }
-      return Passage(
+      return UpgradeResult(
         manner: manner,
         size: size,
         from: from.version,

@@ -15,7 +15,7 @@ struct WordsMeasurement {
 
   /// What was said of a ailment.
   struct Sighting {
-    let ailment: Ailment
+    let ailment: FailureMode
     /// Whom it befell.
     let title: String
     /// Whether it counts for whether ailments are told apart.
@@ -42,7 +42,7 @@ struct WordsMeasurement {
     narrate("services: \(plan.servers.count) servers and what goes wrong with them")
     var hostile: ChildProcess?
     defer { hostile?.end() }
-    let stand = try Stand(agent: agent, plan: plan, workspace: workspace) { (lab) throws(DrillError) in
+    let stand = try ProbeTestbed(agent: agent, plan: plan, workspace: workspace) { (lab) throws(DrillError) in
       if hasHostile { hostile = try HostileServer.start(on: lab.hosts[0], workspace: workspace) }
     }
     defer { stand.tearDown() }
@@ -64,20 +64,20 @@ struct WordsMeasurement {
 
   /// Whether the ailments that were made are told apart by their words.
   static func comparison(of sightings: [Sighting]) -> [Finding] {
-    var words: [Ailment: Set<String>] = [:]
+    var words: [FailureMode: Set<String>] = [:]
     for sighting in sightings where sighting.isTellable {
       if let said = sighting.words { words[sighting.ailment, default: []].insert(said) }
     }
-    let ailments = Ailment.allCases.filter { words[$0] != nil }
+    let ailments = FailureMode.allCases.filter { words[$0] != nil }
     let pairs = ailments.enumerated().flatMap { number, one in ailments.dropFirst(number + 1).map { (one, $0) } }
     let alike = pairs.filter { !(words[$0] ?? []).isDisjoint(with: words[$1] ?? []) }
-    let isComplete = ailments.count == Ailment.allCases.count
+    let isComplete = ailments.count == FailureMode.allCases.count
     var findings = [
       Finding(
         subject: "ways to fail that are told apart",
         measured: "\(ailments.count) ways, \(pairs.count - alike.count) of \(pairs.count) pairs differ"
           + alike.map { "; alike: \($0.rawValue) and \($1.rawValue)" }.joined(),
-        budget: "\(Ailment.allCases.count) ways, all pairs",
+        budget: "\(FailureMode.allCases.count) ways, all pairs",
         passed: isComplete ? alike.isEmpty : alike.isEmpty ? nil : false,
         figures: ["ways": Double(ailments.count), "pairsAlike": Double(alike.count)]
       )
@@ -99,12 +99,12 @@ struct WordsMeasurement {
 
 /// Where the ailments happen, one kind after another.
 private struct Stage {
-  let stand: Stand
+  let stand: ProbeTestbed
   let bounds: [String: Baton.PrintedBound]
   let narrate: (String) -> Void
   var sightings: [WordsMeasurement.Sighting] = []
 
-  init(stand: Stand, bounds: [String: Baton.PrintedBound], narrate: @escaping (String) -> Void) {
+  init(stand: ProbeTestbed, bounds: [String: Baton.PrintedBound], narrate: @escaping (String) -> Void) {
     self.stand = stand
     self.bounds = bounds
     self.narrate = narrate
@@ -124,7 +124,7 @@ private struct Stage {
       narrate("services: the hostile server begins")
       let moment = MonotonicClock.now
       hostile.signal(SIGUSR1)
-      for ailment in Ailment.allCases {
+      for ailment in FailureMode.allCases {
         guard let trouble = ailment.trouble else { continue }
         sight(ailment, probe: trouble.name, title: "hostile server", expecting: trouble.outcome, since: moment)
       }
@@ -168,7 +168,7 @@ private struct Stage {
     return moments
   }
 
-  private mutating func sight(_ ailment: Ailment, _ kind: ProbeKind, since moment: Instant?) {
+  private mutating func sight(_ ailment: FailureMode, _ kind: ProbeKind, since moment: Instant?) {
     guard let moment else { return }
     let isTellable = kind.hasGoodbye || ailment != .stop && ailment != .kill
     sight(
@@ -182,7 +182,7 @@ private struct Stage {
   }
 
   private mutating func sight(
-    _ ailment: Ailment,
+    _ ailment: FailureMode,
     probe: String,
     title: String,
     isTellable: Bool = true,

@@ -47,7 +47,7 @@ enum EtcdAnswers {
     var identity = Claimant.Identity(node: "alpha", incarnation: 0xa1, prefix: prefix, span: .seconds(2))
     identity.nodes = ["alpha", "beta"]
     var claimant = Claimant(identity)
-    claimant.claim([Claim(group: "web", number: 1, term: 5, isMaster: false)])
+    claimant.claim([LockRequest(group: "web", number: 1, term: 5, isMaster: false)])
     var now = Instant(nanoseconds: 0)
     var open = claimant.advance(to: now).orders
     var leases: Set<UInt64> = []

@@ -188,7 +188,7 @@ struct Stage {
       interval: steering & 16 == 0 ? 100_000 : script.number(),
       flags: steering & 32 == 0 ? .hearsReceiver : Heartbeat.Flags(rawValue: script.number()),
       version: .current,
-      fingerprint: node.directory.fingerprint,
+      fingerprint: node.settingsIndex.fingerprint,
       groups: steering & 1 == 0 ? [record(&script)] : [record(&script), record(&script)]
     )
   }

@@ -40,8 +40,8 @@ enum StoredFiles {
   /// Promises that a record, and the turns in its logs, are written as something that reads the same. Its checkpoints are
   /// read, but nothing is replayed: a node relies on a state that it has made itself.
   static func feed(flight bytes: [UInt8]) throws(BrokenPromise) -> Bool {
-    guard let flight = try? Flight(bytes) else { return false }
-    try promise(flight.bytes, readsBackAs: (try? Flight(flight.bytes))?.bytes)
+    guard let flight = try? FlightRecording(bytes) else { return false }
+    try promise(flight.bytes, readsBackAs: (try? FlightRecording(flight.bytes))?.bytes)
     var hasTurns = false
     for segment in flight.segments {
       _ = try? StateCoding.decode(Node.self, from: segment.checkpoint[...])

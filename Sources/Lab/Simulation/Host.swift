@@ -61,7 +61,7 @@ final class Agent {
   var hasSentDuties = false
   var lastBeat: Guardian.Beat?
   /// Whether the guardian reads, and how long to wait with another one.
-  var attention = Attention()
+  var attention = SendBacklog()
   var guardianBackoff = Backoff()
 
   /// How often in a row what the node wanted done has ended with the loss of its lease.

@@ -104,7 +104,7 @@ struct ScenariosCommand: ParsableCommand {
 
   /// - Returns: The exit status.
   private func drill(_ site: Site) throws(DrillError) -> Int32 {
-    var drill = Rehearsal(agents: try agents(in: site.programs))
+    var drill = DrillSuite(agents: try agents(in: site.programs))
     drill.judgesFirst = only != .keepalived
     drill.scenarios = all ? Scenario.allCases : scenarios.isEmpty ? Scenario.quick : scenarios
     drill.interval = interval.duration
@@ -116,7 +116,7 @@ struct ScenariosCommand: ParsableCommand {
 
     let channel = json ? STDERR_FILENO : STDOUT_FILENO
     func narrate(_ line: String) { site.narrate(line, to: channel) }
-    var results: [Rehearsal.Result] = []
+    var results: [DrillSuite.Result] = []
     var uses: [ResourceUse] = []
     if resources {
       uses = try ResourceUse.measure(drill, workspace: site.workspace, narrate: narrate)

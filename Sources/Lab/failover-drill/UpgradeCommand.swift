@@ -44,7 +44,7 @@ struct UpgradeCommand: ParsableCommand {
   func run() throws {
     try place.run { site throws(DrillError) in
       let (old, new) = (try Release(directory: old), try Release(directory: new ?? site.programs))
-      var passages: [Passage] = []
+      var passages: [UpgradeResult] = []
       var failures: [String] = []
       for (manner, size) in cases {
         site.narrate("\(manner.rawValue), \(size) hosts: from \(old.version) to \(new.version) and back")
@@ -59,8 +59,8 @@ struct UpgradeCommand: ParsableCommand {
           failures.append("could not run \(manner.rawValue), \(size) hosts: \(error)")
         }
       }
-      write((["", Passage.text(passages)] + failures).joined(separator: "\n"), to: STDOUT_FILENO)
-      return Passage.status(of: passages, failures: failures.count)
+      write((["", UpgradeResult.text(passages)] + failures).joined(separator: "\n"), to: STDOUT_FILENO)
+      return UpgradeResult.status(of: passages, failures: failures.count)
     }
   }
 

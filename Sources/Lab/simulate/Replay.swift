@@ -25,7 +25,7 @@ struct Replay: ParsableCommand {
     defer { fclose(stream) }
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while case let count = fread(&buffer, 1, buffer.count, stream), count > 0 { bytes += buffer.prefix(count) }
-    let flight = try Flight(bytes)
+    let flight = try FlightRecording(bytes)
     let isSame = try flight.replay { turn, effects in
       let time = Self.time((turn.time.nanoseconds + flight.wallClock) / 1_000_000)
       for input in turn.inputs where all || !input.isRoutine { print("\(time)  →  \(input)".prefix(Self.width)) }

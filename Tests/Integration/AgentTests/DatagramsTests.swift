@@ -13,7 +13,7 @@ struct DatagramsTests {
 
   /// Whether datagrams that come one by one for a second are ever taken for a flood.
   private func isFlood(perSecond rate: Int) -> Bool {
-    var influx = Influx()
+    var influx = RateMeter()
     return (0..<rate).contains { number in
       influx.note(1, at: start + .seconds(1) / rate * number)
       return influx.isFlood
@@ -23,13 +23,13 @@ struct DatagramsTests {
   @Test func `what peers send is no flood, and ten thousand datagrams a second are one`() {
     #expect(!isFlood(perSecond: 7_000))
     #expect(isFlood(perSecond: 10_000))
-    var influx = Influx()
+    var influx = RateMeter()
     influx.note(60, at: start)
     #expect(!influx.isFlood)
   }
 
   @Test func `a flood is forgotten in ten milliseconds, however much it was`() {
-    var influx = Influx()
+    var influx = RateMeter()
     influx.note(1_000_000, at: start)
     #expect(influx.isFlood)
     influx.note(1, at: start + .milliseconds(10))

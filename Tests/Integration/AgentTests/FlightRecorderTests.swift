@@ -23,9 +23,9 @@ struct FlightRecorderTests {
     #expect(stage.becomeMaster())
     stage.driver.handle(.link(interface: "eth0", isUp: false))
 
-    let captured = Mutex<Flight?>(nil)
+    let captured = Mutex<FlightRecording?>(nil)
     stage.driver.capture { flight in captured.withLock { $0 = flight } }
-    let flight = try Flight(try #require(captured.withLock { $0 }).bytes)
+    let flight = try FlightRecording(try #require(captured.withLock { $0 }).bytes)
     var states: [GroupState] = []
     let isSame = try flight.replay { _, effects in
       for case .journal(.transition(_, _, let state, _, _)) in effects { states.append(state) }

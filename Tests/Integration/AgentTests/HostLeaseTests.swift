@@ -19,7 +19,7 @@ struct HostLeaseTests {
   private static let address = DriverStage.address
 
   init() {
-    let recorder = Recorder(logger: lines.logger(), stateDirectory: "/nowhere")
+    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
     journal = JournalService(recorder, Archive(stateDirectory: "/nowhere") { _ in }, on: loop)
   }
 

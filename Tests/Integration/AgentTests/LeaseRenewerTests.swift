@@ -14,7 +14,7 @@ struct LeaseRenewerTests {
   private let loop: EmbeddedEventLoop = EmbeddedEventLoop()
 
   @Test func `while lo is down transactions keep the lease, and the cause is named`() throws {
-    let recorder = Recorder(logger: LogLines().logger(), stateDirectory: "/nowhere")
+    let recorder = DiskWriter(logger: LogLines().logger(), stateDirectory: "/nowhere")
     let journal = JournalService(recorder, Archive(stateDirectory: "/nowhere") { _ in }, on: loop)
     // `lo` is down in a new namespace.
     let gate: LeaseGate = try inNetworkOfItsOwn { try LeaseGate(sendingPackets: true) }

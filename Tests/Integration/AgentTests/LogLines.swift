@@ -44,7 +44,7 @@ final class LogLines: Sendable {
   }
 }
 
-extension Recorder {
+extension DiskWriter {
   /// Writes all that it was given, and returns.
   func finish() {
     let isDone = DispatchSemaphore(value: 0)

@@ -43,7 +43,7 @@ final class CountingNode: NodeAccess {
 }
 
 extension CountingNode {
-  func capture(_ completion: @escaping @Sendable (Flight?) -> Void) { completion(nil) }
+  func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) { completion(nil) }
 }
 
 /// Journal, status, watchers and router, connected as in the daemon.
@@ -59,7 +59,7 @@ struct ServicesStage {
   let router: RequestRouter
 
   init(stateDirectory: String = "/nowhere") {
-    let recorder = Recorder(logger: lines.logger(), stateDirectory: stateDirectory)
+    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: stateDirectory)
     journal = JournalService(recorder, Archive(stateDirectory: stateDirectory) { _ in }, on: loop)
     let arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
     status = StatusService(journal, HookService(on: loop, note: journal.note), arbiter, on: loop)

@@ -112,8 +112,10 @@ struct ConclusionTests {
   func upgrades() {
     func passes(_ outages: [Int], twoHosts: Duration = .zero) -> Bool {
       let steps = outages.map { run(outage: .milliseconds($0)) } + [run(twoHosts: twoHosts)]
-      let runs = steps.map { Passage(manner: .masterFirst, size: 2, from: "1", to: "2", steps: [$0], versions: []) }
-      return Passage.deciding(among: runs)?.verdict == .pass
+      let runs = steps.map {
+        UpgradeResult(manner: .masterFirst, size: 2, from: "1", to: "2", steps: [$0], versions: [])
+      }
+      return UpgradeResult.deciding(among: runs)?.verdict == .pass
     }
     #expect(passes([4, 15, 3, 2]))
     #expect(!passes([4, 4, 4, 2]))
@@ -121,14 +123,14 @@ struct ConclusionTests {
     #expect(!passes([2, 2, 2, 2], twoHosts: .milliseconds(5)))
   }
 
-  private func result(_ run: Measurement?, _ scenario: Scenario = .stop, isJudged: Bool = true) -> Rehearsal.Result {
+  private func result(_ run: Measurement?, _ scenario: Scenario = .stop, isJudged: Bool = true) -> DrillSuite.Result {
     let budget = scenario.budget(interval: .milliseconds(100))
-    var result = Rehearsal.Result(scenario: scenario, agent: "baton", budget: budget, isJudged: isJudged)
+    var result = DrillSuite.Result(scenario: scenario, agent: "baton", budget: budget, isJudged: isJudged)
     if let run { result.runs = Array(repeating: run, count: 5) }
     return result
   }
 
-  private func status(_ results: Rehearsal.Result...) -> Int32 {
+  private func status(_ results: DrillSuite.Result...) -> Int32 {
     Conclusion(results, interval: .milliseconds(100)).status
   }
 

@@ -25,7 +25,7 @@ struct MessageTests {
   ]
 
   private static let messages: [Message] = {
-    let duties = Duties(addresses: addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
+    let duties = CleanupPlan(addresses: addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
     let obituaries = [
       Obituary(source: v4, destination: Endpoint(address: v4, port: 7112), datagram: [1, 2, 3]),
       Obituary(source: v6, destination: Endpoint(address: v6, port: 1), datagram: []),
@@ -81,7 +81,7 @@ struct MessageTests {
   func pinned() {
     let destination = Endpoint(address: IPAddress(v4: 0x0a00_0002), port: 7112)
     let obituary = Obituary(source: Self.v4, destination: destination, datagram: Array("abc".utf8))
-    let duties = Duties(addresses: Self.addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
+    let duties = CleanupPlan(addresses: Self.addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
     let crashReport = CrashReport(
       pid: 4711,
       end: .signal(9),
@@ -180,7 +180,7 @@ struct MessageTests {
     let addresses = (0..<count).map {
       VirtualAddress(address: IPAddress(v4: UInt32($0)), prefixLength: 32, interface: "a-long-name-15b")
     }
-    let duties = Duties(addresses: addresses, gate: nil, patience: .seconds(3), isRealtime: false)
+    let duties = CleanupPlan(addresses: addresses, gate: nil, patience: .seconds(3), isRealtime: false)
     let parts = DutiesPart.all(of: duties)
     var assembly = DutiesAssembly()
     for (number, part) in parts.enumerated() {
@@ -196,10 +196,10 @@ struct MessageTests {
 
   @Test("Routes and rules come with the duties, however many there are", arguments: [0, 1, 128, 129, 1000])
   func routing(count: Int) throws {
-    var duties = Duties(addresses: Self.addresses, gate: nil, patience: .seconds(3), isRealtime: false)
+    var duties = CleanupPlan(addresses: Self.addresses, gate: nil, patience: .seconds(3), isRealtime: false)
     duties.routing = (1...max(count, 1)).prefix(count).compactMap { RoutingEntry("rule from 10.0.0.1 table \($0)") }
     var assembly = DutiesAssembly()
-    var whole: [Duties] = []
+    var whole: [CleanupPlan] = []
     for _ in 1...2 {
       for message in Message.all(of: duties) {
         let bytes = Self.bytes(of: message)
@@ -230,7 +230,7 @@ struct MessageTests {
       VirtualAddress(address: IPAddress(v4: UInt32($0)), prefixLength: 32, interface: "eth0")
     }
     let parts = DutiesPart.all(
-      of: Duties(addresses: addresses, gate: nil, patience: .seconds(2), isRealtime: false)
+      of: CleanupPlan(addresses: addresses, gate: nil, patience: .seconds(2), isRealtime: false)
     )
     var assembly = DutiesAssembly()
     for part in parts where part.offset != 512 { #expect(assembly.add(part) == nil) }

@@ -29,7 +29,7 @@ struct BatonTests {
     let workspace = try Workspace()
     defer { workspace.close() }
     let agent = try Baton(directory: Self.programs)
-    var exercise = Exercise(scenario: scenario, agent: agent, interval: Self.interval)
+    var exercise = ScenarioRun(scenario: scenario, agent: agent, interval: Self.interval)
     exercise.duration = .seconds(6)
     exercise.fallbackService = [Self.programs + "/failover-drill", "serve"]
     let run = try exercise.run(workspace: workspace)

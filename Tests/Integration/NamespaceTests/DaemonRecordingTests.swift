@@ -8,7 +8,9 @@ import Testing
 extension BatonTests {
   @Suite("Flight recorder")
   struct DaemonRecordingTests {
-    private func read(_ path: String) throws -> Flight { try Flight(try #require(Files.bytes(of: path))) }
+    private func read(_ path: String) throws -> FlightRecording {
+      try FlightRecording(try #require(Files.bytes(of: path)))
+    }
 
     @Test("A recording ends where the node stood, and a killed agent leaves one")
     func recording() throws {

@@ -26,7 +26,8 @@ struct FindingTests {
     #expect(bounds["dns"] == Baton.PrintedBound(error: .milliseconds(31), hang: .seconds(120)))
   }
 
-  private func sighting(_ ailment: Ailment, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting {
+  private func sighting(_ ailment: FailureMode, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting
+  {
     WordsMeasurement.Sighting(
       ailment: ailment,
       title: "a server",
@@ -38,9 +39,9 @@ struct FindingTests {
 
   @Test("Ways to fail with the same words are not told apart")
   func comparison() {
-    let apart = Ailment.allCases.map { sighting($0, "words for \($0.rawValue)") }
+    let apart = FailureMode.allCases.map { sighting($0, "words for \($0.rawValue)") }
     #expect(WordsMeasurement.comparison(of: apart).map(\.passed) == [true])
-    let alike = apart + [sighting(.reset, "words for \(Ailment.stop.rawValue)")]
+    let alike = apart + [sighting(.reset, "words for \(FailureMode.stop.rawValue)")]
     #expect(WordsMeasurement.comparison(of: alike).first?.passed == false)
     // What cannot be told apart is named, and counts for nothing.
     let silent = apart + [sighting(.kill, "refused", isTellable: false), sighting(.stop, "refused", isTellable: false)]
@@ -124,7 +125,7 @@ extension BatonTests {
       let comparison = try #require(findings.first { $0.subject == "ways to fail that are told apart" })
       #expect(comparison.passed == true, "\(comparison.measured)")
       let verdicts = findings.filter { $0.figures["bound"] != nil }
-      #expect(verdicts.count >= Ailment.allCases.count)
+      #expect(verdicts.count >= FailureMode.allCases.count)
       for verdict in verdicts {
         #expect(verdict.figures["rightWords"] == 1, "\(verdict.subject): \(verdict.measured)")
       }

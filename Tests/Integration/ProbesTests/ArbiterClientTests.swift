@@ -35,7 +35,7 @@ extension ProbeTests {
       }
 
       func claim(_ number: UInt64, groups: [String] = ["web"]) {
-        thread.claim(groups.map { Claim(group: $0, number: number, term: 3, isMaster: false) })
+        thread.claim(groups.map { LockRequest(group: $0, number: number, term: 3, isMaster: false) })
       }
 
       /// The first news that is about a claim.

@@ -49,7 +49,7 @@ private final class MadeUpClient: ProbeClient {
 /// A cluster of probes on one virtual loop.
 private final class Stage {
   let loop = EmbeddedEventLoop()
-  let turns: Turns
+  let turns: ConcurrencyLimiter
   private(set) var clients: [MadeUpClient] = []
   private(set) var probes: [ScheduledProbe] = []
   private(set) var judgements: [RiseFall] = []
@@ -58,7 +58,7 @@ private final class Stage {
   private var generator = SystemRandomNumberGenerator()
 
   init(atOnce: Int = ProbeLoad.defaultAtOnce) {
-    turns = Turns(limit: atOnce)
+    turns = ConcurrencyLimiter(limit: atOnce)
   }
 
   func add(_ specification: ProbeSpecification) {
@@ -247,7 +247,7 @@ private final class HangingClient: ProbeClient {
       let probe = ScheduledProbe(
         specification,
         on: loop,
-        turns: Turns(limit: 1),
+        turns: ConcurrencyLimiter(limit: 1),
         luck: { 0.5 },
         client: { report in
           let made = HangingClient(loop, timeout: specification.timeout, report)

@@ -32,7 +32,7 @@ extension ProbeTests {
       }
 
       /// What the server sees when it is well asked on this connection.
-      func sight(_ connection: Int) -> Sight { self == .redis ? .asked(connection) : .accepted(connection) }
+      func sight(_ connection: Int) -> Reading { self == .redis ? .asked(connection) : .accepted(connection) }
     }
 
     @Test(arguments: Stander.allCases, [false, true])

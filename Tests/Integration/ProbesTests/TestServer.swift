@@ -31,7 +31,7 @@ struct Moment: Sendable {
 }
 
 /// What a server saw, with the number of the connection.
-enum Sight: Sendable, Equatable {
+enum Reading: Sendable, Equatable {
   case accepted(Int)
   case asked(Int)
   case ended(Int)
@@ -40,9 +40,9 @@ enum Sight: Sendable, Equatable {
 
 final class TestServer: Sendable {
   /// What the server saw, in order; for one reader.
-  let sights: AsyncStream<Sight>
+  let sights: AsyncStream<Reading>
   let endpoint: Endpoint
-  private let see: AsyncStream<Sight>.Continuation
+  private let see: AsyncStream<Reading>.Continuation
   private let listener: any Channel
   private let registry: Registry
 
@@ -59,7 +59,7 @@ final class TestServer: Sendable {
     ending: String = "\r\n\r\n",
     script: @escaping @Sendable (Moment) -> [Step]
   ) async throws {
-    let (sights, see) = AsyncStream.makeStream(of: Sight.self)
+    let (sights, see) = AsyncStream.makeStream(of: Reading.self)
     let registry = Registry()
     let number = Self.lastAddress.withLock { last in
       last = last == 0xfe00 ? 0x0100 : last + 1
@@ -186,7 +186,7 @@ private final class ScriptHandler: ChannelInboundHandler {
 
   private let number: Int
   private let registry: Registry
-  private let see: AsyncStream<Sight>.Continuation
+  private let see: AsyncStream<Reading>.Continuation
   private let lastWords: String?
   private let ending: String
   private let script: @Sendable (Moment) -> [Step]
@@ -199,7 +199,7 @@ private final class ScriptHandler: ChannelInboundHandler {
   init(
     _ number: Int,
     registry: Registry,
-    see: AsyncStream<Sight>.Continuation,
+    see: AsyncStream<Reading>.Continuation,
     lastWords: String?,
     ending: String,
     script: @escaping @Sendable (Moment) -> [Step]
@@ -302,9 +302,9 @@ private final class ScriptHandler: ChannelInboundHandler {
   }
 }
 
-extension AsyncStream<Sight> {
+extension AsyncStream<Reading> {
   /// Waits until the server saw this.
-  func wait(for sight: Sight) async -> Bool {
+  func wait(for sight: Reading) async -> Bool {
     for await next in self where next == sight { return true }
     return false
   }

@@ -27,7 +27,7 @@ private let events: [Event] = [
   .heartbeatsBlocked(group: "web", node: "beta"),
   .vipUnanswered(group: "web", node: "beta", for: .seconds(2)),
   .termRefused(group: "web", node: "beta", term: .max),
-  .addressClaimed(group: "web", AddressClaim(address: address, owner: "02:00:00:00:00:01"), yields: true),
+  .addressClaimed(group: "web", AddressConflict(address: address, owner: "02:00:00:00:00:01"), yields: true),
   .addressBarred(group: "web", virtual, .ownAddress),
   .promotionRefused(group: "web", cause: "status 1"),
   .peerDead(node: "beta", silence: .seconds(1), challenges: 5),

@@ -51,7 +51,7 @@ private func event(after event: Event) -> Event? {
   case .addressRepaired:
     .addressClaimed(
       group: "web",
-      AddressClaim(address: virtual.address, owner: "02:00:00:00:00:01"),
+      AddressConflict(address: virtual.address, owner: "02:00:00:00:00:01"),
       yields: true
     )
   case .addressClaimed: .promotionRefused(group: "web", cause: "status 1")

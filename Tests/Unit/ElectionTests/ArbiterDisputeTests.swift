@@ -31,14 +31,7 @@ private struct Master {
   }
 
   mutating func hear(peerWith store: StoreIdentity?) {
-    var voter = GroupRecord(
-      id: WireID(name: "web"),
-      state: .backup,
-      term: 0,
-      priority: 1,
-      effectivePriority: 1,
-      isEligible: true
-    )
+    var voter = worseBackup
     (voter.votes, voter.grants) = (true, true)
     for _ in 0..<50 {
       lone.hear([voter], arbiter: store)
@@ -54,7 +47,7 @@ private struct Master {
   }
 
   private mutating func grant() {
-    let grants: [ArbiterNews] = lone.node.claims.map {
+    let grants: [ArbiterNews] = lone.node.quorumState.arbiter.claims.map {
       .granted(group: $0.group, claim: $0.number, lease: 1, term: $0.term)
     }
     _ = lone.handle(.arbiter([.lease(1, since: lone.now, for: .seconds(2))] + grants))

@@ -18,11 +18,11 @@ import Testing
   )
   let now = Instant(nanoseconds: 1_000_000_000)
   var group = Group(settings: settings, nodes: 2, peers: ["beta"], term: 0, at: now)
-  group.claimArbiter(in: 1)
-  let claim = group.arbiterVote?.claim ?? 0
-  group.arbiterAnswered(.granted(group: "web", claim: claim, lease: 7, term: 1))
+  group.askArbiter(in: 1)
+  let claim = group.voting.arbiterVote?.claim ?? 0
+  group.hear(.granted(group: "web", claim: claim, lease: 7, term: 1))
   #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 7, ends: now)) == now)
   #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 8, ends: now + .seconds(2))) == nil)
-  group.arbiterAnswered(.withheld(group: "web", claim: claim, by: "beta"))
+  group.hear(.withheld(group: "web", claim: claim, by: "beta"))
   #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 7, ends: now)) == nil)
 }

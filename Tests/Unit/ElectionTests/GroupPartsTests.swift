@@ -118,9 +118,9 @@ struct AnnouncementTests {
 @Suite("The phase of a handover")
 struct HandoverTimingTests {
   @Test("is repeated every few milliseconds for half a second, and while hooks are waited for with each heartbeat")
-  func patience() throws {
+  func timeout() throws {
     var context = try LoneNode(settings()).node.context(at: start)
-    var offer = Handover(.offer, with: 1, cause: .operator, patience: .seconds(2), context)
+    var offer = Handover(.offer, with: 1, cause: .operator, timeout: .seconds(2), context)
     #expect(offer.deadline == start + .milliseconds(2500))
     for (milliseconds, pause) in [(0, 5), (499, 5), (500, 100), (2499, 100), (2500, 5)] {
       context.now = start + .milliseconds(milliseconds)

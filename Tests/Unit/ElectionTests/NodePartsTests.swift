@@ -98,10 +98,10 @@ struct LeaseTests {
 }
 
 @Suite("Reach")
-struct ReachTests {
+struct LocalAddressStateTests {
   @Test("an address that is back, and does not answer yet, makes nobody reachable")
   func tentative() {
-    var reach = Reach(at: start)
+    var reach = LocalAddressState(at: start)
     reach.set(false, through: [], at: start, grace: .milliseconds(100))
     reach.set(false, through: ["eth0"], at: start + .milliseconds(5), grace: .milliseconds(100))
     #expect(!reach.settle(at: start + .milliseconds(99)) && reach.settle(at: start + .milliseconds(100)))
@@ -112,7 +112,7 @@ struct ReachTests {
 
   @Test("one without a carrier is no address that somebody has taken away")
   func carrier() {
-    var reach = Reach(at: start)
+    var reach = LocalAddressState(at: start)
     reach.set(false, through: ["eth0"], at: start, grace: .milliseconds(100))
     #expect(!reach.settle(at: start + .seconds(1)) && !reach.isCutOff)
   }

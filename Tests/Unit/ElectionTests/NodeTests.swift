@@ -60,7 +60,7 @@ struct NodeTests {
     _ = node.run(for: .seconds(70))
     #expect(node.node.groups[0].isMaster)
     let group = node.node.groups[0]
-    let claim = AddressClaim(address: group.settings.virtualAddresses[0].address, owner: "02:00:00:00:00:01")
+    let claim = AddressConflict(address: group.settings.virtualAddresses[0].address, owner: "02:00:00:00:00:01")
     _ = node.handle(.addressClaimed(group: group.id, claim))
     #expect(node.node.groups[0].isMaster == isReachable)
   }

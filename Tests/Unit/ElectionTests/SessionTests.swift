@@ -274,7 +274,9 @@ final class SessionTests {
       isEligible: true,
       hearsClaim: hears
     )
-    (peer.said, peer.answered) = (at(.nanoseconds(2000)), at(.nanoseconds(1000)))
+    if let record = peer.record {
+      _ = peer.note(record, said: at(.nanoseconds(2000)), answering: at(.nanoseconds(1000)), under: nil)
+    }
     #expect(peer.hasAnswered(claimOf: at(.nanoseconds(claim)), PeerStatus(session)) == isAnswered)
   }
 }

@@ -116,7 +116,7 @@ private struct Peer {
       interval: 100_000,
       flags: .hearsReceiver,
       version: .current,
-      fingerprint: node.directory.fingerprint,
+      fingerprint: node.settingsIndex.fingerprint,
       groups: groups
     )
     handle(.heartbeat(heartbeat))

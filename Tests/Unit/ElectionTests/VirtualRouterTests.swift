@@ -28,7 +28,14 @@ struct VirtualRouterTests {
     group.whenAllFail = .drop
     change(&group)
     let node = NodeSettings(name: "alpha", addresses: [IPAddress(v4: 0x0a00_0001)])
-    return ClusterSettings(cluster: "c", interval: .milliseconds(100), port: 7112, nodes: [node], here: 0, groups: [group])
+    return ClusterSettings(
+      cluster: "c",
+      interval: .milliseconds(100),
+      port: 7112,
+      nodes: [node],
+      here: 0,
+      groups: [group]
+    )
   }
 
   /// What a node says and does about the group, in words.

@@ -56,8 +56,9 @@ struct ClaimantTests {
     }
   }
 
-  private func claim(_ number: UInt64, term: UInt64, isMaster: Bool = false, _ releases: [Release] = []) -> Claim {
-    Claim(group: "web", number: number, term: term, isMaster: isMaster, releases: releases)
+  private func claim(_ number: UInt64, term: UInt64, isMaster: Bool = false, _ releases: [Release] = []) -> LockRequest
+  {
+    LockRequest(group: "web", number: number, term: term, isMaster: isMaster, releases: releases)
   }
 
   @Test mutating func `the first gets the vote, and the second when the lease of the first is over`() {
@@ -166,7 +167,7 @@ struct ClaimantTests {
 
   @Test mutating func `a thousand groups are claimed by sixteen requests`() {
     _ = run(\.alpha, at: 0)
-    alpha.claim((0..<1000).map { Claim(group: "web\($0)", number: 1, term: 5, isMaster: true) })
+    alpha.claim((0..<1000).map { LockRequest(group: "web\($0)", number: 1, term: 5, isMaster: true) })
     let orders = alpha.advance(to: instant(10)).orders
     #expect(orders.count == 16)
     for order in orders { alpha.take(store.answer(order.request), to: order.number, at: instant(20)) }

@@ -340,7 +340,7 @@ struct BackoffTests {
 struct AttentionTests {
   /// What looks at these milliseconds conclude of an end that has read everything, or has not.
   private func looks(_ looks: [(at: Int, isDrained: Bool)]) -> [Bool] {
-    var attention = Attention()
+    var attention = SendBacklog()
     return looks.map { attention.isLost(isDrained: $0.isDrained, at: Instant(nanoseconds: Int64($0.at) * 1_000_000)) }
   }
 
@@ -352,7 +352,7 @@ struct AttentionTests {
 
   @Test("Whoever may be removing thousands of addresses gets the time for that")
   func busy() {
-    var attention = Attention()
+    var attention = SendBacklog()
     let found = [0, 11_000, 11_001].map {
       attention.isLost(isDrained: false, addresses: 10_000, at: Instant(nanoseconds: $0 * 1_000_000))
     }

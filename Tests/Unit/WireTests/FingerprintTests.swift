@@ -24,7 +24,8 @@ private let service: ServiceSpecification = {
   )
 }()
 
-private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> ClusterSettings {
+private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> ClusterSettings
+{
   var probe = ProbeSpecification(
     name: "port",
     kind: kind,

@@ -5,13 +5,13 @@ import Settings
 
 /// The VIPs of one group on this host.
 struct AddressState: Hashable, Codable, Sendable {
-  var coverage: Coverage = Coverage()
+  var availability: AddressAvailability = AddressAvailability()
   /// The pause after the kernel refused the addresses, or another host answered for them.
   var pause: CoolDown = CoolDown()
   /// That host, while it is the cause of the pause.
   private var foreignOwner: ForeignOwner?
   /// A conflict that was seen while no node had the addresses.
-  private var earlyConflict: AddressClaim?
+  private var earlyConflict: AddressConflict?
   /// The node that serves all of the addresses in a group whose name is unknown here.
   private(set) var holder: String?
   /// Whether a node that has to give way serves any of them in such a group.
@@ -30,17 +30,17 @@ struct AddressState: Hashable, Codable, Sendable {
   /// Notes a conflict while the addresses are not here.
   ///
   /// - Parameter prevents: Whether it is to prevent a takeover.
-  mutating func note(_ conflict: AddressClaim, prevents: Bool) {
+  mutating func note(_ conflict: AddressConflict, prevents: Bool) {
     foreignOwner?.noteAnswer()
     if prevents { earlyConflict = conflict }
   }
 
   /// The conflict that prevents a takeover, which is forgotten with that.
   @discardableResult
-  mutating func takeEarlyConflict() -> AddressClaim? { earlyConflict.take() }
+  mutating func takeEarlyConflict() -> AddressConflict? { earlyConflict.take() }
 
   /// Leaves the group to a host that has one of its addresses.
-  mutating func yield(to conflict: AddressClaim, rule: ConflictRule, _ peers: PeerTable, _ context: Context) {
+  mutating func yield(to conflict: AddressConflict, rule: ConflictRule, _ peers: PeerTable, _ context: Context) {
     foreignOwner = ForeignOwner(rule: rule, peers, context)
     pause.refuse(because: conflict.description, until: context.now + ForeignOwner.longestPause)
   }

@@ -12,12 +12,13 @@ extension Node {
     var records: [GroupRecord] = []
     records.reserveCapacity(indices.count)
     for index in indices { records.append(groups.ask(index) { $0.record(context, to: node) }) }
-    guard !agreement.reports.isEmpty else { return records }
-    let differs = sessions[session].report.map { $0.fingerprint != directory.fingerprint } ?? false
+    guard !reconciliation.reports.isEmpty else { return records }
+    let differs = sessions[session].report.map { $0.fingerprint != settingsIndex.fingerprint } ?? false
     for (place, index) in indices.enumerated() where records[place].priority > 0 || records[place].votes {
       let departing =
         groups[index].addresses.departing.isEmpty ? [] : Array(groups[index].addresses.departing.values.joined())
-      guard let report = agreement.reports[records[place].id], differs || agreement.isDeferred || !departing.isEmpty
+      guard let report = reconciliation.reports[records[place].id],
+        differs || reconciliation.isDeferred || !departing.isEmpty
       else { continue }
       records[place].addresses =
         departing.isEmpty
@@ -30,25 +31,25 @@ extension Node {
   /// Takes what a peer says of addresses.
   mutating func hearAssignment(_ heartbeat: Heartbeat, from session: PeerSession, at now: Instant) {
     let id = session.id
-    guard agreement.peers[id] != nil || heartbeat.groups.contains(where: { !$0.addresses.isEmpty }) else { return }
-    if agreement.reports.isEmpty { _ = agreement.tell(reports(leaving: [])) }
-    let isSame = heartbeat.fingerprint == directory.fingerprint
+    guard reconciliation.peers[id] != nil || heartbeat.groups.contains(where: { !$0.addresses.isEmpty }) else { return }
+    if reconciliation.reports.isEmpty { _ = reconciliation.tell(reports(leaving: [])) }
+    let isSame = heartbeat.fingerprint == settingsIndex.fingerprint
     var isNews = false
     for record in heartbeat.groups {
-      let isNew = agreement.peers[id, default: PeerAssignment()].take(record, isSame: isSame, at: now)
+      let isNew = reconciliation.peers[id, default: PeerAssignment()].take(record, isSame: isSame, at: now)
       // Most configurations differ in something else than addresses.
-      if isNew, agreement.hasDisagreement || !agreement.isAsHere(record) { isNews = true }
+      if isNew, reconciliation.hasDisagreement || !reconciliation.isAsHere(record) { isNews = true }
     }
     if forgetFormerGroups(of: session, by: heartbeat, isNews: isNews, at: now) { isNews = true }
-    if agreement.peers[id]?.entries.isEmpty == true { agreement.peers[id] = nil }
-    if isNews { agreement.reviewSoon(at: now) }
+    if reconciliation.peers[id]?.entries.isEmpty == true { reconciliation.peers[id] = nil }
+    if isNews { reconciliation.reviewSoon(at: now) }
   }
 
   /// Whether the groups must be up to date before a record is taken. A successor would take along an address that has just gone to
   /// another group, and a master's report would be lost on a group that is about to have the same addresses.
   func isUrgent(_ record: GroupRecord, from session: PeerSession) -> Bool {
-    record.handover == .release && record.handoverPeer == directory.members.ids[settings.here]
-      || record.state == .master && agreement.index(of: record, from: session.id, in: directory.groups) == nil
+    record.handover == .release && record.handoverPeer == settingsIndex.members.ids[settings.here]
+      || record.state == .master && reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) == nil
   }
 
   /// Forgets the groups that a peer has no more. Whether there were any.
@@ -58,35 +59,35 @@ extension Node {
     isNews: Bool,
     at now: Instant
   ) -> Bool {
-    guard var peer = agreement.peers.removeValue(forKey: session.id) else { return false }
-    defer { agreement.peers[session.id] = peer }
+    guard var peer = reconciliation.peers.removeValue(forKey: session.id) else { return false }
+    defer { reconciliation.peers[session.id] = peer }
     // Each regular heartbeat mentions all groups.
-    var isAny = peer.forget(olderThan: now - Agreement.memory(session.timing))
+    var isAny = peer.forget(olderThan: now - ConfigReconciliation.memory(session.timing))
     let served = heartbeat.groups.lazy.filter { $0.priority > 0 }
     // A new name is news.
     if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
     // Who has the same file and names no addresses has just the groups of that file.
-    let isSettled = heartbeat.fingerprint == directory.fingerprint && served.contains(where: \.addresses.isEmpty)
-    return isSettled && peer.forget(allBut: directory.groups) || isAny
+    let isSettled = heartbeat.fingerprint == settingsIndex.fingerprint && served.contains(where: \.addresses.isEmpty)
+    return isSettled && peer.forget(allBut: settingsIndex.groups) || isAny
   }
 
   /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have their
   /// addresses again.
   mutating func forgetAssignment(of session: PeerSession, _ turn: inout Turn) {
-    if agreement.peers.removeValue(forKey: session.id) != nil { review(&turn) }
+    if reconciliation.peers.removeValue(forKey: session.id) != nil { review(&turn) }
   }
 
   /// Takes for granted that a peer which read the same configuration until now still does, as long as it has not said otherwise.
   mutating func assumeAssignments(at now: Instant) {
-    for session in sessions where session.isAlive && agreement.peers[session.id] == nil {
-      guard session.report?.fingerprint == directory.fingerprint else { continue }
-      agreement.peers[session.id] = assumedAssignment(of: session, at: now)
+    for session in sessions where session.isAlive && reconciliation.peers[session.id] == nil {
+      guard session.report?.fingerprint == settingsIndex.fingerprint else { continue }
+      reconciliation.peers[session.id] = assumedAssignment(of: session, at: now)
     }
   }
 
   /// A node that says nothing of addresses has them where its configuration says, which those here may not be yet.
   private func assumedAssignment(of session: PeerSession, at now: Instant) -> PeerAssignment {
-    PeerAssignment(agreement.file, isMaster: { isMaster(session.node, of: $0) }, at: now)
+    PeerAssignment(reconciliation.file, isMaster: { isMaster(session.node, of: $0) }, at: now)
   }
 
   private func isMaster(_ node: Int, of group: WireID) -> Bool {
@@ -97,11 +98,11 @@ extension Node {
 
   /// Brings the groups into the form that all configurations allow, if that has changed.
   mutating func review(_ turn: inout Turn) {
-    agreement.reviewAt = nil
+    reconciliation.reviewAt = nil
     let result = assignment(at: turn.now)
     if result.groups != settings.groups {
       let former = settings.groups
-      adopt(result.groups, under: directory.fingerprint, &turn)
+      adopt(result.groups, under: settingsIndex.fingerprint, &turn)
       reconfigureGroups(from: former, Array(settings.nodes.indices), &turn)
       turn.changed.removeAll()
       updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
@@ -111,24 +112,30 @@ extension Node {
 
   /// What all configurations together make of this one.
   func assignment(at now: Instant) -> Assignment.Result {
-    guard !agreement.peers.isEmpty else { return Assignment.Result(groups: agreement.file.groups) }
+    guard !reconciliation.peers.isEmpty else { return Assignment.Result(groups: reconciliation.file.groups) }
     let peers = sessions.compactMap { session -> (node: Int, PeerAssignment)? in
-      guard session.isAlive, let node = agreement.file.nodes.firstIndex(where: { WireID(name: $0.name) == session.id })
+      guard session.isAlive,
+        let node = reconciliation.file.nodes.firstIndex(where: { WireID(name: $0.name) == session.id })
       else {
         return nil
       }
-      if let known = agreement.peers[session.id] { return (node, known) }
-      guard session.report?.fingerprint == directory.fingerprint else { return nil }
+      if let known = reconciliation.peers[session.id] { return (node, known) }
+      guard session.report?.fingerprint == settingsIndex.fingerprint else { return nil }
       return (node, assumedAssignment(of: session, at: now))
     }
-    return Assignment.resolveDisputed(agreement.file, former: settings, isHeld: { groups[$0].isMaster }, peers: peers)
+    return Assignment.resolveDisputed(
+      reconciliation.file,
+      former: settings,
+      isHeld: { groups[$0].isMaster },
+      peers: peers
+    )
   }
 
   /// What is to be told of each group.
-  private func reports(leaving: [AddressSpans]) -> [WireID: Agreement.Report] {
-    var reports = [WireID: Agreement.Report](minimumCapacity: groups.count)
+  private func reports(leaving: [AddressSpans]) -> [WireID: ConfigReconciliation.Report] {
+    var reports = [WireID: ConfigReconciliation.Report](minimumCapacity: groups.count)
     for index in groups.indices {
-      reports[groups[index].id] = Agreement.Report(
+      reports[groups[index].id] = ConfigReconciliation.Report(
         addresses: AddressSpans(of: groups[index].settings.virtualAddresses),
         leaving: leaving.indices.contains(index) ? leaving[index] : AddressSpans()
       )
@@ -138,20 +145,21 @@ extension Node {
 
   /// Keeps what is to be told of the groups, and says what the configurations disagree about.
   mutating func note(_ result: Assignment.Result, _ turn: inout Turn) {
-    let differs = sessions.contains { $0.report.map { $0.fingerprint != directory.fingerprint } ?? false }
-    let wasDeferred = agreement.isDeferred
+    let differs = sessions.contains { $0.report.map { $0.fingerprint != settingsIndex.fingerprint } ?? false }
+    let wasDeferred = reconciliation.isDeferred
     let isNeeded = differs || result.leaving.contains { !$0.isEmpty }
-    if agreement.tell(isNeeded ? reports(leaving: result.leaving) : [:]), wasDeferred || agreement.isDeferred {
+    if reconciliation.tell(isNeeded ? reports(leaving: result.leaving) : [:]), wasDeferred || reconciliation.isDeferred
+    {
       repeatSoon(at: turn.now)
     }
-    let said = Set(agreement.disagreements)
+    let said = Set(reconciliation.disagreements)
     for disagreement in result.disagreements where !said.contains(disagreement) {
-      turn.outbox.journal(.configurationsDisagree(disagreement, node: directory.members.names[disagreement.node]))
+      turn.outbox.journal(.configurationsDisagree(disagreement, node: settingsIndex.members.names[disagreement.node]))
     }
-    agreement.disagreements = result.disagreements
+    reconciliation.disagreements = result.disagreements
     let changed: [Int] = groups.indices.filter { index in
       let id: WireID = groups[index].id
-      let holder: String? = result.holders[id].map { directory.members.names[$0] }
+      let holder: String? = result.holders[id].map { settingsIndex.members.names[$0] }
       return groups[index].setRivals(holder: holder, isContested: result.contested.contains(id))
     }
     update(changed, &turn)

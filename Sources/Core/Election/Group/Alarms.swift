@@ -8,7 +8,7 @@ package enum Alarm: Hashable, Codable, Sendable {
   // While it listens.
   case cleaningRetry, listening, contact
   // As a backup.
-  case draining, rankDelay, reports, damping, patience, ping
+  case catchUp, rankDelay, reports, damping, timeout, ping
   // By VRRP.
   case masterDown, advertisement
   // Before a promotion.

@@ -36,7 +36,7 @@ package struct Context: Sendable {
   /// Whether the kernel closes a gate when this node may not answer.
   package var isGated: Bool
   /// How long the kernel may take to change addresses before another node serves.
-  package var kernelPatience: Duration
+  package var kernelTimeout: Duration
   /// How long this node has to have been in time before it asks for a group.
   package var dampingTime: Duration
   /// The agent is stopping.
@@ -44,14 +44,14 @@ package struct Context: Sendable {
   /// The node is in maintenance.
   package var isInMaintenance: Bool
   /// Until when the agent doubts itself after it was late.
-  package var selfDoubtUntil: Instant?
+  package var holdDownUntil: Instant?
   /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
-  package var drainingUntil: Instant?
+  package var catchUpUntil: Instant?
   /// Until when a peer's new incarnation, heard but not admitted yet, is waited for.
   package var contactUntil: Instant?
 
   /// What a voter needs to know; nil in a pair without an arbiter.
-  package var ballot: Ballot?
+  package var quorum: QuorumContext?
   /// Whether VIPs are pinged while their master is not heard, and the peers that are being challenged.
   package var pingsVIP: Bool = false
   package var suspects: [Int] = []
@@ -64,7 +64,7 @@ package struct Context: Sendable {
   package var addresses: [IPAddress] { members.addresses }
 
   /// Whether the agent doubts itself.
-  package var isInSelfDoubt: Bool { selfDoubtUntil.map { now < $0 } ?? false }
+  package var isHeldDown: Bool { holdDownUntil.map { now < $0 } ?? false }
   /// How long a starting node listens before it takes part.
   package var listeningTime: Duration {
     max(timing.detectionTime(), formerLeaseEnds.map { $0 - now } ?? .zero)

@@ -54,10 +54,10 @@ extension Group {
   }
 
   /// Changes what this host can serve. Where the group is held, the addresses that it can serve again are added.
-  mutating func updateCoverage(_ outbox: inout Outbox, _ change: (inout Coverage) -> Void) {
-    let former: [VirtualAddress: Ineligibility] = addresses.coverage.gaps
-    change(&addresses.coverage)
-    addresses.coverage.review(settings)
+  mutating func updateAvailability(_ outbox: inout Outbox, _ change: (inout AddressAvailability) -> Void) {
+    let former: [VirtualAddress: Ineligibility] = addresses.availability.gaps
+    change(&addresses.availability)
+    addresses.availability.review(settings)
     let regained: [VirtualAddress] = former.isEmpty ? [] : servable.filter { former[$0] != nil }
     guard !regained.isEmpty else { return }
     switch phase {
@@ -217,7 +217,7 @@ extension Group {
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&outbox)
-    if let ballot = ballot(context), !ballot.isSuspended { voting.pass(to: successor) }
+    if let quorum = quorum(context), !quorum.isSuspended { voting.pass(to: successor) }
     handovers.begin(Handover(.release, with: successor, cause: cause, context), context, &alarms, &outbox)
     let next = ineligibility.flatMap { $0.isFault ? State.fault($0) : nil } ?? .backup(Backup(successor: name))
     become(next, because: .handedOverTo(node: name, cause: cause), context, &outbox)
@@ -236,14 +236,14 @@ extension Group {
   mutating func considerSilentKernel(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard case .master(let mastership) = state else { return false }
     // What the kernel did while this agent was away has not been read yet.
-    let isDraining = context.drainingUntil.map { context.now < $0 } ?? false
-    let since = isDraining ? context.now : mastership.waitsSince ?? context.now
+    let isCatchingUp = context.catchUpUntil.map { context.now < $0 } ?? false
+    let since = isCatchingUp ? context.now : mastership.waitsSince ?? context.now
     state.updateMastership { $0.waitsSince = since }
-    guard !alarms.wait(for: .kernel, until: since + context.kernelPatience, context),
+    guard !alarms.wait(for: .kernel, until: since + context.kernelTimeout, context),
       !mayAnswerBehindTheKernel(context),
       mayHaveSuccessor(context)
     else { return false }
-    let cause = "the kernel has not changed the addresses within \(context.kernelPatience.readable)"
+    let cause = "the kernel has not changed the addresses within \(context.kernelTimeout.readable)"
     outbox.journal(.addressesFailed(group: settings.name, cause))
     addresses.pause.refuse(because: cause, at: context.now)
     handovers.current = nil

@@ -21,7 +21,7 @@ extension Group {
     if ineligibility == nil {
       if acceptRelease(context, &outbox) { return true }
       // The voters are being asked.
-      if ballot(context) != nil, isClaiming,
+      if quorum(context) != nil, isClaiming,
         peers.indices.contains(where: { peers.openRelease(of: $0, terms, context) != nil })
       {
         return false
@@ -66,22 +66,22 @@ extension Group {
     state = .backup(backup)
     // While a successor has our release, the group is on its way.
     guard handover?.phase != .release, election.ping?.holdsBack != true else { return false }
-    if let end = context.drainingUntil, alarms.wait(for: .draining, until: end, context) { return false }
+    if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.
     let better = peers.contenders(above: ownRank(context), in: settings, context)
     // For as long as this node could not take over itself, it has not waited for anybody.
     backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
     let waitingSince = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? context.now)
-    var patienceEnds = waitingSince + patience(context) + delay * better.count
-    if !isFirstLook, let former = backup.patienceEnds { patienceEnds = max(patienceEnds, former) }
-    backup.patienceEnds = patienceEnds
-    let isOverdue = !alarms.wait(for: .patience, until: patienceEnds, context)
+    var timeoutEnds = waitingSince + timeout(context) + delay * better.count
+    if !isFirstLook, let former = backup.timeoutEnds { timeoutEnds = max(timeoutEnds, former) }
+    backup.timeoutEnds = timeoutEnds
+    let isOverdue = !alarms.wait(for: .timeout, until: timeoutEnds, context)
     let contenders = isOverdue ? [] : contenders(among: better, backup.contest.contenders, isFirstLook: isFirstLook)
     backup.contest.update(contenders, at: context.now)
     state = .backup(backup)
     let able = candidacyEnds(context)
-    let begin = max(start + handoverPatience(context), able, backup.contest.since)
+    let begin = max(start + handoverTimeout(context), able, backup.contest.since)
     if alarms.wait(for: .rankDelay, until: begin + delay * contenders.count, context) {
       promotion.permits.stopAskingPeers(&outbox)
       // One that has been heard again may not be a better one after all.
@@ -118,8 +118,8 @@ extension Group {
 
   /// How long other live nodes are waited for at most, to take a group or to say how they stand: longer than all of them need one
   /// after the other, with their hooks. One that neither takes the group nor lets it go has lost its mind.
-  package func patience(_ context: Context) -> Duration {
-    max(.seconds(10), (context.timing.rankDelay * 2 + settings.hookPatience) * peers.count)
+  package func timeout(_ context: Context) -> Duration {
+    max(.seconds(10), (context.timing.rankDelay * 2 + settings.hookTimeout) * peers.count)
   }
 
   /// When a node that has just become able to take over, or changed its rank, may take over: not before the others had the time to hear
@@ -133,7 +133,7 @@ extension Group {
       end = candidacy.rankedSince + max(context.roundTrip * 2, Timing.candidacy)
     }
     for peer in unheard {
-      for start in [addresses.coverage.linkReturnedAt, peers[peer].joinedAt] {
+      for start in [addresses.availability.linkReturnedAt, peers[peer].joinedAt] {
         if let start { end = max(end, start + context.listeningTime) }
       }
     }
@@ -142,23 +142,23 @@ extension Group {
 
   /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the report
   /// of the one may arrive before that of the other.
-  private func handoverPatience(_ context: Context) -> Duration {
+  private func handoverTimeout(_ context: Context) -> Duration {
     guard let former = handovers.lastMaster else { return .zero }
-    let patience = Timing.handoverPatience + context.roundTrip * 2
+    let timeout = Timing.handoverTimeout + context.roundTrip * 2
     let status = context.peers[former]
     // One that has left had handed over before, if it could.
-    guard status.isAlive else { return status.death == .farewell ? patience : .zero }
+    guard status.isAlive else { return status.death == .farewell ? timeout : .zero }
     // A release names the next term; whoever gives way in another manner keeps its own.
-    return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? patience : .zero
+    return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? timeout : .zero
   }
 
   /// Whether this node is in maintenance and has just handed the group over: should the successor fail at once, it is
   /// better served from here than not at all. Whoever handed it to the same node before that does not count: the term tells.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
-    guard ineligibility == .maintenance, !context.isInSelfDoubt, case .backup(let backup) = state,
+    guard ineligibility == .maintenance, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
       handovers.lastMaster.map({ context.names[$0] == successor }) ?? true,
-      context.now - max(since, handovers.unaccepted?.at ?? since) < .seconds(2) + settings.hookPatience
+      context.now - max(since, handovers.unaccepted?.at ?? since) < .seconds(2) + settings.hookTimeout
     else { return false }
     return peers.indices.allSatisfy { node in
       !context.peers[node].isAlive || peers[node].record?.isEligible == false
@@ -202,7 +202,7 @@ extension Group {
       Rank(record, address: context.addresses[master]) < ownRank(context)
     {
       // Who may not vote yet could not say yes to the offer before that has ended.
-      let ready = max(proven, ballot(context)?.muteUntil ?? proven)
+      let ready = max(proven, quorum(context)?.muteUntil ?? proven)
       isDue = !alarms.wait(for: .damping, until: ready, context)
     }
     // The group may have moved since it was asked for: then the new master is asked.

@@ -5,7 +5,7 @@ import Settings
 
 extension Group {
   /// Takes that another host says that it has an address of the group.
-  mutating func addressClaimed(_ claim: AddressClaim, _ context: Context, _ outbox: inout Outbox) {
+  mutating func addressClaimed(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
     guard settings.virtualAddresses.contains(where: { $0.address == claim.address }), !isEcho(context) else { return }
     guard var holding = state.holding else {
       return addresses.note(claim, prevents: yields(context) && publicState != .fault)
@@ -39,7 +39,7 @@ extension Group {
     settings.vrrp == nil && (settings.onConflict == .yield || context.reachSince == nil)
   }
 
-  private func report(_ claim: AddressClaim, _ context: Context, _ outbox: inout Outbox) {
+  private func report(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
     outbox.journal(.addressClaimed(group: settings.name, claim, yields: yields(context)))
     guard settings.hooks[.conflict] != nil else { return }
     let reason = Reason.ineligible(.addressFailure(claim.description))

@@ -88,8 +88,8 @@ extension Group {
     // A peer that is being admitted, or was and has not spoken of the group, is about to: it is listened to as well,
     // but not for ever, for it may be a recording, or know nothing of the group.
     let isAboutToSpeak = others.contains { context.peers[$0].isAlive && peers[$0].record == nil }
-    let patience = until + context.listeningTime * 2
-    let contact = isAboutToSpeak ? patience : context.contactUntil.map { min($0, patience) }
+    let timeout = until + context.listeningTime * 2
+    let contact = isAboutToSpeak ? timeout : context.contactUntil.map { min($0, timeout) }
     if !allHeard, let contact, alarms.wait(for: .contact, until: contact, context) { return false }
     let ineligibility = ineligibility(context)
     if case .probePending? = ineligibility { return false }

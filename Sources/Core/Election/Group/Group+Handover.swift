@@ -59,7 +59,7 @@ extension Group {
       // A successor that is alive has to say that it has not taken over: its report may be what got lost.
       peers.request.takesAnyReport =
         handover.phase == .release && !peers.hasReported(handover.peer, since: handover.deadline, context)
-        && context.now < handover.deadline + patience(context)
+        && context.now < handover.deadline + timeout(context)
       guard peers.request.takesAnyReport else { return expire(handover, context, &outbox) }
       peers.request.isDue = true
     }
@@ -93,7 +93,7 @@ extension Group {
   /// Whether a node can serve fewer of the addresses than the one that holds the group.
   func isLessAble(_ node: Int, than master: Int? = nil, _ context: Context) -> Bool {
     let lacking = { (node: Int) in
-      node == context.here ? addresses.coverage.gaps.count : Int(peers[node].record?.lacking ?? 0)
+      node == context.here ? addresses.availability.gaps.count : Int(peers[node].record?.lacking ?? 0)
     }
     return lacking(node) > lacking(master ?? context.here)
   }
@@ -106,9 +106,9 @@ extension Group {
     _ outbox: inout Outbox
   ) -> Bool {
     if cause != .operator, waitForSlot(of: .handover, context, &outbox) { return false }
-    let patience = settings.hooks[.beforePromote]?.timeout ?? .zero
+    let timeout = settings.hooks[.beforePromote]?.timeout ?? .zero
     handovers.begin(
-      Handover(.offer, with: successor, cause: cause, patience: patience, context),
+      Handover(.offer, with: successor, cause: cause, timeout: timeout, context),
       context,
       &alarms,
       &outbox
@@ -138,14 +138,14 @@ extension Group {
   mutating func releaseFailed(to successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
     let name = context.names[successor]
     failOffer(to: successor, because: "\(name) did not take over", context, &outbox)
-    let time: Instant = max(context.now, context.selfDoubtUntil ?? context.now)
+    let time: Instant = max(context.now, context.holdDownUntil ?? context.now)
     handovers.noteUnaccepted(Handovers.UnacceptedRelease(successor: name, term: terms.current, at: time))
     guard peers.incumbent(context) == nil else { return true }
     let ineligibility = ineligibility(context)
     let mayTakeBack =
       switch state {
       // What it has just read may be older than what it has just sent.
-      case .backup: (ineligibility == nil || ineligibility == .maintenance) && !context.isInSelfDoubt
+      case .backup: (ineligibility == nil || ineligibility == .maintenance) && !context.isHeldDown
       case .fault: ineligibility.map { mayStay(though: $0, context) } ?? false
       case .initial, .master: false
       }
@@ -165,8 +165,8 @@ extension Group {
       return false
     }
     if promotion.permits.hook == nil {
-      guard promotion.permits.pause.refusal == nil, !context.isInSelfDoubt,
-        addresses.coverage.fadingLink(settings, context) == nil
+      guard promotion.permits.pause.refusal == nil, !context.isHeldDown,
+        addresses.availability.fadingLink(settings, context) == nil
       else { return false }
       // One that was well may have taken it meanwhile.
       if peers.lacksReport(context, from: { _, peer, _ in !peer.hasSpoken(since: release.at) }) {
@@ -207,13 +207,13 @@ extension Group {
     if handover?.phase == .ready, handover?.peer == master { return }
     if !isElectable(context) { return refuseOffers(context, &outbox) }
     // Without a vote of its own, it might wait for a majority while nobody answers.
-    if let ballot = ballot(context), needsMajority, alarms.wait(for: .vote, until: ballot.muteUntil, context) { return }
+    if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
     let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)
     guard obtain(.hook, for: reason, context, &outbox) else { return }
-    let patience = settings.hooks[.beforeRelease]?.timeout ?? .zero
+    let timeout = settings.hooks[.beforeRelease]?.timeout ?? .zero
     handovers.begin(
-      Handover(.ready, with: master, cause: record.cause, patience: patience, context),
+      Handover(.ready, with: master, cause: record.cause, timeout: timeout, context),
       context,
       &alarms,
       &outbox

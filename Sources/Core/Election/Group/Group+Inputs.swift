@@ -9,7 +9,7 @@ extension Group {
 
   /// Takes a change of an interface's carrier.
   mutating func setLink(_ interface: String, isUp: Bool, at now: Instant, _ outbox: inout Outbox) {
-    updateCoverage(&outbox) { $0.setLink(interface, isUp: isUp, at: now) }
+    updateAvailability(&outbox) { $0.setLink(interface, isUp: isUp, at: now) }
     guard isUp else { return }
     if !isMaster { election.listen(at: now) }
     if publicState == .fault { addresses.forgetKernelRefusal() }
@@ -21,9 +21,9 @@ extension Group {
 
   /// Takes what bars this host from addresses; whether that is news for this group.
   @discardableResult
-  mutating func setBars(_ all: [VirtualAddress: Bar], _ outbox: inout Outbox) -> Bool {
-    guard addresses.coverage.setBars(all, of: settings, &outbox) else { return false }
-    updateCoverage(&outbox) { _ in }
+  mutating func setFaults(_ all: [VirtualAddress: AddressFault], _ outbox: inout Outbox) -> Bool {
+    guard addresses.availability.setFaults(all, of: settings, &outbox) else { return false }
+    updateAvailability(&outbox) { _ in }
     return true
   }
 
@@ -35,8 +35,8 @@ extension Group {
 
   /// Finds what this host can serve of a group that is new, or may have other addresses.
   mutating func survey(_ host: HostFaults, _ outbox: inout Outbox) {
-    updateCoverage(&outbox) { $0.setLinks(down: host.downLinks) }
-    setBars(host.bars, &outbox)
+    updateAvailability(&outbox) { $0.setLinks(down: host.downLinks) }
+    setFaults(host.addressFaults, &outbox)
     election.updateVRRP { [id] in $0.fault = host.routerFaults[id] }
   }
 

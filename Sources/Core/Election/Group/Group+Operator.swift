@@ -8,7 +8,7 @@ extension Group {
     if let refusal = refusal(of: target, context) {
       return outbox.effects.append(.answer(request: request, .refused(refusal)))
     }
-    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookPatience
+    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
     switch election {
     case .native:
       guard let target = target ?? (isMaster ? equalSuccessor(context) : context.here) else { return }
@@ -96,7 +96,7 @@ extension Group {
       if isDone {
         handovers.answer(.done(master: target), &outbox)
       } else if !alarms.wait(for: .request, until: request.deadline, context) {
-        let time: String = (Handovers.requestTimeout + settings.hookPatience).readable
+        let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
         handovers.answer(.refused("\(target) did not take \(settings.name) over within \(time)"), &outbox)
       }
     case .vrrp(let vrrp):

@@ -84,17 +84,17 @@ extension Group {
   // MARK: The majority
 
   /// Whether a master needs a majority.
-  package var needsMajority: Bool { settings.safety == .quorum && voting.electorate != .incomplete }
+  package var needsMajority: Bool { settings.safety == .quorum && voting.activation != .incomplete }
 
   /// What this node needs to know to vote; nil where a master needs nobody.
-  func ballot(_ context: Context) -> Ballot? { settings.safety == .quorum ? context.ballot : nil }
+  func quorum(_ context: Context) -> QuorumContext? { settings.safety == .quorum ? context.quorum : nil }
 
   /// Whether enough voters are heard for this node to be master. One that asks without them would only keep votes from others.
-  func hearsMajority(_ context: Context) -> Bool { !needsMajority || context.ballot?.hearsMajority(context) ?? true }
+  func hearsMajority(_ context: Context) -> Bool { !needsMajority || context.quorum?.hearsMajority(context) ?? true }
 
   /// Whether this node could be master now, as far as that is for others to say: voters, and the arbiter where it is needed.
   func isElectable(_ context: Context) -> Bool {
-    hearsMajority(context) && !(needsMajority && context.ballot?.lacksArbiter(context) ?? false)
+    hearsMajority(context) && !(needsMajority && context.quorum?.lacksArbiter(context) ?? false)
   }
 
   mutating func castVote(_ context: Context, _ outbox: inout Outbox) {
@@ -110,7 +110,7 @@ extension Group {
 
   /// Whether a majority lets this node have the group.
   private mutating func obtainMajority(in term: UInt64, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let ballot = ballot(context), needsMajority else {
+    guard let quorum = quorum(context), needsMajority else {
       // There are no votes to leave to others any more.
       if promotion.permits.endWithdrawal() { outbox.isDirty = true }
       return true
@@ -135,10 +135,10 @@ extension Group {
       withdraw(requestOf: start, context, &outbox)
       return false
     }
-    let count: Voting.Count = voting.count(since: start, peers, ballot, context)
+    let count: Voting.Count = voting.count(since: start, peers, quorum, context)
     if count.isMajority { return true }
     if count.open > 0 { peers.request.send(context, &alarms, &outbox) }
-    if ballot.arbiterVotes > 0, count.isHopeless { askArbiter(in: term) }
+    if quorum.arbiterVotes > 0, count.isHopeless { askArbiter(in: term) }
     promotion.permits.isRefused = count.isRefused
     if count.isRefused, count.isHopeless { withdraw(requestOf: start, context, &outbox) }
     return false

@@ -27,7 +27,7 @@ extension Group {
     if old.announcement != new.announcement { announceAnew(context) }
     if old.vrrp != new.vrrp { changeProtocol(host, context, &outbox) }
     // Who serves goes on, and needs a majority once all voters know that they are asked.
-    if old.safety != new.safety { voting.electorate = .incomplete }
+    if old.safety != new.safety { voting.activation = .incomplete }
     if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&outbox) }
     // The causes of pauses may be gone.
     if new != old, publicState == .fault { addresses.forgetKernelRefusal() }

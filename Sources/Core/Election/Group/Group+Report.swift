@@ -23,7 +23,7 @@ extension Group {
       verdicts: probes.health.packedVerdicts,
       reason: (ineligibility.map { Reason.ineligible($0) } ?? reason).code
     )
-    record.lacking = UInt16(clamping: addresses.coverage.gaps.count)
+    record.lacking = UInt16(clamping: addresses.availability.gaps.count)
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     // No closure: it would copy the whole group, for each of thousands.
@@ -72,12 +72,12 @@ extension Group {
       effectivePriority: base == 0 ? 0 : probes.health.effectivePriority(base: base),
       reason: reason,
       since: since,
-      gaps: addresses.coverage.shortage(settings, context) == nil ? addresses.coverage.reasons(settings) : [],
+      gaps: addresses.availability.shortage(settings, context) == nil ? addresses.availability.reasons(settings) : [],
       hindrance: publicState == .backup ? ineligibility(context) : nil,
       claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
       health: health,
-      votes: ballot(context).map { VoteStatus(voting, peers, $0, context) },
+      votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: peers.indices.map { node in
         if node == context.here { return record(context) }
         return peers.report(of: node, context)
@@ -97,8 +97,8 @@ extension Group {
   // MARK: Counters
 
   /// What is counted of this group.
-  var traits: Census.Traits {
-    var traits: Census.Traits = needsLease ? .needsLease : []
+  var traits: GroupCounters.Traits {
+    var traits: GroupCounters.Traits = needsLease ? .needsLease : []
     if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
     if isCleaning { traits.insert(.isCleaning) }
     if publicState == .initial { traits.insert(.isListening) }
@@ -107,14 +107,14 @@ extension Group {
     return traits
   }
 
-  private var traitsOfQuorum: Census.Traits {
-    var traits: Census.Traits = nextElectorate == nil ? [] : .isUnsettled
+  private var traitsOfQuorum: GroupCounters.Traits {
+    var traits: GroupCounters.Traits = nextActivation == nil ? [] : .isUnsettled
     if needsLease { traits.formUnion(needsMajority ? [.needsMandate, .needsGrants] : .needsMandate) }
     return traits
   }
 
   /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
-  var nextElectorate: Electorate? { voting.nextElectorate(peers, isDefault: settings.isSafetyDefault) }
+  var nextActivation: QuorumActivation? { voting.nextActivation(peers, isDefault: settings.isSafetyDefault) }
 
   /// Who lets this node, at that position, have the group.
   func support(of here: Int) -> Support { voting.support(of: here, peers) }

@@ -15,7 +15,7 @@ extension Group {
     let priority: Int = max(probes.health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
     if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
     if context.isInMaintenance { return 1 }
-    return addresses.coverage.gaps.isEmpty ? priority : min(priority, 2)
+    return addresses.availability.gaps.isEmpty ? priority : min(priority, 2)
   }
 
   /// Takes what another router advertises.
@@ -62,7 +62,7 @@ extension Group {
     guard ineligibility == nil || ineligibility == .maintenance, case .vrrp(let vrrp) = election,
       let end = vrrp.router.masterDownAt(priority: routerPriority(context)),
       !alarms.wait(for: .masterDown, until: end, context),
-      !(context.drainingUntil.map { alarms.wait(for: .draining, until: $0, context) } ?? false),
+      !(context.catchUpUntil.map { alarms.wait(for: .catchUp, until: $0, context) } ?? false),
       let cause = vrrp.router.cause(at: context.now)
     else {
       promotion.permits.drop(&outbox)
@@ -77,7 +77,7 @@ extension Group {
       return false
     }
     election.updateVRRP { $0.router.becomeMaster(at: context.now) }
-    let handicap: Ineligibility? = ineligibility ?? addresses.coverage.reasons(settings).first
+    let handicap: Ineligibility? = ineligibility ?? addresses.availability.reasons(settings).first
     state.updateMastership { $0.keptThough = handicap }
     return true
   }
@@ -105,7 +105,7 @@ extension Group {
       release(next: .backup(.yielded(node: context.names[rival]), hasYielded: true), &outbox)
       return true
     }
-    let gap: Ineligibility? = addresses.coverage.reasons(settings).first
+    let gap: Ineligibility? = addresses.availability.reasons(settings).first
     switch ineligibility(context) {
     case .heldElsewhere(let node)?:
       release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)

@@ -61,7 +61,7 @@ package struct Group: Hashable, Codable, Sendable {
   package var health: GroupHealth { probes.health }
 
   /// The addresses that this host can serve.
-  package var servable: [VirtualAddress] { addresses.coverage.servable(settings) }
+  package var servable: [VirtualAddress] { addresses.availability.servable(settings) }
 
   /// The state as others see it.
   package var publicState: GroupState {
@@ -112,23 +112,23 @@ package struct Group: Hashable, Codable, Sendable {
     if context.isLeaving { return .leaving }
     if settings.priorities[context.here] == nil { return .notParticipating }
     if context.isCutOff, settings.priorities.count(where: { $0 != nil }) > 1 { return .ownAddressLost }
-    if let shortage = addresses.coverage.shortage(settings, context) { return shortage }
+    if let shortage = addresses.availability.shortage(settings, context) { return shortage }
     if let fault = election.fault { return .vrrpUnavailable(fault) }
     if let refusal = addresses.pause.refusal { return .addressFailure(refusal.cause) }
     if let fault = probes.fault { return fault }
     if let holder = addresses.holder { return .heldElsewhere(node: holder) }
-    if !isMaster, let interface = addresses.coverage.fadingLink(settings, context) {
+    if !isMaster, let interface = addresses.availability.fadingLink(settings, context) {
       return .linkFading(interface: interface)
     }
     if context.isInMaintenance { return .maintenance }
-    if context.isInSelfDoubt { return .selfDoubt }
+    if context.isHeldDown { return .selfDoubt }
     return promotion.permits.pause.refusal.map { .promotionRefused($0.cause) }
   }
 
   /// The rank of this node.
   package func ownRank(_ context: Context) -> Rank {
     Rank(
-      lacking: addresses.coverage.gaps.count,
+      lacking: addresses.availability.gaps.count,
       priority: probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0),
       address: context.addresses[context.here]
     )

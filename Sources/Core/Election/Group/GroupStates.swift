@@ -14,7 +14,7 @@ package struct Backup: Hashable, Codable, Sendable {
   var electableSince: Instant?
   /// Until when others are waited for at most while there is no master. It is never brought forward: a shorter interval would
   /// end the waiting of two nodes at once.
-  var patienceEnds: Instant?
+  var timeoutEnds: Instant?
   /// The better nodes that are waited for while there is no master.
   var contest = Contest()
 

@@ -18,7 +18,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// The same, and the carrier may be back in a moment: a master goes on, and nobody begins.
   case linkFading(interface: String)
   /// This host cannot have an address of the group.
-  case addressBarred(VirtualAddress, Bar)
+  case addressBarred(VirtualAddress, AddressFault)
   /// A probe has not reached its first verdict.
   case probePending(name: String)
   /// A probe fails.

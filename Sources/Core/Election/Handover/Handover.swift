@@ -41,7 +41,7 @@ package struct Handover: Hashable, Codable, Sendable {
     _ phase: HandoverPhase,
     with peer: Int,
     cause: HandoverCause,
-    patience: Duration = .zero,
+    timeout: Duration = .zero,
     _ context: Context
   ) {
     self.phase = phase
@@ -50,7 +50,7 @@ package struct Handover: Hashable, Codable, Sendable {
     since = context.now
     repeatAt = context.now + context.phaseRepeat
     fastUntil = context.now + Timing.phaseDeadline
-    deadline = fastUntil + patience
+    deadline = fastUntil + timeout
   }
 
   /// Notes that it was sent.

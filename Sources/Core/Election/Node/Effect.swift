@@ -43,7 +43,7 @@ package enum Effect: Hashable, Sendable {
   /// Take these addresses off this host; answered by `Input.addressesChanged` with the same operation.
   case removeAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by `Input.arbiter`.
-  case claimVotes([Claim])
+  case claimVotes([LockRequest])
   /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
   case announce(group: WireID, [VirtualAddress], isFirst: Bool)
   /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.

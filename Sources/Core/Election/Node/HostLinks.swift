@@ -9,13 +9,13 @@ struct HostFaults: Hashable, Codable, Sendable {
   /// The interfaces without a carrier.
   fileprivate(set) var downLinks: Set<String> = []
   /// What bars this host from addresses.
-  var bars: [VirtualAddress: Bar] = [:]
+  var addressFaults: [VirtualAddress: AddressFault] = [:]
   /// Why this host cannot speak VRRP for groups.
   var routerFaults: [WireID: String] = [:]
 }
 
 /// Whether this node can hear at all.
-struct Reach: Hashable, Codable, Sendable {
+struct LocalAddressState: Hashable, Codable, Sendable {
   /// Since when; nil while none of its own addresses answers.
   private(set) var since: Instant?
   /// The interfaces that have its own addresses, or had them last: a host may take them from one that has lost its carrier.
@@ -51,11 +51,11 @@ struct Reach: Hashable, Codable, Sendable {
 /// The host's links, as the election knows them.
 struct HostLinks: Hashable, Codable, Sendable {
   var faults: HostFaults = HostFaults()
-  private(set) var reach: Reach
+  private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
   private var fading: [String: Instant] = [:]
 
-  init(at now: Instant) { reach = Reach(at: now) }
+  init(at now: Instant) { reach = LocalAddressState(at: now) }
 
   var fadingInterfaces: Set<String> { Set(fading.keys) }
 
@@ -82,7 +82,7 @@ struct HostLinks: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Takes whether this node's own addresses answer, as `Reach.set` does.
+  /// Takes whether this node's own addresses answer, as `LocalAddressState.set` does.
   mutating func setReach(
     _ isThere: Bool,
     through interfaces: Set<String>,

@@ -27,7 +27,7 @@ package enum Input: Hashable, Codable, Sendable {
   /// these interfaces.
   case reach(Bool, through: Set<String>)
   /// All that bars this host from virtual addresses, whenever that has changed or the configuration has.
-  case barred([VirtualAddress: Bar])
+  case barred([VirtualAddress: AddressFault])
   /// An effect on addresses is done.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// A hook that was waited for has ended, or its time is up; why it refuses what it was run for, if it does.
@@ -39,7 +39,7 @@ package enum Input: Hashable, Codable, Sendable {
   /// Addresses that this node holds have disappeared without its doing.
   case addressesLost(group: WireID, [VirtualAddress])
   /// Another host, which is none of the cluster's, says that it has an address of this group.
-  case addressClaimed(group: WireID, AddressClaim)
+  case addressClaimed(group: WireID, AddressConflict)
   /// Another node has answered a ping of an address of this group.
   case vipAnswered(group: WireID, VIPAnswer)
   /// What the neighbours know of this group's addresses is outdated, such as a MAC address.

@@ -8,9 +8,9 @@ import Settings
 /// How this agent has been doing.
 package struct LocalHealth: Hashable, Codable, Sendable {
   /// Until when the agent doubts itself after it was late.
-  package internal(set) var selfDoubtUntil: Instant?
+  package internal(set) var holdDownUntil: Instant?
   /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
-  var drainingUntil: Instant?
+  var catchUpUntil: Instant?
   /// How often the agent was late by more than an interval.
   package internal(set) var timesLate = 0
   /// The leases that were lost because the agent, or its kernel, was late.
@@ -32,18 +32,18 @@ extension Node {
     // An agent that hung before it sent what it had written may be only a little late by its own timers, and the others have
     // counted it out and moved a group.
     // Once in an interval: one that is always late must not read for ever.
-    if lateness > Timing.draining, health.drainingUntil.map({ turn.now > $0 + timing.interval }) ?? true {
-      health.drainingUntil = turn.now + Timing.draining
+    if lateness > Timing.catchUp, health.catchUpUntil.map({ turn.now > $0 + timing.interval }) ?? true {
+      health.catchUpUntil = turn.now + Timing.catchUp
     }
     guard lateness > min(timing.interval, Timing.phaseDeadline / 2) || isOver else { return }
     if health.isNoted {
       // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But the
       // lease may have run out only now.
-      health.selfDoubtUntil = turn.now + timing.detectionTime()
+      health.holdDownUntil = turn.now + timing.detectionTime()
       guard isOver else { return }
     } else {
       turn.outbox.journal(.late(lateness))
-      doubtItself(at: turn.now)
+      holdDown(at: turn.now)
     }
     // What was being taken may have been taken back: nobody has heard of it if the agent hung before it said so.
     let isLost = { (group: Group) in isOver && group.needsLease || group.isAcquiring }
@@ -63,18 +63,18 @@ extension Node {
     // The others' clocks will show the same once more.
     for index in sessions.indices { sessions[index].forgetClock() }
     guard groups.contains(where: \.needsLease), health.damping.isPaid(at: turn.now) else { return }
-    turn.outbox.journal(.stoodStill(span, seenBy: directory.members.names[sessions[peer].node]))
-    doubtItself(at: turn.now)
+    turn.outbox.journal(.stoodStill(span, seenBy: settingsIndex.members.names[sessions[peer].node]))
+    holdDown(at: turn.now)
     noteLeaseLoss(&turn)
     updateAll(&turn) { group, _, outbox in group.stepDown(because: .stoodStill(span), &outbox) }
   }
 
   /// Whoever was late promotes nothing for a detection time, and judges nobody by a silence that may be its own.
-  mutating func doubtItself(at now: Instant) {
+  mutating func holdDown(at now: Instant) {
     // Once for one absence, whatever has queued up meanwhile.
     health.isNoted = true
     health.timesLate += 1
-    health.selfDoubtUntil = now + timing.detectionTime()
+    health.holdDownUntil = now + timing.detectionTime()
     for index in sessions.indices { sessions[index].restartSuspicion(at: now) }
   }
 

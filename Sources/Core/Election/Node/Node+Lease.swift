@@ -7,7 +7,7 @@ import Settings
 extension Node {
   /// Begins or ends the lease as groups have come or gone.
   mutating func settleLease(_ turn: inout Turn) {
-    let isNeeded = census.contains(.needsLease)
+    let isNeeded = counters.contains(.needsLease)
     guard isNeeded != lease.isRunning else { return }
     if isNeeded {
       lease.begin(at: turn.now, timing)
@@ -20,7 +20,8 @@ extension Node {
   /// Speaks to all, before a lease is begun or something is opened under it, when so little is left of what the last heartbeat
   /// gave that the kernel, which counts in whole ticks, might end it before the next: only at the shortest intervals.
   mutating func lengthenLease(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
-    guard let ends = lease.ends, turn.now < ends, ends - turn.now < Timing.kernelTick * 2, census.contains(.needsLease)
+    guard let ends = lease.ends, turn.now < ends, ends - turn.now < Timing.kernelTick * 2,
+      counters.contains(.needsLease)
     else {
       return
     }
@@ -59,8 +60,8 @@ extension Node {
     case .mandateExpired: break
     case .expired:
       // It may have been noticed already.
-      if !health.isNoted { doubtItself(at: turn.now) }
-      if census.contains(.needsLease) { noteLeaseLoss(&turn) }
+      if !health.isNoted { holdDown(at: turn.now) }
+      if counters.contains(.needsLease) { noteLeaseLoss(&turn) }
       updateAll(&turn) { group, _, outbox in group.stepDown(because: .leaseExpired, &outbox) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, $1, &$2) }

@@ -10,7 +10,7 @@ extension Node {
       turn.outbox.effects.append(.answer(request: request, .refused("there is no such group")))
       return
     }
-    let names = directory.members.names
+    let names = settingsIndex.members.names
     let node = target.flatMap { names.firstIndex(of: $0) }
     if let target, node == nil {
       let refusal = "there is no node \(target); the nodes are \(names.joined(separator: ", "))"
@@ -31,17 +31,17 @@ extension Node {
 
   mutating func leave(_ turn: inout Turn) {
     guard !isLeaving else { return }
-    let patience = groups.map(\.settings.hookPatience).max() ?? .zero
+    let timeout = groups.map(\.settings.hookTimeout).max() ?? .zero
     let pacing = Pacer.delay(of: .handover, settings.groups.map(\.safety))
-    departure = .under(deadline: turn.now + Self.leaveTime + patience + pacing)
+    shutdown = .under(deadline: turn.now + Self.leaveTime + timeout + pacing)
     updateAll(&turn)
   }
 
   /// Ends when nothing is held here any more and every successor has what it was promised.
-  mutating func concludeDeparture(_ turn: inout Turn) {
-    guard case .under(let deadline) = departure else { return }
-    guard !census.contains(.isOwed) || turn.now >= deadline else { return }
-    departure = .done
+  mutating func concludeShutdown(_ turn: inout Turn) {
+    guard case .under(let deadline) = shutdown else { return }
+    guard !counters.contains(.isOwed) || turn.now >= deadline else { return }
+    shutdown = .done
     // What would not go in time is asked to go once more, before anybody is told that this node is gone.
     for index in groups.indices where groups[index].isMaster {
       groups[index].withdraw(groups[index].settings.virtualAddresses, &turn.outbox)

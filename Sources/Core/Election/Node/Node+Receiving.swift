@@ -20,7 +20,7 @@ extension Node {
 
   /// The session that a heartbeat belongs to; nil for one of another cluster, for another node, or from nobody that is known.
   private func session(of header: HeartbeatHeader) -> Int? {
-    guard header.cluster == directory.clusterID, header.receiver == directory.members.ids[settings.here] else {
+    guard header.cluster == settingsIndex.clusterID, header.receiver == settingsIndex.members.ids[settings.here] else {
       return nil
     }
     return sessions.firstIndex { $0.id == header.sender && Int(header.path) < $0.paths.count }
@@ -36,7 +36,7 @@ extension Node {
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
     // What an agent that was away reads now may have waited for it: its round trip would measure the absence.
-    let isPrompt = health.selfDoubtUntil == nil
+    let isPrompt = health.holdDownUntil == nil
     switch sessions[index].receive(heartbeat, ownBootID: bootID, at: turn.now, isPrompt: isPrompt) {
     case .replayed:
       rejected.replayed += 1
@@ -73,7 +73,7 @@ extension Node {
     noteStatus(of: index, since: before, &turn)
   }
 
-  private func name(of session: PeerSession) -> String { directory.members.names[session.node] }
+  private func name(of session: PeerSession) -> String { settingsIndex.members.names[session.node] }
 
   private mutating func noteRestart(of session: PeerSession, _ turn: inout Turn) {
     turn.outbox.journal(.peerRestarted(node: name(of: session)))
@@ -87,7 +87,7 @@ extension Node {
   /// Reports at once on the groups that a peer asks about.
   private mutating func answerInquiry(_ heartbeat: Heartbeat, from index: Int, _ turn: inout Turn) {
     turn.changed += heartbeat.groups.compactMap {
-      agreement.index(of: $0, from: sessions[index].id, in: directory.groups)
+      reconciliation.index(of: $0, from: sessions[index].id, in: settingsIndex.groups)
     }
     if heartbeat.groups.contains(where: { removed.contains($0.id) }) { repeatSoon(at: turn.now) }
   }
@@ -97,10 +97,12 @@ extension Node {
     let said = session.timeOfWriting(heartbeat, at: turn.now)
     let answering = Instant(nanoseconds: heartbeat.echo)
     hearAssignment(heartbeat, from: session, at: turn.now)
-    if agreement.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) { review(&turn) }
+    if reconciliation.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) {
+      review(&turn)
+    }
     var changed: [Int] = []
     for var record in heartbeat.groups {
-      guard let group = agreement.index(of: record, from: session.id, in: directory.groups) else { continue }
+      guard let group = reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) else { continue }
       let term: UInt64 = record.term
       if !groups[group].terms.isInReach(term), groups[group].peers[session.node].refuseTerm(of: &record) {
         turn.outbox.journal(.termRefused(group: settings.groups[group].name, node: name(of: session), term: term))
@@ -119,7 +121,7 @@ extension Node {
       )
       if isNews {
         changed.append(group)
-      } else if record.handover == .release, record.handoverPeer == directory.members.ids[settings.here] {
+      } else if record.handover == .release, record.handoverPeer == settingsIndex.members.ids[settings.here] {
         // The old master has not seen the answer yet.
         turn.changed.append(group)
       }
@@ -135,7 +137,9 @@ extension Node {
     if status.isAlive, !before.isAlive { turn.outbox.journal(.peerAlive(node: name(of: sessions[index]))) }
     if before.isAlive, status.death == .farewell { turn.outbox.journal(.peerLeft(node: name(of: sessions[index]))) }
     if !status.isAlive { forgetAssignment(of: sessions[index], &turn) }
-    if status.fingerprint != before.fingerprint, status.fingerprint != directory.fingerprint || !agreement.isComplete {
+    if status.fingerprint != before.fingerprint,
+      status.fingerprint != settingsIndex.fingerprint || !reconciliation.isComplete
+    {
       review(&turn)
     }
     updateAll(&turn) { group, _, _ in

@@ -7,11 +7,11 @@ extension Node {
   /// Applies new settings.
   mutating func reconfigure(_ new: ClusterSettings, under fingerprint: UInt64, _ turn: inout Turn) {
     let old = settings
-    if !agreement.peers.isEmpty || !new.hasSameGroups(as: agreement.file) { assumeAssignments(at: turn.now) }
-    agreement.file = new
+    if !reconciliation.peers.isEmpty || !new.hasSameGroups(as: reconciliation.file) { assumeAssignments(at: turn.now) }
+    reconciliation.file = new
     let result = assignment(at: turn.now)
     adopt(result.groups, under: fingerprint, &turn)
-    polling.reviewVoters(directory.members)
+    quorumState.reviewVoters(settingsIndex.members)
     // Sessions and records go by a node's position, which may have changed.
     let formerPositions = new.nodes.map { node in old.nodes.firstIndex { $0.name == node.name } }
     for session in sessions { removed.lastNumbers[session.id] = session.lastSent }
@@ -80,9 +80,9 @@ extension Node {
       let removal: UInt64 = group.dissolve(sparing: staying, context, &turn.outbox)
       removed.add(group, removal: removal, context)
     }
-    removed.forget { [present = directory.groups] in present[$0] != nil }
-    turn.outbox.pings.dismiss { [present = directory.groups] in present[$0] == nil }
-    census = Census(&groups, on: settings.here)
+    removed.forget { [present = settingsIndex.groups] in present[$0] != nil }
+    turn.outbox.pings.dismiss { [present = settingsIndex.groups] in present[$0] == nil }
+    counters = GroupCounters(&groups, on: settings.here)
   }
 
   /// Puts in each place the group that goes on there, or a new one. Those at the front that keep their places are not copied.

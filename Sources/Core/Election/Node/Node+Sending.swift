@@ -14,7 +14,7 @@ extension Node {
   /// The least time between two heartbeats. Thousands of groups take a while to speak of, for this node and for those who listen.
   var speakingTime: Duration {
     let usual = Duration.microseconds(30) * (groups.count * sessions.count)
-    guard directory.pacing > .zero else { return usual }
+    guard settingsIndex.pacing > .zero else { return usual }
     // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching up.
     return max(usual, min(askingPause, timing.interval))
   }
@@ -28,7 +28,7 @@ extension Node {
     let spoken = sessions.indices.filter { !isLeftAlone(sessions[$0], at: turn.now) }
     var interval = rhythm
     if schedule.repeats > 0 { interval = min(interval, Self.repeatDelay) }
-    if let end = schedule.fastUntil, turn.now < end, census.contains(.isListening) {
+    if let end = schedule.fastUntil, turn.now < end, counters.contains(.isListening) {
       interval = min(interval, max(interval / 16, .milliseconds(5)))
     }
     interval = min(rhythm, max(interval, speakingTime))
@@ -39,7 +39,7 @@ extension Node {
       sessions[index].spokenAt = turn.now
       let needsProof = sessions[index].bootID == nil || sessions[index].isChallenged(at: turn.now)
       // Voters answer a master at once; but for those whose vote it does not need.
-      let isAsked = census.contains(.needsGrants) && needsVote(of: sessions[index])
+      let isAsked = counters.contains(.needsGrants) && needsVote(of: sessions[index])
       let question = isAsked ? generator.nonce() : 0
       let challenge = needsProof ? sessions[index].admissionChallenge(at: turn.now, using: &generator) : question
       sendAll(to: index, challenge: challenge, &turn)
@@ -133,22 +133,22 @@ extension Node {
     var heartbeat = blankHeartbeat
     (heartbeat.challenge, heartbeat.response, heartbeat.flags) = (challenge, response, flags)
     if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
-    if census.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
+    if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
-    heartbeat.arbiter = polling.arbiter.store?.identity
+    heartbeat.arbiter = quorumState.arbiter.store?.identity
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
   /// The bytes that naming the arbiter takes from each heartbeat.
-  private var arbiterSize: Int { polling.arbiter.store == nil ? 0 : Heartbeat.arbiterSize }
+  private var arbiterSize: Int { quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize }
 
   /// What every heartbeat of this node says.
   var blankHeartbeat: Heartbeat {
     Heartbeat(
-      cluster: directory.clusterID,
-      sender: directory.members.ids[settings.here],
+      cluster: settingsIndex.clusterID,
+      sender: settingsIndex.members.ids[settings.here],
       receiver: .none,
       bootID: bootID,
       receiverBootID: 0,
@@ -163,7 +163,7 @@ extension Node {
       interval: UInt32(clamping: (schedule.intervals.change?.longest ?? settings.interval).nanoseconds / 1000),
       flags: [],
       version: .current,
-      fingerprint: directory.fingerprint,
+      fingerprint: settingsIndex.fingerprint,
       groups: []
     )
   }

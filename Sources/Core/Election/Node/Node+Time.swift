@@ -8,13 +8,13 @@ extension Node {
     health.isNoted = false
     if let until = maintenance.until, turn.now >= until { setMaintenance(false, until: nil, &turn) }
     for index in sessions.indices { judge(index, &turn, using: &generator) }
-    if let review = agreement.reviewAt, turn.now >= review { self.review(&turn) }
-    if let end = health.selfDoubtUntil, turn.now >= end {
-      health.selfDoubtUntil = nil
+    if let review = reconciliation.reviewAt, turn.now >= review { self.review(&turn) }
+    if let end = health.holdDownUntil, turn.now >= end {
+      health.holdDownUntil = nil
       updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
     }
     dropFadedLinks(&turn)
-    let due = census.deadlines.due(by: turn.now)
+    let due = counters.deadlines.due(by: turn.now)
     if !due.isEmpty { update(due, &turn) }
     askVoters(&turn, using: &generator)
     if let next = schedule.next, turn.now >= next { sendHeartbeat(&turn, using: &generator) }
@@ -34,7 +34,7 @@ extension Node {
         wakeScouts(of: sessions[index].node, &turn)
       }
     case .dead(let silence, let challenges):
-      let name = directory.members.names[sessions[index].node]
+      let name = settingsIndex.members.names[sessions[index].node]
       turn.outbox.journal(.peerDead(node: name, silence: silence, challenges: challenges))
       noteStatus(of: index, since: before, &turn)
     }

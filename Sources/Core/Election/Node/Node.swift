@@ -14,24 +14,24 @@ import Settings
 package struct Node: Hashable, Codable, Sendable {
   /// The settings in force. Until all nodes' configurations agree, groups may have other addresses than in the file.
   package internal(set) var settings: ClusterSettings
-  package private(set) var directory: Directory
-  package internal(set) var agreement: Agreement
+  package private(set) var settingsIndex: SettingsIndex
+  package internal(set) var reconciliation: ConfigReconciliation
   /// A random number that tells this incarnation of the agent from all others.
   package let bootID: UInt64
   /// The sessions with the peers, in the order of `ClusterSettings.peers`.
   package internal(set) var sessions: [PeerSession]
   /// The groups, in the order of the configuration.
   package internal(set) var groups: [Group]
-  var census: Census
+  var counters: GroupCounters
   var removed: Removed
   package internal(set) var maintenance: Maintenance
   package internal(set) var health: LocalHealth = LocalHealth()
   package internal(set) var lease: Lease = Lease()
   var links: HostLinks
   var schedule: HeartbeatSchedule
-  var polling: Polling
+  var quorumState: QuorumState
   var budgets: Budgets = Budgets()
-  var departure: Departure = .none
+  var shutdown: Shutdown = .none
   /// Heartbeats that were authentic and yet not for us, or not fresh.
   package internal(set) var rejected: Rejections = Rejections()
 
@@ -40,9 +40,9 @@ package struct Node: Hashable, Codable, Sendable {
   /// - Parameter bootID: A random number other than 0, never used before.
   package init(settings: ClusterSettings, bootID: UInt64, memory: Memory = Memory(), at now: Instant) {
     self.settings = settings
-    agreement = Agreement(file: settings)
+    reconciliation = ConfigReconciliation(file: settings)
     self.bootID = bootID
-    directory = Directory(settings, fingerprint: settings.fingerprint)
+    settingsIndex = SettingsIndex(settings, fingerprint: settings.fingerprint)
     sessions = settings.peers.map { PeerSession(with: $0, settings) }
     var groups = settings.groups.map { group in
       Group(
@@ -53,11 +53,11 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
-    census = Census(&groups, on: settings.here)
+    counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
     removed = Removed(terms: memory.terms)
     maintenance = memory.maintenance
-    polling = Polling(voters: memory.voters)
+    quorumState = QuorumState(voters: memory.voters)
     schedule = HeartbeatSchedule(keptInterval: memory.interval)
     links = HostLinks(at: now)
   }
@@ -65,24 +65,24 @@ package struct Node: Hashable, Codable, Sendable {
   /// Has these groups of the configuration in force from now on; sessions and groups are adapted by the caller.
   mutating func adopt(_ groups: [GroupSettings], under fingerprint: UInt64, _ turn: inout Turn) {
     let lifetime: AddressLifetime = addressLifetime
-    settings = agreement.file
+    settings = reconciliation.file
     settings.groups = groups
-    directory = Directory(settings, fingerprint: fingerprint)
+    settingsIndex = SettingsIndex(settings, fingerprint: fingerprint)
     refreshAddresses(given: lifetime, &turn)
   }
 
   /// Whether the agent is to end, and lets go of what it holds.
-  package var isLeaving: Bool { departure != .none }
+  package var isLeaving: Bool { shutdown != .none }
   /// Whether it has let go: its last effects end it, and it concludes nothing more.
-  package var hasLeft: Bool { departure == .done }
+  package var hasLeft: Bool { shutdown == .done }
   /// The time spans of the interval that this node lives by.
   package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.interval) }
   /// Whether any group is on its way to another node or from there.
-  package var isMoving: Bool { census.contains(.isMoving) }
+  package var isMoving: Bool { counters.contains(.isMoving) }
   /// How long the kernel keeps an address that nobody refreshes.
-  package var addressLifetime: AddressLifetime { directory.addressLifetime }
+  package var addressLifetime: AddressLifetime { settingsIndex.addressLifetime }
   /// The position of a group; nil when it is not configured (any more).
-  package func index(of id: WireID) -> Int? { directory.groups[id] }
+  package func index(of id: WireID) -> Int? { settingsIndex.groups[id] }
 
   /// When the next heartbeat is due; nil before the start.
   package var nextHeartbeat: Instant? { schedule.next }
@@ -101,11 +101,11 @@ package struct Node: Hashable, Codable, Sendable {
     guard !hasLeft, var earliest = schedule.next else { return nil }
     // By index: a copy of each would cost more than the question, which is asked all the time.
     for index in sessions.indices { earliest = min(earliest, sessions[index].nextDeadline ?? earliest) }
-    earliest = min(earliest, census.deadlines.earliest ?? earliest)
-    earliest = min(earliest, maintenance.until ?? earliest, health.selfDoubtUntil ?? earliest)
-    earliest = min(earliest, agreement.reviewAt ?? earliest, links.nextDeadline ?? earliest)
-    if case .under(let deadline) = departure { earliest = min(earliest, deadline) }
-    if lease.isRunning { earliest = min(earliest, lease.mandate ?? earliest, polling.askAt ?? earliest) }
+    earliest = min(earliest, counters.deadlines.earliest ?? earliest)
+    earliest = min(earliest, maintenance.until ?? earliest, health.holdDownUntil ?? earliest)
+    earliest = min(earliest, reconciliation.reviewAt ?? earliest, links.nextDeadline ?? earliest)
+    if case .under(let deadline) = shutdown { earliest = min(earliest, deadline) }
+    if lease.isRunning { earliest = min(earliest, lease.mandate ?? earliest, quorumState.askAt ?? earliest) }
     return earliest
   }
 
@@ -146,7 +146,7 @@ package struct Node: Hashable, Codable, Sendable {
     agreeOnVoters(&turn)
     settleMandate(&turn)
     settleClaims(&turn)
-    concludeDeparture(&turn)
+    concludeShutdown(&turn)
     keepInterval(&turn)
     seal(&turn)
     if let violation { turn.outbox.journal(.defect(violation)) }
@@ -157,11 +157,11 @@ package struct Node: Hashable, Codable, Sendable {
   private var violation: String? {
     if groups.count != settings.groups.count { return "the groups are not those of the settings" }
     if sessions.count != settings.nodes.count - 1 { return "the sessions are not those of the settings" }
-    if census.contains(.needsLease), !lease.isRunning, !census.contains(.isMoving) {
+    if counters.contains(.needsLease), !lease.isRunning, !counters.contains(.isMoving) {
       return "a group is held without a lease"
     }
     if lease.isRunning, lease.ends == nil { return "the lease has no end" }
-    if census.contains(.needsMandate), lease.mandate == nil, lease.isRunning, !census.contains(.isMoving) {
+    if counters.contains(.needsMandate), lease.mandate == nil, lease.isRunning, !counters.contains(.isMoving) {
       return "a group that needs a majority is held without a quorum lease"
     }
     return nil
@@ -189,9 +189,9 @@ package struct Node: Hashable, Codable, Sendable {
       update([index], &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
-    case .barred(let bars):
-      links.faults.bars = bars
-      let changed = groups.indices.filter { groups[$0].setBars(bars, &turn.outbox) }
+    case .barred(let addressFaults):
+      links.faults.addressFaults = addressFaults
+      let changed = groups.indices.filter { groups[$0].setFaults(addressFaults, &turn.outbox) }
       update(changed, &turn)
     case .addressesChanged(let id, let operation, let failure):
       // What is opened now is to stay open.
@@ -217,8 +217,8 @@ package struct Node: Hashable, Codable, Sendable {
   private mutating func start(_ turn: inout Turn) {
     schedule.intervals.start(settings.interval, at: turn.now)
     let listeningTime = context(at: turn.now).listeningTime
-    polling.muteUntil = turn.now + listeningTime
-    polling.reviewVoters(directory.members)
+    quorumState.muteUntil = turn.now + listeningTime
+    quorumState.reviewVoters(settingsIndex.members)
     schedule.start(listeningFor: listeningTime, at: turn.now)
     updateAll(&turn) { $0.start($1, &$2) }
   }
@@ -226,7 +226,7 @@ package struct Node: Hashable, Codable, Sendable {
   /// Speaks as soon as nothing of an earlier incarnation is left: until then that one is dying silently, and the peers wait
   /// for its lease to run out. Should the kernel refuse to clean up, the node speaks after a detection time all the same.
   private mutating func speakOnceClean(at now: Instant) {
-    guard schedule.isMute, schedule.next != nil, !census.contains(.isCleaning) else { return }
+    guard schedule.isMute, schedule.next != nil, !counters.contains(.isCleaning) else { return }
     schedule.isMute = false
     schedule.next = now
   }
@@ -234,8 +234,8 @@ package struct Node: Hashable, Codable, Sendable {
   /// Speaks when the time for that has come, though so much is there to read that the timer cannot fire. An agent that has been
   /// away first reads for a moment, if its lease lasts for that: somebody else may be master by now.
   private mutating func speakWhileReading(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
-    guard !schedule.isMute, let next = schedule.next, turn.now - next > Timing.draining else { return }
-    if let end = health.drainingUntil, turn.now < end, lease.ends.map({ $0 - turn.now > Timing.draining * 2 }) ?? true {
+    guard !schedule.isMute, let next = schedule.next, turn.now - next > Timing.catchUp else { return }
+    if let end = health.catchUpUntil, turn.now < end, lease.ends.map({ $0 - turn.now > Timing.catchUp * 2 }) ?? true {
       return
     }
     sendHeartbeat(&turn, using: &generator)
@@ -253,7 +253,7 @@ package struct Node: Hashable, Codable, Sendable {
     }
     return Context(
       now: now,
-      members: directory.members,
+      members: settingsIndex.members,
       peers: peers,
       timing: timing,
       formerLeaseEnds: schedule.intervals.former?.until,
@@ -264,18 +264,18 @@ package struct Node: Hashable, Codable, Sendable {
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
       speakingTime: speakingTime,
-      pacing: directory.pacing,
+      pacing: settingsIndex.pacing,
       leaseEnds: lease.ends ?? now,
       isGated: settings.isGated,
-      kernelPatience: timing.kernelPatience(forAddresses: directory.addressCount),
+      kernelTimeout: timing.kernelTimeout(forAddresses: settingsIndex.addressCount),
       dampingTime: health.damping.time,
       isLeaving: isLeaving,
       isInMaintenance: maintenance.isOn,
-      selfDoubtUntil: health.selfDoubtUntil,
+      holdDownUntil: health.holdDownUntil,
       // What others have said of addresses is worked out before anything is taken over.
-      drainingUntil: agreement.reviewAt.map { max($0, health.drainingUntil ?? $0) } ?? health.drainingUntil,
+      catchUpUntil: reconciliation.reviewAt.map { max($0, health.catchUpUntil ?? $0) } ?? health.catchUpUntil,
       contactUntil: sessions.compactMap(\.contactUntil).max(),
-      ballot: ballot,
+      quorum: quorum,
       pingsVIP: settings.pingsVIP && settings.isGated,
       suspects: suspects
     )

@@ -12,7 +12,7 @@ package struct Maintenance: Hashable, Codable, Sendable {
 }
 
 /// Whether the agent is to end.
-enum Departure: Hashable, Codable, Sendable {
+enum Shutdown: Hashable, Codable, Sendable {
   case none
   /// It lets go of what it holds, until this time at the latest.
   case under(deadline: Instant)

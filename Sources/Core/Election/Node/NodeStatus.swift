@@ -57,7 +57,7 @@ package struct GroupStatus: Sendable {
   /// Why this node, a backup, would not take the group over now; nil when it would, or is none.
   package let hindrance: Ineligibility?
   /// Hosts outside the cluster that answer for an address of the group.
-  package let claims: [AddressClaim]
+  package let claims: [AddressConflict]
   /// The positions of the nodes of which one serves the VIPs though it is not heard; none while nobody is known to.
   package let unheardMasters: [Int]
   /// The probes and their verdicts.
@@ -75,14 +75,14 @@ extension Node {
     return NodeStatus(
       time: now,
       settings: settings,
-      fingerprint: directory.fingerprint,
+      fingerprint: settingsIndex.fingerprint,
       maintenance: maintenance,
       leaseEnds: lease.isRunning ? lease.ends : nil,
       timesLate: health.timesLate,
       rejected: rejected,
       sessions: sessions,
       groups: groups.map { $0.status(context) },
-      disagreements: agreement.disagreements,
+      disagreements: reconciliation.disagreements,
       arbiterDispute: arbiterDispute
     )
   }

@@ -111,7 +111,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     guard silent.count > 1 else { return .zero }
     let rank: (Int) -> Rank = { Rank(priority: settings.priorities[$0] ?? 0, address: context.addresses[$0]) }
     let better: Int = silent.count { context.names[$0] != master && rank($0) > rank(context.here) }
-    return (context.timing.rankDelay + context.timing.interval + context.pacing + settings.hookPatience) * better
+    return (context.timing.rankDelay + context.timing.interval + context.pacing + settings.hookTimeout) * better
   }
 
   // MARK: The journal

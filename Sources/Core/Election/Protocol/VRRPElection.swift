@@ -18,7 +18,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
 
   /// Listens, as whoever is no master does. After a pause of this agent, silence is no evidence.
   mutating func keepListening(_ context: Context) {
-    if case .backup = router.state, !context.isInSelfDoubt { return }
+    if case .backup = router.state, !context.isHeldDown { return }
     router.listen(at: context.now)
   }
 

@@ -52,7 +52,7 @@ struct ArbiterStore: Hashable, Codable, Sendable {
 struct ArbiterState: Hashable, Codable, Sendable {
   var lease: ArbiterLease?
   /// The votes that were asked for last.
-  var claims: [Claim] = []
+  var claims: [LockRequest] = []
   private(set) var store: ArbiterStore?
   /// What the journal was told last.
   private var notedDispute: ArbiterDispute?

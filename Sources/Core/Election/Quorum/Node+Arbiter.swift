@@ -7,7 +7,7 @@ import Base
 import Settings
 
 extension Node {
-  var arbiterDispute: ArbiterDispute? { polling.arbiter.dispute(sessions, directory.members) }
+  var arbiterDispute: ArbiterDispute? { quorumState.arbiter.dispute(sessions, settingsIndex.members) }
 
   /// How many votes the arbiter has now. In a dispute that is what all nodes together lack.
   var arbiterVotes: Int {
@@ -17,7 +17,7 @@ extension Node {
   /// Has the groups conclude anew when a dispute begins or ends.
   mutating func settleDispute(_ turn: inout Turn) {
     let isConfigured: Bool = settings.arbiter != nil
-    if polling.arbiter.settleDispute(isConfigured: isConfigured, sessions, directory.members, &turn.outbox) {
+    if quorumState.arbiter.settleDispute(isConfigured: isConfigured, sessions, settingsIndex.members, &turn.outbox) {
       updateAll(&turn)
     }
   }
@@ -26,11 +26,11 @@ extension Node {
   mutating func arbiterAnswered(_ news: ArbiterNews, _ turn: inout Turn) {
     switch news {
     case .store(let identity, let isUnanimous):
-      if settings.arbiter != nil { polling.arbiter.use(identity, isUnanimous: isUnanimous, at: turn.now) }
+      if settings.arbiter != nil { quorumState.arbiter.use(identity, isUnanimous: isUnanimous, at: turn.now) }
     case .lease(let id, let since, let span):
       // A group that found too little of it left waits for this, and for nothing else.
-      let wasAway = polling.arbiter.lease.map { $0.ends <= turn.now + Ballot.arbiterMargin } ?? true
-      polling.arbiter.lease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
+      let wasAway = quorumState.arbiter.lease.map { $0.ends <= turn.now + QuorumContext.arbiterMargin } ?? true
+      quorumState.arbiter.lease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
       update(groups.indices.filter { wasAway || groups[$0].voting.arbiterVote != nil }, &turn)
     case .granted(let name, _, _, _), .withheld(let name, _, _):
       update(WireID(name: name), &turn) { group, _, _ in group.hear(news) }
@@ -51,7 +51,8 @@ extension Node {
 
   /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.
   mutating func callArbiter(_ turn: inout Turn) {
-    guard settings.arbiter != nil, let end = lease.mandate, (turn.now - polling.sentAt) * 3 >= end - polling.sentAt
+    guard settings.arbiter != nil, let end = lease.mandate,
+      (turn.now - quorumState.sentAt) * 3 >= end - quorumState.sentAt
     else { return }
     for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
       claimArbiter(for: index, &turn)
@@ -77,17 +78,17 @@ extension Node {
 
   /// Has the arbiter know which votes are wanted, when that has changed.
   mutating func settleClaims(_ turn: inout Turn) {
-    guard turn.hasRecounted, settings.arbiter != nil || !polling.arbiter.claims.isEmpty else { return }
+    guard turn.hasRecounted, settings.arbiter != nil || !quorumState.arbiter.claims.isEmpty else { return }
     let new = groups.indices.compactMap { claim(of: groups[$0]) }
-    guard new != polling.arbiter.claims else { return }
-    polling.arbiter.claims = new
+    guard new != quorumState.arbiter.claims else { return }
+    quorumState.arbiter.claims = new
     turn.outbox.effects.append(.claimVotes(new))
   }
 
-  private func claim(of group: Group) -> Claim? {
+  private func claim(of group: Group) -> LockRequest? {
     guard let vote = group.voting.arbiterVote, settings.arbiter != nil else { return nil }
     let isMaster = group.isMaster
-    return Claim(
+    return LockRequest(
       group: group.settings.name,
       number: vote.claim,
       term: isMaster ? group.terms.current : vote.term,

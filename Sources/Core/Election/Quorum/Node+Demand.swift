@@ -16,7 +16,7 @@ extension ClusterSettings {
 extension Node {
   /// The time between two of this node's regular heartbeats: longer where it serves nothing, and hears everybody.
   var rhythm: Duration {
-    guard directory.servesNothing, !lease.isRunning, sessions.allSatisfy(\.isTwoWay) else { return timing.interval }
+    guard settingsIndex.servesNothing, !lease.isRunning, sessions.allSatisfy(\.isTwoWay) else { return timing.interval }
     return max(timing.interval, Timing.demandInterval)
   }
 
@@ -25,7 +25,7 @@ extension Node {
     guard session.isOnDemand, session.isTwoWay, !session.isChallenged(at: now), schedule.repeats == 0,
       let spokenAt = session.spokenAt, now + rhythm <= spokenAt + Timing.demandInterval
     else { return false }
-    return !census.contains(.needsGrants) || !needsVote(of: session)
+    return !counters.contains(.needsGrants) || !needsVote(of: session)
   }
 
   /// Whether a master needs a voter's answer to each heartbeat: not where those that are heard anyway are a majority without it.

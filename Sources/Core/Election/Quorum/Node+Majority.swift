@@ -6,31 +6,31 @@ import Base
 
 extension Node {
   /// What groups need to know to vote; nil where nobody could ask for that.
-  var ballot: Ballot? {
-    guard directory.hasQuorum || sessions.count > 1 else { return nil }
+  var quorum: QuorumContext? {
+    guard settingsIndex.hasQuorum || sessions.count > 1 else { return nil }
     var answered = [Instant?](repeating: nil, count: settings.nodes.count)
     var leaseEnds = answered
     for session in sessions {
       answered[session.node] = session.heardUs
       leaseEnds[session.node] = session.lastHeard.map { $0 + session.timing.leaseRunsOut }
     }
-    return Ballot(
+    return QuorumContext(
       majority: settings.majority,
-      isSuspended: polling.hasOtherVoters(directory.members),
-      muteUntil: polling.muteUntil,
+      isSuspended: quorumState.hasOtherVoters(settingsIndex.members),
+      muteUntil: quorumState.muteUntil,
       answered: answered,
       leaseEnds: leaseEnds,
-      mandate: census.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
+      mandate: counters.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
       arbiterVotes: arbiterVotes,
-      arbiterLease: polling.arbiter.lease,
+      arbiterLease: quorumState.arbiter.lease,
       hasArbiter: settings.arbiter != nil
     )
   }
 
   /// Keeps the voters for the next incarnation once all agree on them.
   mutating func agreeOnVoters(_ turn: inout Turn) {
-    guard polling.agree(sessions, directory) else { return }
-    turn.outbox.effects.append(.keepVoters(directory.members.names.sorted()))
+    guard quorumState.agree(sessions, settingsIndex) else { return }
+    turn.outbox.effects.append(.keepVoters(settingsIndex.members.names.sorted()))
     updateAll(&turn)
   }
 
@@ -38,13 +38,13 @@ extension Node {
 
   /// Begins, renews or ends the mandate, by what has been answered.
   mutating func settleMandate(_ turn: inout Turn) {
-    settleElectorates(&turn)
-    guard census.contains(.needsMandate) else { return lease.endMandate() }
+    settleActivations(&turn)
+    guard counters.contains(.needsMandate) else { return lease.endMandate() }
     let isNew = lease.mandate == nil
     // Until all voters know that they are asked, it lasts as long as the lease.
-    let end = census.contains(.needsGrants) ? grantedUntil.map { min($0, lease.ends ?? $0) } : lease.ends
+    let end = counters.contains(.needsGrants) ? grantedUntil.map { min($0, lease.ends ?? $0) } : lease.ends
     guard let end = end ?? (isNew ? turn.now : nil), lease.grant(until: end) else { return }
-    if isNew || end >= polling.sentAt + timing.heldLease { polling.askAt = nil }
+    if isNew || end >= quorumState.sentAt + timing.heldLease { quorumState.askAt = nil }
     turn.outbox.effects.append(isNew ? .beginMandate(until: end) : .renewMandate(until: end))
   }
 
@@ -52,7 +52,7 @@ extension Node {
   private var grantedUntil: Instant? {
     let hearers = hearers
     var earliest: Instant?
-    for support in census.tally.supports {
+    for support in counters.tally.supports {
       guard let end = grantedUntil(support, hearers) else { return nil }
       earliest = min(earliest ?? end, end)
     }
@@ -79,7 +79,7 @@ extension Node {
 
   /// Until when the arbiter and one node let this one have a group; nil when they do not.
   private func arbitratedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
-    guard let end = support.arbitratedUntil(polling.arbiter.lease) else { return nil }
+    guard let end = support.arbitratedUntil(quorumState.arbiter.lease) else { return nil }
     guard arbiterDispute == nil else {
       return grantedByNodes(support, hearers, needed: settings.nodes.count).map { min($0, end) }
     }
@@ -97,24 +97,24 @@ extension Node {
   }
 
   /// Notes which groups' voters know by now that they are asked.
-  private mutating func settleElectorates(_ turn: inout Turn) {
-    guard census.contains(.isUnsettled) else { return }
+  private mutating func settleActivations(_ turn: inout Turn) {
+    guard counters.contains(.isUnsettled) else { return }
     let hearers = hearers
     for index in groups.indices where groups[index].settings.safety == .quorum {
-      guard let new = groups[index].nextElectorate else { continue }
+      guard let new = groups[index].nextActivation else { continue }
       // Who serves already is granted the group first, and goes on without a gap.
       let isServing = groups[index].needsLease && !groups[index].needsMajority
       if isServing, grantedUntil(groups[index].support(of: settings.here), hearers).map({ $0 <= turn.now }) ?? true {
         if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
         continue
       }
-      update([index], &turn) { group, _, _ in group.voting.electorate = new }
+      update([index], &turn) { group, _, _ in group.voting.activation = new }
     }
   }
 
   /// Lets go of what needs a majority once none lets this node have it.
   mutating func noticeLossOfMandate(_ turn: inout Turn) {
-    guard census.contains(.needsMandate), let end = lease.mandate, turn.now >= end else { return }
+    guard counters.contains(.needsMandate), let end = lease.mandate, turn.now >= end else { return }
     stepDownWithoutMajority(&turn)
   }
 
@@ -129,11 +129,11 @@ extension Node {
   /// not have them.
   private mutating func dropUnsupported(_ turn: inout Turn) {
     guard let end = lease.mandate, end - turn.now <= max(askingPause * 2, timing.heldLease / 8) else { return }
-    let (supports, hearers) = (census.tally.supports, hearers)
+    let (supports, hearers) = (counters.tally.supports, hearers)
     let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
     guard ending.count < supports.count else { return }
     for index in groups.indices {
-      guard let support = census.tally[index].support, ending.contains(support) else { continue }
+      guard let support = counters.tally[index].support, ending.contains(support) else { continue }
       let reason = noMajority(at: end, support)
       update([index], &turn) { group, _, outbox in group.stepDown(because: reason, &outbox) }
     }
@@ -146,8 +146,8 @@ extension Node {
     let missing = sessions.filter {
       ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
     }
-    let names = (missing.map(\.node) + (polling.hasOtherVoters(directory.members) ? [settings.here] : [])).map {
-      directory.members.names[$0]
+    let names = (missing.map(\.node) + (quorumState.hasOtherVoters(settingsIndex.members) ? [settings.here] : [])).map {
+      settingsIndex.members.names[$0]
     }
     let arbiter = settings.arbiter == nil ? [] : ["the arbiter"]
     // Where the rest is a majority, this host was late with their answers. A witness that nobody asked is not to blame for that.
@@ -159,20 +159,20 @@ extension Node {
 
   /// A regular heartbeat has been sent: it is to be answered.
   mutating func expectAnswers(_ turn: inout Turn) {
-    guard census.contains(.needsGrants) else { return polling.askAt = nil }
+    guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
     spareArbiter(&turn)
-    polling.sentAt = turn.now
-    polling.askAt = turn.now + askingPause
+    quorumState.sentAt = turn.now
+    quorumState.askAt = turn.now + askingPause
   }
 
   /// Asks those again that have not answered, while that matters.
   mutating func askVoters(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
-    guard let next = polling.askAt, turn.now >= next else { return }
-    guard census.contains(.needsGrants) else { return polling.askAt = nil }
-    polling.askAt = turn.now + askingPause
+    guard let next = quorumState.askAt, turn.now >= next else { return }
+    guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
+    quorumState.askAt = turn.now + askingPause
     callArbiter(&turn)
     dropUnsupported(&turn)
-    for index in sessions.indices where (sessions[index].heardUs ?? .init(nanoseconds: 0)) < polling.sentAt {
+    for index in sessions.indices where (sessions[index].heardUs ?? .init(nanoseconds: 0)) < quorumState.sentAt {
       for path in sessions[index].paths.indices {
         send([], to: index, path: path, challenge: generator.nonce(), &turn)
       }

@@ -48,27 +48,27 @@ package struct VoteStatus: Hashable, Sendable {
 }
 
 extension VoteStatus {
-  init(_ voting: Voting, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) {
-    majority = ballot.majority
-    isInForce = voting.electorate != .incomplete
-    isSuspended = ballot.isSuspended
+  init(_ voting: Voting, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) {
+    majority = quorum.majority
+    isInForce = voting.activation != .incomplete
+    isSuspended = quorum.isSuspended
     promisedTo = voting.promisedTo
     others = peers.indices.filter { $0 != context.here }.map {
-      Voter(node: $0, answer: Self.answer(of: $0, peers, ballot, context))
+      Voter(node: $0, answer: Self.answer(of: $0, peers, quorum, context))
     }
-    arbiter = ballot.hasArbiter ? Self.arbiterAnswer(voting, ballot) : nil
+    arbiter = quorum.hasArbiter ? Self.arbiterAnswer(voting, quorum) : nil
   }
 
-  private static func arbiterAnswer(_ voting: Voting, _ ballot: Ballot) -> ArbiterAnswer {
+  private static func arbiterAnswer(_ voting: Voting, _ quorum: QuorumContext) -> ArbiterAnswer {
     guard let vote = voting.arbiterVote else { return .notAsked }
-    if let end = Support(arbiterLease: vote.lease).arbitratedUntil(ballot.arbiterLease) { return .granted(until: end) }
+    if let end = Support(arbiterLease: vote.lease).arbitratedUntil(quorum.arbiterLease) { return .granted(until: end) }
     return vote.holder.map { .withheld(by: $0) } ?? .awaited
   }
 
-  private static func answer(of node: Int, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) -> Answer {
+  private static func answer(of node: Int, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Answer {
     guard context.peers[node].isTwoWay else { return .silent }
     guard let record = peers[node].record, record.votes else { return .unaware }
-    guard record.grants, let heardUs = ballot.answered[node] else { return .withheld }
+    guard record.grants, let heardUs = quorum.answered[node] else { return .withheld }
     let end: Instant = heardUs + context.timing.heldLease
     return .granted(until: context.now < end ? end : nil)
   }

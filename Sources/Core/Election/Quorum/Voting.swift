@@ -11,7 +11,7 @@ import Base
 import Settings
 
 /// Whether a group's voters know that they are asked.
-enum Electorate: Hashable, Codable, Sendable {
+enum QuorumActivation: Hashable, Codable, Sendable {
   /// As far as is known: since this node has had the group, nobody has said otherwise.
   case assumed
   /// Some do not, since a configuration is just changing, or an older release runs. A master needs no majority until all do.
@@ -52,7 +52,7 @@ struct Voting: Hashable, Codable, Sendable {
     var ends: Instant?
   }
 
-  var electorate: Electorate = .assumed
+  var activation: QuorumActivation = .assumed
   private var vote: Vote?
   /// The vote of an arbiter outside of the cluster, while it is wanted.
   private(set) var arbiterVote: ArbiterVote?
@@ -84,18 +84,18 @@ struct Voting: Hashable, Codable, Sendable {
   ) {
     // Release the etcd vote unless this node is master or candidate.
     if role == .voter { arbiterVote = nil }
-    guard let ballot = context.ballot, safety == .quorum || peers.contains(where: { $0.record?.votes == true }) else {
+    guard let quorum = context.quorum, safety == .quorum || peers.contains(where: { $0.record?.votes == true }) else {
       return vote = nil
     }
     if let vote,
-      !isBinding(vote, role, peers, ballot, context, &alarms) || isUseless(vote, ballot, context, &alarms, &outbox)
+      !isBinding(vote, role, peers, quorum, context, &alarms) || isUseless(vote, quorum, context, &alarms, &outbox)
     {
       if peers[vote.node].record?.needsVotes == true { peers[vote.node].revokedAt = context.now }
       self.vote = nil
       outbox.isDirty = true
     }
-    guard vote == nil, !ballot.isSuspended, !alarms.wait(for: .vote, until: ballot.muteUntil, context) else { return }
-    guard let candidate = Self.choice(as: role, peers, ballot, context) else { return }
+    guard vote == nil, !quorum.isSuspended, !alarms.wait(for: .vote, until: quorum.muteUntil, context) else { return }
+    guard let candidate = Self.choice(as: role, peers, quorum, context) else { return }
     vote = Vote(node: candidate)
     outbox.isDirty = true
   }
@@ -107,14 +107,14 @@ struct Voting: Hashable, Codable, Sendable {
     _ vote: Vote,
     _ role: Role,
     _ peers: PeerTable,
-    _ ballot: Ballot,
+    _ quorum: QuorumContext,
     _ context: Context,
     _ alarms: inout Alarms
   ) -> Bool {
     if vote.node == context.here { return role != .voter }
     guard context.peers[vote.node].isAlive else { return false }
-    if Self.candidates(peers, ballot, context).contains(where: { $0 != vote.node }),
-      let end = ballot.leaseEnds[vote.node], !alarms.wait(for: .vote, until: end, context)
+    if Self.candidates(peers, quorum, context).contains(where: { $0 != vote.node }),
+      let end = quorum.leaseEnds[vote.node], !alarms.wait(for: .vote, until: end, context)
     {
       return false
     }
@@ -125,14 +125,14 @@ struct Voting: Hashable, Codable, Sendable {
   /// a lease: until that is over nobody else gets the vote, and it is not given again.
   private mutating func isUseless(
     _ vote: Vote,
-    _ ballot: Ballot,
+    _ quorum: QuorumContext,
     _ context: Context,
     _ alarms: inout Alarms,
     _ outbox: inout Outbox
   ) -> Bool {
     guard vote.node != context.here else { return false }
     let isDeaf: Bool = context.peers[vote.node].deafSince != nil
-    let ends: Instant? = isDeaf ? vote.ends ?? ballot.leaseEnds[vote.node] ?? context.now : nil
+    let ends: Instant? = isDeaf ? vote.ends ?? quorum.leaseEnds[vote.node] ?? context.now : nil
     if ends != vote.ends {
       self.vote?.ends = ends
       outbox.isDirty = true
@@ -141,17 +141,17 @@ struct Voting: Hashable, Codable, Sendable {
   }
 
   /// The peers that want the group, hear this node, and have said so within a lease.
-  private static func candidates(_ peers: PeerTable, _ ballot: Ballot, _ context: Context) -> [Int] {
+  private static func candidates(_ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> [Int] {
     peers.indices.filter { node in
       context.peers[node].isTwoWay && peers[node].record?.wantsGroup == true
-        && ballot.leaseEnds[node].map { context.now < $0 } ?? false
+        && quorum.leaseEnds[node].map { context.now < $0 } ?? false
     }
   }
 
   /// Who gets the vote: a master, or else the best candidate.
-  private static func choice(as role: Role, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) -> Int? {
+  private static func choice(as role: Role, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Int? {
     if role == .master { return context.here }
-    let others: [Int] = candidates(peers, ballot, context)
+    let others: [Int] = candidates(peers, quorum, context)
     if let master = peers.newest(of: others.filter { peers[$0].record?.state == .master }) { return master }
     if role == .candidate(isOutbid: false) { return context.here }
     return others.max { a, b in
@@ -177,24 +177,24 @@ struct Voting: Hashable, Codable, Sendable {
 
   /// Counts the votes for a request. Each voter must have answered after it heard this one: what it granted to an earlier request,
   /// it may have promised to another node since.
-  func count(since start: Instant, _ peers: PeerTable, _ ballot: Ballot, _ context: Context) -> Count {
+  func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
     // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
     let lease: Duration = context.timing.heldLease
-    let latest: Instant = max(start, context.now - lease / 2, ballot.mandate.map { $0 - lease } ?? start)
+    let latest: Instant = max(start, context.now - lease / 2, quorum.mandate.map { $0 - lease } ?? start)
     let heard: [Int] = peers.indices.filter { context.peers[$0].isTwoWay }
     let answered: [Int] = heard.filter { node in
-      peers[node].answered.map { $0 >= latest } ?? false && ballot.answered[node].map { $0 >= latest } ?? false
+      peers[node].answered.map { $0 >= latest } ?? false && quorum.answered[node].map { $0 >= latest } ?? false
     }
     let votes: Int = answered.count { peers[$0].record?.grants == true } + (vote == nil ? 0 : 1)
-    let soon: Instant = context.now + min(lease / 2, Ballot.arbiterMargin)
-    let isArbitrated: Bool? = support(of: context.here, peers).arbitratedUntil(ballot.arbiterLease).map {
-      $0 > soon && $0 >= ballot.mandate ?? soon
+    let soon: Instant = context.now + min(lease / 2, QuorumContext.arbiterMargin)
+    let isArbitrated: Bool? = support(of: context.here, peers).arbitratedUntil(quorum.arbiterLease).map {
+      $0 > soon && $0 >= quorum.mandate ?? soon
     }
     let open: Int = heard.count - answered.count
     return Count(
-      isMajority: votes + (isArbitrated == true ? ballot.arbiterVotes : 0) >= ballot.majority,
+      isMajority: votes + (isArbitrated == true ? quorum.arbiterVotes : 0) >= quorum.majority,
       open: open,
-      isHopeless: votes + open < ballot.majority,
+      isHopeless: votes + open < quorum.majority,
       isRefused: answered.contains { peers[$0].record?.grants == false }
     )
   }
@@ -219,13 +219,13 @@ struct Voting: Hashable, Codable, Sendable {
   /// A peer that does not vote suspends a quorum that no file asks for in words. So an upgrade changes nothing before the last node
   /// has it, and neither does the way back. Where a file does ask, it may not have reached all nodes yet: a node that has just started
   /// finds that out from all the others together.
-  func nextElectorate(_ peers: PeerTable, isDefault: Bool) -> Electorate? {
+  func nextActivation(_ peers: PeerTable, isDefault: Bool) -> QuorumActivation? {
     let records: [GroupRecord] = peers.compactMap(\.record)
     let allVote: Bool = records.count(where: \.votes) == peers.count - 1
-    let isStarting: Bool = electorate == .assumed && records.count == peers.count - 1
+    let isStarting: Bool = activation == .assumed && records.count == peers.count - 1
     let hasDissenter: Bool = (isDefault || isStarting) && records.contains { !$0.votes }
-    let next: Electorate = allVote ? .complete : hasDissenter ? .incomplete : electorate
-    return next == electorate ? nil : next
+    let next: QuorumActivation = allVote ? .complete : hasDissenter ? .incomplete : activation
+    return next == activation ? nil : next
   }
 
   // MARK: The arbiter

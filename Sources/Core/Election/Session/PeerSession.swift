@@ -308,7 +308,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// A live one is admitted within a few round trips. Recordings of a dead one may go on for ever, so the wait ends.
   package var contactUntil: Instant? {
     guard !isAlive, let first = admission.firstAttempt, let last = admission.lastAttempt else { return nil }
-    let patience = max(timing.detectionTime() * 5, .seconds(1))
-    return min(last + timing.detectionTime(), first + patience)
+    let timeout = max(timing.detectionTime() * 5, .seconds(1))
+    return min(last + timing.detectionTime(), first + timeout)
   }
 }

@@ -27,7 +27,7 @@ final class FlightFiles: Sendable {
   ///
   /// - Returns: Its path.
   @discardableResult
-  func keep(_ flight: Flight, because cause: String) throws(SystemError) -> String {
+  func keep(_ flight: FlightRecording, because cause: String) throws(SystemError) -> String {
     try Directories.make(directory, mode: 0o700)
     // A name that sorts by time, and that a shell does not have to be told of.
     let time = "\(Timestamp.now)".filter { $0 != ":" && $0 != "-" }
@@ -39,7 +39,7 @@ final class FlightFiles: Sendable {
   }
 
   /// The same for something that may come again and again.
-  func keep(incident cause: String, _ capture: (@escaping @Sendable (Flight?) -> Void) -> Void) {
+  func keep(incident cause: String, _ capture: (@escaping @Sendable (FlightRecording?) -> Void) -> Void) {
     let now = BootClock.now
     let isWanted = latest.withLock { latest in
       if let latest, now - latest < Self.pause { return false }

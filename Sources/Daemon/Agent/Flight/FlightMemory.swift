@@ -111,7 +111,7 @@ final class FlightMemory {
   /// What is there; nil when there is nothing.
   ///
   /// - Parameter mark: Up to where; all when nil.
-  static func flight(in descriptor: Int32, upTo mark: Mark? = nil) -> Flight? {
+  static func flight(in descriptor: Int32, upTo mark: Mark? = nil) -> FlightRecording? {
     let bytes = read(MemoryLayout<Header>.size, at: 0, of: descriptor)
     guard !bytes.isEmpty else { return nil }
     let header = bytes.withUnsafeBytes { $0.loadUnaligned(as: Header.self) }
@@ -122,14 +122,14 @@ final class FlightMemory {
       let part = part(number)
       let length = number == mark?.number ? mark?.length ?? 0 : min(Int(clamping: header.logs[part]), logSize)
       let checkpoint = min(Int(clamping: header.checkpoints[part]), checkpointRoom)
-      return Flight.Segment(
+      return FlightRecording.Segment(
         checkpoint: read(checkpoint, at: page + 2 * logSize + part * checkpointRoom, of: descriptor),
         log: read(length, at: page + part * logSize, of: descriptor)
       )
     }
     let version = [header.version >> 16, header.version >> 8, header.version].map { "\($0 & 0xff)" }
     guard segments.contains(where: { !$0.checkpoint.isEmpty }) else { return nil }
-    return Flight(version: version.joined(separator: "."), wallClock: header.wallClock, segments: segments)
+    return FlightRecording(version: version.joined(separator: "."), wallClock: header.wallClock, segments: segments)
   }
 
   /// As many bytes, or none.

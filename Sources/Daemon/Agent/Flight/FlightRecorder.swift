@@ -22,7 +22,9 @@ final class FlightRecorder {
 
   /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
   /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
-  static func bears(_ settings: ClusterSettings) -> Bool { settings.groups.count <= 200 && settings.addressCount <= 2000 }
+  static func bears(_ settings: ClusterSettings) -> Bool {
+    settings.groups.count <= 200 && settings.addressCount <= 2000
+  }
 
   /// How often a checkpoint may be made.
   private static let pause: Duration = .seconds(10)
@@ -78,7 +80,7 @@ final class FlightRecorder {
   }
 
   /// Hands over the last minutes, up to how the node stands now, on some thread.
-  func capture(_ node: Node, _ completion: @escaping @Sendable (Flight?) -> Void) {
+  func capture(_ node: Node, _ completion: @escaping @Sendable (FlightRecording?) -> Void) {
     let (descriptor, mark) = (memory.descriptor, memory.mark)
     let isStarted = inBackground {
       var flight = FlightMemory.flight(in: descriptor, upTo: mark)

@@ -36,7 +36,7 @@ func readDatagrams(
 }
 
 /// How much comes in on a socket: a bucket that leaks 8,000 datagrams a second. Pure.
-struct Influx {
+struct RateMeter {
   private var level = 0
   private var since = Instant(nanoseconds: 0)
 
@@ -65,7 +65,7 @@ final class DatagramDrain: ChannelDuplexHandler {
 
   private let drain: () -> Int
   private let clock: () -> Instant
-  private var influx = Influx()
+  private var influx = RateMeter()
   /// How many readings in a row have left something behind.
   private var arrears = 0
 

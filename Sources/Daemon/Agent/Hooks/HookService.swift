@@ -24,7 +24,7 @@ final class HookService: Sendable {
     var groups: [WireID: GroupSettings] = [:]
     var queues: [QueueName: HookQueue] = [:]
     /// One for each kind of queue, so that no promotion waits for hooks that are notified.
-    var lines: [Hook.Queue: StartLine<QueueName>] = [:]
+    var lines: [Hook.Queue: SpawnQueue<QueueName>] = [:]
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
     var whenIdle: (@Sendable () -> Void)?
@@ -168,7 +168,7 @@ final class HookService: Sendable {
   }
 
   private func startNext(in name: QueueName) {
-    state.value.lines[name.queue, default: StartLine()].join(name)
+    state.value.lines[name.queue, default: SpawnQueue()].join(name)
     advance(name.queue)
   }
 

@@ -18,10 +18,10 @@ final class ClaimWatch: Sendable {
     var virtual: Set<HardwareAddress> = []
   }
 
-  private let listener: ClaimListener
+  private let listener: ConflictListener
   private let state = Mutex(State())
 
-  init() throws(SystemError) { listener = try ClaimListener() }
+  init() throws(SystemError) { listener = try ConflictListener() }
 
   /// Learns the addresses of the groups, and those of the other nodes, who are no strangers.
   func configure(_ settings: ClusterSettings) throws(SystemError) {
@@ -43,7 +43,7 @@ final class ClaimWatch: Sendable {
   /// Begins to listen. To be called once.
   ///
   /// - Parameter report: Takes what is heard, on the watch's thread.
-  func start(report: @escaping @Sendable ([AddressClaim]) -> Void) {
+  func start(report: @escaping @Sendable ([AddressConflict]) -> Void) {
     SideThread.start { [self] in
       var known: Set<HardwareAddress> = []
       var readAt = BootClock.now
@@ -65,7 +65,7 @@ final class ClaimWatch: Sendable {
           }
           let foreign = relevant.filter { !known.contains($0.hardwareAddress) }
           if !foreign.isEmpty {
-            report(foreign.map { AddressClaim(address: $0.address, owner: "\($0.hardwareAddress)") })
+            report(foreign.map { AddressConflict(address: $0.address, owner: "\($0.hardwareAddress)") })
           }
         }
         usleep(UInt32(pause.nanoseconds / 1000))

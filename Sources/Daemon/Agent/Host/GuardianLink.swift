@@ -29,11 +29,11 @@ package enum GuardianNews: Sendable, CustomStringConvertible {
 package final class GuardianLink: Sendable {
   private struct State {
     var channel: Channel?
-    var guardian: Companion
+    var guardian: PeerProcess
     var began: Instant
     var replacements = 0
     /// Whether the guardian reads.
-    var attention = Attention()
+    var attention = SendBacklog()
     /// How many addresses it has to take away.
     var addresses = 0
     var isResting = false
@@ -47,7 +47,7 @@ package final class GuardianLink: Sendable {
   private let isSupervised: Bool
   private let state: Mutex<State>
   /// Locked while they are being sent, so that the parts of two never mix.
-  private let duties = Mutex<Duties?>(nil)
+  private let duties = Mutex<CleanupPlan?>(nil)
   /// What the guardian reported of the incarnation before this one, if that died.
   package let crashReport: CrashReport?
 
@@ -112,7 +112,7 @@ package final class GuardianLink: Sendable {
 
   /// Says what is to be done should the agent die, to this guardian and all later ones. May wait for the guardian to
   /// read, at most two seconds.
-  package func setDuties(_ new: Duties) {
+  package func setDuties(_ new: CleanupPlan) {
     state.withLock { $0.addresses = new.addresses.count }
     duties.withLock { duties in
       duties = new
@@ -120,7 +120,7 @@ package final class GuardianLink: Sendable {
     }
   }
 
-  private func send(_ duties: Duties) {
+  private func send(_ duties: CleanupPlan) {
     guard let channel = state.withLock({ $0.channel }) else { return }
     for message in Message.all(of: duties) {
       var bytes: [UInt8] = []
@@ -165,7 +165,7 @@ package final class GuardianLink: Sendable {
     let noticed = BootClock.now
     let (old, began, isResting) = state.withLock { state in
       state.channel = nil
-      state.attention = Attention()
+      state.attention = SendBacklog()
       return (state.guardian, state.began, state.isResting)
     }
     guard !isResting else { return }

@@ -27,12 +27,12 @@ final class JournalService: Sendable {
   /// How often the agent marks on disk that it is alive. With what a disk may take, the mark is never older than 10 s.
   static let signOfLife: TimeAmount = .seconds(8)
 
-  let recorder: Recorder
+  let recorder: DiskWriter
   private let archive: Archive
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
 
-  init(_ recorder: Recorder, _ archive: Archive, on eventLoop: any EventLoop) {
+  init(_ recorder: DiskWriter, _ archive: Archive, on eventLoop: any EventLoop) {
     (self.recorder, self.archive) = (recorder, archive)
     self.eventLoop = eventLoop
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)

@@ -13,7 +13,7 @@ import Synchronization
 /// Passes on what a node and its arbiter have to say to each other. Any thread may use it.
 final class ArbiterService: Sendable {
   private struct State {
-    var claims: [Claim] = []
+    var claims: [LockRequest] = []
     var probes: ProbeRunner?
     var incarnation: UInt64 = 0
     var predecessor: UInt64?
@@ -67,7 +67,7 @@ final class ArbiterService: Sendable {
   }
 
   /// Has the arbiter know what the node wants.
-  func claim(_ claims: [Claim]) {
+  func claim(_ claims: [LockRequest]) {
     state.withLock { state in
       state.claims = claims
       state.probes?.claim(claims)

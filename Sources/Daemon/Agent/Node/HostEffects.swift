@@ -24,7 +24,7 @@ final class HostEffects: EffectHandler {
   /// Heartbeats that this host does not let go.
   private(set) var sending = SendingFaults()
   /// How long groups took to come here.
-  private(set) var arrivals = Arrivals()
+  private(set) var arrivals = FailoverLatency()
   /// The end of the lease that the guardian knows of.
   private var beatUntil: Instant?
   private let events: EventBatch

@@ -16,7 +16,7 @@ final class HostNetwork {
   /// Whether the node's own addresses are here.
   private(set) var own = OwnAddresses()
   /// The kernel's answers that the node has not got yet.
-  private let answers = Pile<Answer>()
+  private let answers = BatchQueue<Answer>()
   private var reading = Reading.none
   /// Whether a group has routes. They may lead through any interface, and the kernel drops them with it without an event.
   private var hasRoutes = false
@@ -26,7 +26,7 @@ final class HostNetwork {
   private let lease: HostLease
   private let journal: JournalService
   /// What the node was told last of what bars this host.
-  private var bars: [VirtualAddress: Bar] = [:]
+  private var bars: [VirtualAddress: AddressFault] = [:]
   /// How long the kernel took to add and to remove the addresses of a group, and how often it refused.
   private(set) var additions = Histogram()
   private(set) var removals = Histogram()
@@ -270,7 +270,7 @@ final class HostNetwork {
   }
 
   /// Reports what bars this host from addresses, if that has changed. What the host has by itself is not guarded either.
-  private func report(_ new: [VirtualAddress: Bar], to driver: NodeDriver) {
+  private func report(_ new: [VirtualAddress: AddressFault], to driver: NodeDriver) {
     guard new != bars else { return }
     bars = new
     let own = Set(new.filter { $0.value == .ownAddress }.keys)

@@ -90,8 +90,8 @@ struct HostView: Sendable {
   func names(of index: Int32) -> [String] { links[index]?.names ?? [] }
 
   /// What bars this host from addresses. One that is held stays so, whatever others put beside it.
-  var bars: [VirtualAddress: Bar] {
-    var bars: [VirtualAddress: Bar] = [:]
+  var bars: [VirtualAddress: AddressFault] {
+    var bars: [VirtualAddress: AddressFault] = [:]
     for address in own.keys where !present.contains(address) { bars[address] = .ownAddress }
     let withoutIPv6 = Set(links.values.lazy.filter { !$0.hasIPv6 }.flatMap(\.names)).intersection(interfaces)
     guard !withoutIPv6.isEmpty else { return bars }

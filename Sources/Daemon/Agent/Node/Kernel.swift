@@ -16,7 +16,7 @@ final class Kernel: Sendable {
   private let table: AddressTable
   private let announcer: Announcer
   private let thread = NIOThreadPool(numberOfThreads: 1)
-  private let jobs = Pile<Job>()
+  private let jobs = BatchQueue<Job>()
   /// In nanoseconds of the boot clock; the smallest number for none.
   private let leaseEnds = Atomic<Int64>(.min)
 

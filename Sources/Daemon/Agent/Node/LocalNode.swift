@@ -150,7 +150,7 @@ protocol NodeAccess: Sendable {
   /// Switches maintenance; answers when every group has settled.
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void)
   /// Hands over what was recorded of the last minutes; nil when nothing was.
-  func capture(_ completion: @escaping @Sendable (Flight?) -> Void)
+  func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void)
 }
 
 /// A node with its driver. Used on the heartbeat loop only.
@@ -187,7 +187,9 @@ extension NIOLoopBound where Value: DrivenNode {
 extension NIOLoopBound: NodeAccess where Value: DrivenNode {
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) { execute { completion($0.snapshot) } }
 
-  func capture(_ completion: @escaping @Sendable (Flight?) -> Void) { execute { $0.driver.capture(completion) } }
+  func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) {
+    execute { $0.driver.capture(completion) }
+  }
 
   func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
     execute { $0.driver.handover(of: group, to: target, answer: answer) }

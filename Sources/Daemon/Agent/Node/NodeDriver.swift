@@ -131,7 +131,7 @@ final class NodeDriver: HeartbeatReceiver {
   }
 
   /// Hands over what was recorded lately, on some thread; nil when nothing was.
-  func capture(_ completion: @escaping @Sendable (Flight?) -> Void) {
+  func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) {
     if let recorder { recorder.capture(node, completion) } else { completion(nil) }
   }
 

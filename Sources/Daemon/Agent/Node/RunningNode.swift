@@ -19,8 +19,8 @@ struct RunningNode: Sendable {
   let isRealtime: Bool
 
   /// What the guardian is to do should this process die or hang.
-  func duties(_ settings: ClusterSettings) -> Duties {
-    var duties = Duties(
+  func duties(_ settings: ClusterSettings) -> CleanupPlan {
+    var duties = CleanupPlan(
       addresses: settings.groups.flatMap(\.virtualAddresses),
       gate: isGated ? settings.gateName : nil,
       patience: Watch.patience(for: Timing(interval: settings.interval)),

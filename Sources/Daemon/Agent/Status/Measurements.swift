@@ -9,7 +9,7 @@ import System
 /// What the parts on the heartbeat loop have measured.
 struct Measurements: Sendable {
   var lateness = Histogram()
-  var arrivals = Arrivals()
+  var arrivals = FailoverLatency()
   var additions = Histogram()
   var removals = Histogram()
   var refusedChanges: UInt64 = 0

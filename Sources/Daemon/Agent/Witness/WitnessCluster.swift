@@ -20,7 +20,7 @@ struct WitnessCommons {
 final class WitnessCluster {
   private(set) var loaded: LoadedConfiguration
   private let services: Services
-  private let claim: HostClaim
+  private let claim: InstanceLock
   private let server: ControlServer
   private let node: NIOLoopBound<WitnessNode>
 
@@ -35,7 +35,7 @@ final class WitnessCluster {
     let state = "\(commons.options.stateDirectory)/\(settings.cluster)"
     let runtime = "\(commons.options.runtimeDirectory)/\(settings.cluster)"
     let directories = [commons.options.runtimeDirectory, commons.options.stateDirectory, runtime, state]
-    claim = try HostClaim(settings, directories: directories, logger)
+    claim = try InstanceLock(settings, directories: directories, logger)
     let memory = StateFile.remembered(in: state, logger)
     // It answers for nothing, and its disk may be a memory card that fifty clusters share.
     let services = Services(

@@ -53,7 +53,7 @@ final class WitnessEffects: EffectHandler {
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
   /// The removals that the node has asked for, which are answered together.
-  private let removals = Pile<Input>()
+  private let removals = BatchQueue<Input>()
   /// Heartbeats that this host does not let go.
   fileprivate(set) var sending = SendingFaults()
 

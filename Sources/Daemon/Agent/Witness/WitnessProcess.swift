@@ -28,7 +28,7 @@ package struct WitnessProcess {
     let signals = Signals.block()
     let manager = ServiceManager()
     let files = WitnessFiles(path: options.configuration)
-    let beginning = Beginning(path: files.path, logger: logger, signals: signals, manager: manager)
+    let beginning = Startup(path: files.path, logger: logger, signals: signals, manager: manager)
     guard let found = try beginning.load(files.load) else { return }
     do {
       try renounce()

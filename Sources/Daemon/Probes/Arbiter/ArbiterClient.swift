@@ -47,7 +47,7 @@ final class ArbiterThread: Sendable {
     }
   }
 
-  func claim(_ claims: [Claim]) { client.eventLoop.execute { [client] in client.value?.claim(claims) } }
+  func claim(_ claims: [LockRequest]) { client.eventLoop.execute { [client] in client.value?.claim(claims) } }
 
   func stop() {
     client.eventLoop.execute { [client, group] in
@@ -100,7 +100,7 @@ final class ArbiterClient {
   /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a turn.
   private static let renewalGap: Duration = .milliseconds(50)
 
-  func claim(_ claims: [Claim]) {
+  func claim(_ claims: [LockRequest]) {
     claimant.claim(claims)
     goOn()
   }

@@ -32,7 +32,7 @@ final class ProberLink {
   private var isStopped = false
   /// What each prober is told of the arbiter, and who hears of it.
   private var arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?
-  private var claims: [Claim] = []
+  private var claims: [LockRequest] = []
   var onNews: (([ArbiterNews]) -> Void)?
   var onState: ((ArbiterState) -> Void)?
 
@@ -60,7 +60,7 @@ final class ProberLink {
     if stream == nil { begin() } else { send(.arbitrate(new.identity, new.etcd)) }
   }
 
-  func claim(_ new: [Claim]) {
+  func claim(_ new: [LockRequest]) {
     claims = new
     send(.claim(new))
   }

@@ -20,7 +20,7 @@ package enum ProberMessage: Codable, Hashable {
   /// Speak with this arbiter for a node, or with none any more.
   case arbitrate(Claimant.Identity, EtcdSettings)
   case dismissArbiter
-  case claim([Claim])
+  case claim([LockRequest])
   // To the agent.
   case result(UInt32, ProbeResult)
   case step(UInt32, String)

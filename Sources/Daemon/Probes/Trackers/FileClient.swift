@@ -14,7 +14,7 @@ final class FileClient: ProbeClient {
   private let watch: FileWatch
   private let loop: any EventLoop
   private let report: (ProbeResult) -> Void
-  private var looker: Looker<ProbeResult>?
+  private var looker: BlockingPoller<ProbeResult>?
   private var directory: DirectoryEvents?
   private var watched: WatchedDescriptor?
 
@@ -27,7 +27,8 @@ final class FileClient: ProbeClient {
     self.watch = watch
     self.loop = loop
     self.report = report
-    looker = Looker(timeout: timeout, on: loop, prepare: { { look(at: watch) } }) { [weak self] result, occasion in
+    looker = BlockingPoller(timeout: timeout, on: loop, prepare: { { look(at: watch) } }) {
+      [weak self] result, occasion in
       self?.looked(result, occasion)
     }
   }
@@ -42,7 +43,7 @@ final class FileClient: ProbeClient {
     unsubscribe()
   }
 
-  private func looked(_ sight: Result<ProbeResult, Blindness>, _ occasion: Looker<ProbeResult>.Occasion) {
+  private func looked(_ sight: Result<ProbeResult, PollError>, _ occasion: BlockingPoller<ProbeResult>.Occasion) {
     switch sight {
     case .success(let result):
       onStep?("looked at the file")

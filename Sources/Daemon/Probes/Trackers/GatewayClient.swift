@@ -123,7 +123,7 @@ private final class Target {
   private let watch: GatewayWatch
   private let loop: any EventLoop
   private let onAnswer: () -> Void
-  private var inquiry: Inquiry?
+  private var inquiry: ReachabilityProbe?
   private var watched: WatchedDescriptor?
 
   init(_ address: IPAddress, _ watch: GatewayWatch, on loop: any EventLoop, onAnswer: @escaping () -> Void) {
@@ -137,8 +137,8 @@ private final class Target {
   func ask() {
     do throws(Errno) {
       if inquiry == nil {
-        let method: Inquiry.Method? = watch.method.map { $0 == .arp ? .neighbor : .echo }
-        let inquiry = try Inquiry.prepare(for: address, by: method, through: watch.interface)
+        let method: ReachabilityProbe.Method? = watch.method.map { $0 == .arp ? .neighbor : .echo }
+        let inquiry = try ReachabilityProbe.prepare(for: address, by: method, through: watch.interface)
         watched = try WatchedDescriptor(inquiry.descriptor, on: loop) { [weak self] in self?.read() }
         self.inquiry = consume inquiry
       }

@@ -15,7 +15,7 @@ final class ProcessClient: ProbeClient {
   private let watch: ProcessWatch
   private let loop: any EventLoop
   private let report: (ProbeResult) -> Void
-  private var looker: Looker<ProcessTable.Sight>?
+  private var looker: BlockingPoller<ProcessTable.Reading>?
   private var running: [Int32: Running] = [:]
   /// Whether what counts is that all run.
   private var isWell = false
@@ -37,7 +37,7 @@ final class ProcessClient: ProbeClient {
     self.watch = watch
     self.loop = loop
     self.report = report
-    looker = Looker(timeout: timeout, on: loop) { [unowned self] in
+    looker = BlockingPoller(timeout: timeout, on: loop) { [unowned self] in
       let known = running.mapValues(\.process)
       return { ProcessTable.look(for: watch, known: known) }
     } then: { [weak self] sight, occasion in
@@ -61,11 +61,11 @@ final class ProcessClient: ProbeClient {
   }
 
   private func looked(
-    _ result: Result<ProcessTable.Sight, Blindness>,
-    _ occasion: Looker<ProcessTable.Sight>.Occasion
+    _ result: Result<ProcessTable.Reading, PollError>,
+    _ occasion: BlockingPoller<ProcessTable.Reading>.Occasion
   ) {
-    let sight: ProcessTable.Sight
-    do throws(Blindness) {
+    let sight: ProcessTable.Reading
+    do throws(PollError) {
       sight = try result.get()
     } catch {
       onStep?("gave up")

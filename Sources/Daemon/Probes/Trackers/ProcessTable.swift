@@ -41,7 +41,7 @@ final class ProcessHandle: Sendable {
 
 enum ProcessTable {
   /// What a look found.
-  struct Sight: Sendable {
+  struct Reading: Sendable {
     /// Those that must run and do.
     var processes: [ProcessHandle] = []
     /// What is wrong; nil when nothing is.
@@ -55,9 +55,9 @@ enum ProcessTable {
   /// Looks for the processes that must run, no more of them than that.
   ///
   /// - Parameter known: Those that are held already.
-  static func look(for watch: ProcessWatch, known: [Int32: ProcessHandle]) -> Sight {
+  static func look(for watch: ProcessWatch, known: [Int32: ProcessHandle]) -> Reading {
     let start = NIODeadline.now()
-    var sight: Sight =
+    var sight: Reading =
       switch watch.source {
       case .pidFile(let path, let name): look(in: path, name: name, known: known)
       case .name(let name, let minimum): look(for: name, minimum: minimum, known: known)
@@ -68,32 +68,32 @@ enum ProcessTable {
     return sight
   }
 
-  private static func look(in path: String, name: String?, known: [Int32: ProcessHandle]) -> Sight {
+  private static func look(in path: String, name: String?, known: [Int32: ProcessHandle]) -> Reading {
     let text: String?
     do throws(Errno) {
       text = try SmallFile.read(path)
     } catch {
-      return Sight(fault: "cannot read \(path): \(error)")
+      return Reading(fault: "cannot read \(path): \(error)")
     }
-    guard let text else { return Sight(fault: "there is no pid file \(path)") }
+    guard let text else { return Reading(fault: "there is no pid file \(path)") }
     // A pid file may have more lines than the first (PostgreSQL's has).
     let line = text.prefix { $0 != "?" && $0 != " " }
-    guard let number = Int32(line), number > 0 else { return Sight(fault: "\(path) holds no process number") }
+    guard let number = Int32(line), number > 0 else { return Reading(fault: "\(path) holds no process number") }
     let held = known[number].flatMap { $0.runs ? $0 : nil }
     guard let process = held ?? ProcessHandle(number) else {
-      return Sight(fault: "process \(number) of \(path) does not run")
+      return Reading(fault: "process \(number) of \(path) does not run")
     }
-    guard let name else { return Sight(processes: [process]) }
-    guard let actual = process.name else { return Sight(fault: "process \(number) of \(path) is not seen in /proc") }
-    if actual != name { return Sight(fault: "process \(number) of \(path) is \(actual), not \(name)") }
-    return Sight(processes: [process])
+    guard let name else { return Reading(processes: [process]) }
+    guard let actual = process.name else { return Reading(fault: "process \(number) of \(path) is not seen in /proc") }
+    if actual != name { return Reading(fault: "process \(number) of \(path) is \(actual), not \(name)") }
+    return Reading(processes: [process])
   }
 
-  private static func look(for name: String, minimum: Int, known: [Int32: ProcessHandle]) -> Sight {
+  private static func look(for name: String, minimum: Int, known: [Int32: ProcessHandle]) -> Reading {
     var found = known.values.filter(\.runs)
-    guard found.count < minimum else { return Sight(processes: found) }
+    guard found.count < minimum else { return Reading(processes: found) }
     guard let directory = opendir("/proc") else {
-      return Sight(processes: found, fault: "cannot read /proc: \(Errno.current)")
+      return Reading(processes: found, fault: "cannot read /proc: \(Errno.current)")
     }
     defer { closedir(directory) }
     while found.count < minimum, let entry = readdir(directory) {
@@ -103,8 +103,8 @@ enum ProcessTable {
       else { continue }
       found.append(process)
     }
-    guard found.count < minimum else { return Sight(processes: found) }
+    guard found.count < minimum else { return Reading(processes: found) }
     let fault = (found.isEmpty ? "no process \(name)" : "too few processes \(name)") + " (\(found.count) of \(minimum))"
-    return Sight(processes: found, fault: fault)
+    return Reading(processes: found, fault: fault)
   }
 }

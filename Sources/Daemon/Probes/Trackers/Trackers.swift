@@ -24,7 +24,7 @@ package enum Trackers {
 /// Looks at every tick, on a side thread, and reports what it saw. Lives on one event loop.
 final class LookingClient: ProbeClient {
   var onStep: ((String) -> Void)?
-  private var looker: Looker<ProbeOutcome>?
+  private var looker: BlockingPoller<ProbeOutcome>?
 
   init(
     step: String,
@@ -33,7 +33,7 @@ final class LookingClient: ProbeClient {
     report: @escaping (ProbeResult) -> Void,
     look: @escaping @Sendable () -> ProbeOutcome
   ) {
-    looker = Looker(timeout: timeout, on: loop, prepare: { look }) { [weak self] sight, _ in
+    looker = BlockingPoller(timeout: timeout, on: loop, prepare: { look }) { [weak self] sight, _ in
       switch sight {
       case .success(let outcome):
         self?.onStep?(step)

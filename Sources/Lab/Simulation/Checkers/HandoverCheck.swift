@@ -162,7 +162,7 @@ final class HandoverCheck {
   private func hasMajorityOfVoters(_ world: World) -> Bool {
     let voters = world.hosts.count { host in
       let time = host.clock.time(at: world.now)
-      return host.agent?.node.context(at: time).ballot.map { $0.muteUntil <= time } ?? false
+      return host.agent?.node.context(at: time).quorum.map { $0.muteUntil <= time } ?? false
     }
     return voters > world.hosts.count / 2
   }

@@ -109,7 +109,7 @@ final class ReasonCheck {
     guard let node = world.hosts[host].agent?.node else { return nil }
     let context = node.context(at: world.hosts[host].clock.time(at: world.now))
     if let since = backupSince[WireLog.Place(host: host, group: group)],
-      let patience = node.groups.first(where: { Plan.id(of: $0.id) == group })?.patience(context),
+      let patience = node.groups.first(where: { Plan.id(of: $0.id) == group })?.timeout(context),
       Duration.nanoseconds(world.now - since) >= patience.scaled(by: 1 - Timing.drift)
     {
       return nil
@@ -123,7 +123,7 @@ final class ReasonCheck {
         return false
       }
       return node.isTwoWay(with: position) && informant.incarnation == peer.bootID
-        && informant.fingerprint == peer.directory.fingerprint
+        && informant.fingerprint == peer.settingsIndex.fingerprint
     }
   }
 
@@ -234,7 +234,7 @@ final class ReasonCheck {
 
   /// How long a kernel is waited for, and some more.
   private func patience(_ world: World) -> Duration {
-    Timing(interval: world.intervals.upperBound).kernelPatience(forAddresses: 16) * 2
+    Timing(interval: world.intervals.upperBound).kernelTimeout(forAddresses: 16) * 2
   }
 
   /// Whether a link may have been otherwise when a node last looked: what it says of that waits until the kernel has removed

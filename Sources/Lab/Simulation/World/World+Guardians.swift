@@ -36,7 +36,7 @@ extension World {
     }
     let watch = Watch.takingOver(at: hosts[host].clock.time(at: now))
     hosts[host].guardian = Guardian(watch, isParent: false, began: now)
-    agent.attention = Attention()
+    agent.attention = SendBacklog()
     if agent.hasSentDuties { sendDuties(agent, host) }
     if let beat = agent.lastBeat { send(.beat(beat), host) }
     armGuardian(of: host)

@@ -112,7 +112,7 @@ extension World {
     guard hosts[host].lacksMACs, let incarnation = hosts[host].agent?.incarnation else { return }
     for address in addresses {
       for owner in answering(address) where owner != host {
-        let claim = AddressClaim(address: address.address, owner: Plan.names[owner])
+        let claim = AddressConflict(address: address.address, owner: Plan.names[owner])
         schedule(
           .input(.addressClaimed(group: group, claim), host: host, incarnation: incarnation),
           in: .milliseconds(1)

@@ -33,7 +33,7 @@ extension World {
     }
     return hosts.allSatisfy { host in
       guard let agent = host.agent, agent.isFree, host.isPowered, host.linksDown.isEmpty, host.traps.isEmpty,
-        host.stall.perMille == 0, host.kernel.operations.isEmpty, agent.node.health.selfDoubtUntil == nil,
+        host.stall.perMille == 0, host.kernel.operations.isEmpty, agent.node.health.holdDownUntil == nil,
         !agent.node.maintenance.isOn, host.plan == plan
       else { return false }
       let time = host.clock.time(at: now)

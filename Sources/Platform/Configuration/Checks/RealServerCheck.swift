@@ -9,7 +9,9 @@ package enum RealServerCheck {
   /// What is wrong with a group on this host, a sentence for each address; the way out is `suggestion`.
   ///
   /// - Parameter quiet: The addresses that this host has on interfaces without neighbours, and those interfaces.
-  package static func problems(of group: GroupSettings, in settings: ClusterSettings, quiet: [IPAddress: String]) -> [String] {
+  package static func problems(of group: GroupSettings, in settings: ClusterSettings, quiet: [IPAddress: String])
+    -> [String]
+  {
     guard settings.isGated, !group.isDirectReturn, group.priorities[settings.here] != nil else { return [] }
     return group.virtualAddresses.compactMap { virtual in
       guard let interface = quiet[virtual.address], interface != virtual.interface else { return nil }

@@ -68,7 +68,7 @@ package final class Announcer: Sendable {
     }
   }
 
-  /// Asks whether another host has one of the addresses. The answers come to whoever listens, see `ClaimListener`.
+  /// Asks whether another host has one of the addresses. The answers come to whoever listens, see `ConflictListener`.
   ///
   /// - Parameters:
   ///   - chosen: The interfaces to ask on; where there are none, that of each address.

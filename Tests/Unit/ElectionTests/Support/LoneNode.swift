@@ -109,3 +109,13 @@ func heartbeat(
     groups: []
   )
 }
+
+/// What a backup with the lowest priority reports of the group `web`.
+let worseBackup = GroupRecord(
+  id: WireID(name: "web"),
+  state: .backup,
+  term: 0,
+  priority: 1,
+  effectivePriority: 1,
+  isEligible: true
+)

@@ -1,0 +1,94 @@
+// Which of a group's addresses this host can serve. Most hosts can serve all of them. One that cannot is the worse choice, and
+// still better than nobody.
+
+import Base
+import Settings
+
+/// What keeps this host from serving addresses of a group.
+struct AddressAvailability: Hashable, Codable, Sendable {
+  /// The addresses that cannot be served here, and why. Asked for far more often than it changes.
+  private(set) var gaps: [VirtualAddress: Ineligibility] = [:]
+  /// What bars this host from addresses.
+  private var addressFaults: [VirtualAddress: AddressFault] = [:]
+  /// The interfaces without a carrier.
+  private var down: Set<String> = []
+  /// When the last of them got it back: a master may have been out of hearing until then.
+  private(set) var linkReturnedAt: Instant?
+
+  private func isDown(_ interface: String) -> Bool { !down.isEmpty && down.contains(interface) }
+
+  mutating func setLink(_ interface: String, isUp: Bool, at now: Instant) {
+    if isUp { down.remove(interface) } else { down.insert(interface) }
+    linkReturnedAt = isUp ? now : nil
+  }
+
+  mutating func setLinks(down: Set<String>) { self.down = down }
+
+  /// Takes the host's faults that concern the group's addresses. Whether any has changed.
+  mutating func setFaults(_ all: [VirtualAddress: AddressFault], of settings: GroupSettings, _ outbox: inout Outbox)
+    -> Bool
+  {
+    if all.isEmpty, addressFaults.isEmpty { return false }
+    let own: [VirtualAddress] = settings.virtualAddresses.filter { all[$0] != nil || addressFaults[$0] != nil }
+    var new: [VirtualAddress: AddressFault] = [:]
+    for address in own { new[address] = all[address] }
+    guard new != addressFaults else { return false }
+    for address in own where new[address] != addressFaults[address] {
+      outbox.journal(.addressBarred(group: settings.name, address, new[address]))
+    }
+    addressFaults = new
+    return true
+  }
+
+  /// Finds the gaps anew, after anything has changed.
+  mutating func review(_ settings: GroupSettings) {
+    if !down.isEmpty { down.formIntersection(settings.watchedInterfaces) }
+    gaps = [:]
+    guard !down.isEmpty || !addressFaults.isEmpty else { return }
+    for address in settings.virtualAddresses {
+      if isDown(address.interface), !settings.untracked.contains(address) {
+        gaps[address] = .linkDown(interface: address.interface)
+      } else if let bar = addressFaults[address] {
+        gaps[address] = .addressBarred(address, bar)
+      }
+    }
+  }
+
+  /// Why there are gaps: each reason once, in the order of the configuration.
+  func reasons(_ settings: GroupSettings) -> [Ineligibility] {
+    guard !gaps.isEmpty else { return [] }
+    return settings.virtualAddresses.compactMap { gaps[$0] }.uniqued()
+  }
+
+  /// The addresses that this host can serve.
+  func servable(_ settings: GroupSettings) -> [VirtualAddress] {
+    gaps.isEmpty ? settings.virtualAddresses : settings.virtualAddresses.filter { gaps[$0] == nil }
+  }
+
+  /// Why this host can serve nothing of the group; nil when it can serve some of it.
+  func shortage(_ settings: GroupSettings, _ context: Context) -> Ineligibility? {
+    // Without carrier on the interface of its advertisements a VRRP group gives up the addresses on other interfaces too.
+    if !down.isEmpty, let interface = settings.vrrpInterface, down.contains(interface),
+      !settings.untracked.contains(where: { $0.interface == interface })
+    {
+      return .linkDown(interface: interface)
+    }
+    guard !gaps.isEmpty else { return nil }
+    // The peers do not hear a node that has lost its last link to them, and take over all of the group.
+    if context.reachSince == nil, let lost = context.ownInterfaces.filter(isDown).min() {
+      return .linkDown(interface: lost)
+    }
+    guard gaps.count == settings.virtualAddresses.count else { return nil }
+    return settings.virtualAddresses.first.flatMap { gaps[$0] }
+  }
+
+  /// The interface within its `carrier-delay` without which this host could serve nothing of the group.
+  func fadingLink(_ settings: GroupSettings, _ context: Context) -> String? {
+    guard !context.fadingInterfaces.isEmpty else { return nil }
+    var later: AddressAvailability = self
+    for interface in context.fadingInterfaces { later.setLink(interface, isUp: false, at: context.now) }
+    later.review(settings)
+    guard case .linkDown(let interface)? = later.shortage(settings, context) else { return nil }
+    return interface
+  }
+}

@@ -1,0 +1,68 @@
+// What a node asks of all its groups in every turn, whether it concerns one of them or a thousand. The answers are kept up to
+// date with each group that changes, so that what happens to one costs the same however many others there are.
+
+import Base
+
+/// The groups of a node, counted.
+struct GroupCounters: Hashable, Codable, Sendable {
+  /// What is counted of a group.
+  struct Traits: OptionSet, Hashable, Codable {
+    let rawValue: UInt8
+    static let needsLease = Traits(rawValue: 1)
+    static let isCleaning = Traits(rawValue: 2)
+    static let isListening = Traits(rawValue: 4)
+    static let isMoving = Traits(rawValue: 8)
+    /// Held here, or promised to a successor.
+    static let isOwed = Traits(rawValue: 16)
+    /// Held under a mandate, and whether voters are asked for that.
+    static let needsMandate = Traits(rawValue: 32)
+    static let needsGrants = Traits(rawValue: 64)
+    /// There is news of whether its voters know that they are asked.
+    static let isUnsettled = Traits(rawValue: 128)
+  }
+
+  private var traits: [Traits]
+  /// How many groups have each trait, by its bit.
+  private var counts = [Int](repeating: 0, count: UInt8.bitWidth)
+  /// When each group wants to conclude something by itself.
+  private(set) var deadlines: Deadlines
+  /// How their votes stand.
+  private(set) var tally: Tally
+  /// This node's position.
+  private let here: Int
+
+  init(_ groups: inout [Group], on here: Int) {
+    self.here = here
+    traits = Array(repeating: [], count: groups.count)
+    deadlines = Deadlines(count: groups.count)
+    tally = Tally(count: groups.count)
+    for index in groups.indices { update(index, &groups[index]) }
+  }
+
+  /// Whether any group has a trait.
+  func contains(_ trait: Traits) -> Bool { counts[trait.rawValue.trailingZeroBitCount] > 0 }
+
+  /// Takes in how a group stands now. It is not changed, and is `inout` so as not to be copied.
+  mutating func update(_ index: Int, _ group: inout Group) {
+    deadlines.set(index, to: group.alarms.next?.at)
+    tally[index] = group.entry(on: here)
+    let new = group.traits
+    let changed = traits[index].symmetricDifference(new).rawValue
+    guard changed != 0 else { return }
+    traits[index] = new
+    for bit in counts.indices where changed & 1 << bit != 0 { counts[bit] += new.rawValue & 1 << bit == 0 ? -1 : 1 }
+  }
+}
+
+extension Node {
+  /// Counts a group anew; whoever has changed one must.
+  mutating func recount(_ index: Int, _ turn: inout Turn) {
+    counters.update(index, &groups[index])
+    turn.hasRecounted = true
+  }
+
+  /// Whether the votes that are counted are those that the groups have. The simulation asks.
+  package var isTallyRight: Bool {
+    groups.indices.allSatisfy { counters.tally[$0] == groups[$0].entry(on: settings.here) }
+  }
+}

@@ -1,0 +1,39 @@
+// What follows from the settings and is asked for in every turn.
+
+import Base
+import Settings
+
+/// What follows from a node's settings and is asked for all the time.
+package struct SettingsIndex: Hashable, Codable, Sendable {
+  /// The nodes, and which of them this one is.
+  package let members: Members
+  /// The positions of the groups.
+  package let groups: [WireID: Int]
+  /// The cluster's identity on the wire.
+  let clusterID: UInt64
+  /// The fingerprint of the configuration.
+  package let fingerprint: UInt64
+  /// How long the kernel keeps an address that nobody refreshes.
+  package let addressLifetime: AddressLifetime
+  /// How many virtual addresses all groups have.
+  let addressCount: Int
+  /// Whether any group needs a majority.
+  let hasQuorum: Bool
+  /// How long a group may have to wait for others to move first.
+  let pacing: Duration
+  /// Whether this node takes part in no group, and has a vote at most.
+  let servesNothing: Bool
+
+  init(_ settings: ClusterSettings, fingerprint: UInt64) {
+    members = Members(settings)
+    let positions = settings.groups.enumerated().map { (WireID(name: $1.name), $0) }
+    groups = Dictionary(positions, uniquingKeysWith: { first, _ in first })
+    clusterID = settings.clusterID
+    self.fingerprint = fingerprint
+    addressLifetime = settings.addressLifetime
+    addressCount = settings.addressCount
+    hasQuorum = settings.hasQuorum
+    pacing = settings.pacing
+    servesNothing = !settings.serves(settings.here)
+  }
+}

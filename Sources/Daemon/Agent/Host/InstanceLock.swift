@@ -1,0 +1,135 @@
+// What a daemon has to itself on its host. The kernel takes it back when the process ends, however that happens.
+
+import Base
+import Election
+import Glibc
+import LinuxNetwork
+import Logging
+import Settings
+import System
+
+/// Why a daemon may not begin beside another one.
+enum HostClaimError: Error, CustomStringConvertible {
+  /// Another daemon takes part in the same cluster here.
+  case sameCluster(String, process: pid_t)
+  /// Another daemon keeps its state in the same directory.
+  case sameStateDirectory(String)
+  /// Another daemon guards one of the addresses.
+  case sameAddress(OtherGates.Conflict)
+  case system(SystemError)
+
+  /// Whether the other daemon's end would mend it.
+  var mayPass: Bool {
+    switch self {
+    case .sameCluster, .sameStateDirectory: true
+    case .sameAddress, .system: false
+    }
+  }
+
+  var description: String {
+    switch self {
+    case .sameCluster(let cluster, let process):
+      "another batond\(process == 0 ? "" : " (process \(process))") takes part in cluster \(cluster) on this host: stop it, or give "
+        + "the clusters different names"
+    case .sameStateDirectory(let directory):
+      "another batond keeps its state in \(directory): give this one a --state-directory of its own"
+    case .sameAddress(let conflict): "\(conflict)"
+    case .system(let error): "\(error)"
+    }
+  }
+}
+
+/// The name of the cluster and the state directory, kept from all other daemons of this host.
+struct InstanceLock: ~Copyable {
+  private let name: ExclusiveName?
+  private let directory: OwnedDescriptor
+
+  /// How long a predecessor may take to end. A service manager that killed it does not always wait for it.
+  static let patience: Duration = .seconds(2)
+
+  /// Takes both, from a predecessor that is just ending if need be. Nothing on the host has been touched when that fails.
+  ///
+  /// - Parameter directories: Where the daemon keeps its files, made if need be; the state's is the last one.
+  init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(HostClaimError) {
+    let deadline = BootClock.now + Self.patience
+    // First of all: the directories of another daemon may belong to a user of its own, and are to stay with it.
+    var holder: pid_t?
+    let name = try Self.retry(until: deadline, while: \.mayPass) { () throws(HostClaimError) in
+      try Self.take(settings, &holder, logger)
+    }
+    for directory in directories {
+      do throws(SystemError) {
+        for warning in try Host.makeDirectory(directory) { logger.warning("\(warning)") }
+      } catch {
+        throw .system(error)
+      }
+    }
+    let directory = try Self.retry(until: deadline, while: \.mayPass) { () throws(HostClaimError) in
+      try Self.lock(directories[directories.count - 1])
+    }
+    try Self.checkAddresses(of: settings)
+    self.directory = directory
+    self.name = name
+  }
+
+  /// Tries again for as long as another daemon has what is wanted.
+  ///
+  /// - Parameter mayPass: Whether the other daemon's end would mend an error.
+  static func retry<Claim: ~Copyable, Failure: Error>(
+    until deadline: Instant,
+    while mayPass: (Failure) -> Bool,
+    _ take: () throws(Failure) -> Claim
+  ) throws(Failure) -> Claim {
+    while true {
+      do throws(Failure) {
+        return try take()
+      } catch {
+        guard mayPass(error), BootClock.now < deadline else { throw error }
+        usleep(10_000)
+      }
+    }
+  }
+
+  /// - Parameter holder: Who has the name, once that was asked: each question costs its holder something.
+  private static func take(
+    _ settings: ClusterSettings,
+    _ holder: inout pid_t?,
+    _ logger: Logger
+  ) throws(HostClaimError) -> ExclusiveName? {
+    do throws(Errno) {
+      return try ExclusiveName(settings.gateName)
+    } catch {
+      if holder == nil {
+        // Whoever has the heartbeats' port as well is no stranger who only took a name: this one could not begin anyway.
+        let sockets = (try? Listener.all(on: settings.port, .udp)) ?? []
+        let isPortTaken = settings.node.boundAddresses.contains { address in sockets.contains { $0.serves(address) } }
+        holder = ExclusiveName.trustedHolder(of: settings.gateName) ?? (isPortTaken ? 0 : nil)
+      }
+      if let holder { throw .sameCluster(settings.cluster, process: holder) }
+      // Any user may have taken the name. That must not keep the addresses from answering.
+      logger.warning("cannot tell whether another batond takes part in cluster \(settings.cluster) here: \(error)")
+      return nil
+    }
+  }
+
+  /// Throws when another daemon on this host guards one of the addresses.
+  static func checkAddresses(of settings: ClusterSettings) throws(HostClaimError) {
+    guard settings.isGated, let gate = try? LeaseGate(name: settings.gateName) else { return }
+    var others = OtherGates(gate)
+    do throws(OtherGates.Conflict) {
+      try others.check(settings.guardedAddresses.all)
+    } catch {
+      throw .sameAddress(error)
+    }
+  }
+
+  private static func lock(_ directory: String) throws(HostClaimError) -> OwnedDescriptor {
+    let number = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    guard number >= 0 else { throw .system(.last("open \(directory)")) }
+    let descriptor = OwnedDescriptor(owning: number)
+    guard flock(number, LOCK_EX | LOCK_NB) == 0 else {
+      throw errno == EWOULDBLOCK ? .sameStateDirectory(directory) : .system(.last("lock \(directory)"))
+    }
+    return descriptor
+  }
+}

@@ -1,0 +1,91 @@
+// How the agent comes by its configuration at the start. A host may get its name late, from DHCP for example, and without a
+// name it does not know which node it is. That heals by itself, so the agent waits for it. Any other mistake does not.
+//
+// Meanwhile the service counts as started: the host's own start would wait for it otherwise. Its status says what is missing.
+// Nothing on the host has been touched yet.
+
+import Base
+import Configuration
+import Glibc
+import Guardian
+import Logging
+import Supervision
+import System
+
+/// The time before there is a configuration. Used on the main thread.
+struct Startup {
+  /// The path of the configuration file.
+  let path: String
+  let logger: Logger
+  let signals: Signals
+  let manager: ServiceManager
+  /// Who watches this process; nil for a witness, which has none.
+  var guardian: GuardianLink?
+
+  /// Reads the configuration, once this host has a name that is in it.
+  ///
+  /// - Parameter read: Reads all files for a host of that name.
+  /// - Returns: Nil when the agent was told to stop before that.
+  /// - Throws: Every other mistake in the files.
+  func load<Loaded>(
+    _ read: (_ hostName: String) throws(ConfigurationErrors) -> Loaded
+  ) throws(AgentError) -> Loaded? {
+    var complainedOf: String?
+    while true {
+      let name = HostName.current
+      let names: [String]
+      do throws(ConfigurationErrors) {
+        return try read(name)
+      } catch {
+        names = error.awaitedNames
+        guard let node = names.first else { throw .configuration(error) }
+        do throws(ConfigurationErrors) {
+          // What else is wrong is not for another host name to mend, such as a missing key.
+          _ = try read(node)
+        } catch {
+          throw .configuration(error)
+        }
+      }
+      if complainedOf != name { complain(of: name, names) }
+      complainedOf = name
+      guard try awaitNews(since: name) else { return nil }
+    }
+  }
+
+  private func complain(of name: String, _ names: [String]) {
+    let wanted = alternatives(names)
+    logger.warning(
+      """
+      this host is called \(quoted(name)), and no node in \(path) is; waiting until it is called \(wanted); \
+      if that is not to come, run `hostnamectl hostname \(names.first ?? "")`, or correct `nodes`
+      """
+    )
+    manager.ready()
+    manager.status("Waiting: no node is called \(quoted(name)), as this host is")
+  }
+
+  /// Waits for another host name, or for the order to read the files again.
+  ///
+  /// - Returns: Whether to go on.
+  private func awaitNews(since name: String) throws(AgentError) -> Bool {
+    while HostName.current == name {
+      manager.alive()
+      if let guardian {
+        // Without it nobody would pass on an order to stop. The service manager starts both anew.
+        guard getppid() == guardian.pid else { throw .system("the guardian ended while batond waited for a host name") }
+        guardian.beat(holds: false, due: BootClock.now + Watch.beginningTime, obituaries: [])
+      }
+      switch signals.next(within: 1) {
+      case .stop:
+        manager.stopping()
+        return false
+      case .reload:
+        manager.reloading()
+        manager.ready()
+        return true
+      case nil: break
+      }
+    }
+    return true
+  }
+}

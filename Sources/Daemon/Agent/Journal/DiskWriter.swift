@@ -1,0 +1,95 @@
+// What must be written down, on a thread that may wait: a disk can take seconds to sync and a log reader can stop
+// reading, and neither may keep a heartbeat from being sent or `baton status` from being answered.
+
+import Control
+import Logging
+import NIOPosix
+import Synchronization
+
+/// Writes log lines and the state file, in order, on one thread.
+final class DiskWriter: Sendable {
+  private let logger: Logger
+  private let stateDirectory: String
+  private let thread: NIOThreadPool
+  private let waiting = Atomic<Int>(0)
+  private let dropped = Atomic<Int>(0)
+  private let refusal = Mutex<String?>(nil)
+
+  /// The most log lines that wait; more are dropped, and counted.
+  static let capacity = 4096
+
+  /// - Parameter thread: Runs, and does one thing after the other.
+  init(logger: Logger, stateDirectory: String, on thread: NIOThreadPool = .single()) {
+    self.logger = logger
+    self.stateDirectory = stateDirectory
+    self.thread = thread
+  }
+
+  /// Logs a record of the journal.
+  func log(_ record: EventRecord) {
+    var metadata: Logger.Metadata = ["kind": .string(record.kind)]
+    if let group = record.group { metadata["group"] = .string(group) }
+    for (key, value) in record.fields { metadata[key] = .string(value) }
+    log(Logger.Level(record.level), record.message, metadata)
+  }
+
+  /// Logs a line.
+  func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata = [:]) {
+    guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
+      waiting.subtract(1, ordering: .relaxed)
+      dropped.add(1, ordering: .relaxed)
+      return
+    }
+    thread.submit { [self] _ in
+      let lost = dropped.exchange(0, ordering: .relaxed)
+      if lost > 0 { logger.warning("\(lost) log lines were dropped: nobody read them in time") }
+      logger.log(level: level, "\(message)", metadata: metadata)
+      waiting.subtract(1, ordering: .relaxed)
+    }
+  }
+
+  /// Writes the state file, and then says whether it is written. A disk that refuses is reported once, until it takes the
+  /// file again.
+  func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
+    thread.submit { [self] _ in
+      var refusal: String?
+      do throws(StateFileError) {
+        try state.save(directory: stateDirectory)
+      } catch {
+        refusal = "\(error)"
+      }
+      let former = self.refusal.withLock { former in
+        defer { former = refusal }
+        return former
+      }
+      if let refusal, refusal != former {
+        logger.error(
+          "\(refusal); terms and maintenance may be forgotten by the next start, unless it can be written soon"
+        )
+      } else if refusal == nil, former != nil {
+        logger.notice("the state file can be written again")
+      }
+      completion(refusal == nil)
+    }
+  }
+
+  /// Why the state file could not be written the last time; nil when it was.
+  var stateProblem: String? { refusal.withLock(\.self) }
+
+  /// Calls back, on the recorder's thread, when all that was asked before is written.
+  func drain(_ completion: @escaping @Sendable () -> Void) {
+    thread.submit { _ in completion() }
+  }
+}
+
+extension Logger.Level {
+  fileprivate init(_ level: EventRecord.Level) {
+    switch level {
+    case .debug: self = .debug
+    case .info: self = .info
+    case .notice: self = .notice
+    case .warning: self = .warning
+    case .error: self = .error
+    }
+  }
+}

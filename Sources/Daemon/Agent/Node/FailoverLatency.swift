@@ -1,0 +1,42 @@
+// How long groups took to come here: the time in which clients had no answer, as far as one node can tell.
+
+import Base
+import Control
+import Election
+
+/// Measures from the last sign of a group's former master to the first announcement by this node.
+struct FailoverLatency: Sendable {
+  private struct Arrival {
+    let since: Instant
+    let isPlanned: Bool
+  }
+
+  /// The groups that were taken and have not been announced yet.
+  private var underWay: [WireID: Arrival] = [:]
+  /// From masters that died.
+  private(set) var failovers = Histogram()
+  /// From masters that handed over.
+  private(set) var handovers = Histogram()
+
+  /// Takes what happened.
+  ///
+  /// - Parameter lastHeard: When a peer's agent last spoke.
+  mutating func note(_ event: Event, at now: Instant, lastHeard: (String) -> Instant?) {
+    guard case .transition(let group, _, let state, _, let reason) = event else { return }
+    let id = WireID(name: group)
+    underWay[id] = nil
+    guard state == .master else { return }
+    switch reason {
+    case .masterDead(let node, _, _), .masterDied(let node):
+      underWay[id] = lastHeard(node).map { Arrival(since: $0, isPlanned: false) }
+    case .handedOverBy: underWay[id] = Arrival(since: now, isPlanned: true)
+    default: break
+    }
+  }
+
+  /// The neighbours are told where the addresses are.
+  mutating func noteAnnouncement(of group: WireID, at now: Instant) {
+    guard !underWay.isEmpty, let arrival = underWay.removeValue(forKey: group) else { return }
+    if arrival.isPlanned { handovers.note(now - arrival.since) } else { failovers.note(now - arrival.since) }
+  }
+}

@@ -1,0 +1,103 @@
+// What the helper does is what root has written into the configuration, and nothing else. The helper reads that file itself: what
+// an agent says that stands in it counts for nothing.
+//
+// An agent goes on with the configuration that it has read until it is told to read it again. So what was allowed once stays
+// allowed for as long as this helper runs.
+
+import Base
+import Configuration
+import Glibc
+import Health
+import Settings
+import Synchronization
+import System
+
+/// What may be asked of the helper. Any thread may use it.
+final class Allowlist: Sendable {
+  fileprivate struct Names {
+    /// The configuration as it was last read.
+    var version: [Int] = []
+    /// Why nothing of that can be trusted.
+    var refusal: String?
+    /// User and arguments of each program.
+    var programs: Set<[String]> = []
+    /// Files of the agent, and those that a prober needs.
+    var files: Set<String> = []
+    var probeFiles: Set<String> = []
+    var sockets: Set<String> = []
+    var group: String?
+  }
+
+  private let path: String
+  private let names = Mutex(Names())
+
+  /// - Parameter path: The configuration file.
+  init(configuration path: String) { self.path = path }
+
+  /// Says why a request is refused.
+  ///
+  /// - Parameter isProber: Whether a prober asks, which may do less.
+  func check(_ request: HelperRequest, isProber: Bool = false) throws(Errno) {
+    try names.withLock { names throws(Errno) in
+      if allows(request, isProber, names) { return }
+      read(&names)
+      if allows(request, isProber, names) { return }
+      throw Errno(code: EPERM, detail: names.refusal ?? "\(path) does not name it")
+    }
+  }
+
+  private func allows(_ request: HelperRequest, _ isProber: Bool, _ names: Names) -> Bool {
+    switch request {
+    case .open(let file), .look(let file): names.probeFiles.contains(file) || !isProber && names.files.contains(file)
+    case .connect(let socket): names.sockets.contains(socket)
+    // Any other variable could change what a program of root does.
+    case .run(let arguments, let user, let variables):
+      !isProber && names.programs.contains([user] + arguments) && variables.allSatisfy { $0.hasPrefix("BATON_") }
+    case .share(_, let group):
+      !isProber && names.group.flatMap { (try? GroupDatabase(path: GroupDatabase.systemPath))?.id(of: $0) } == group
+    case .prober, .raise, .leave: !isProber
+    }
+  }
+
+  /// Adds what the file names now, if it has changed.
+  private func read(_ names: inout Names) {
+    var status = stat()
+    stat(path, &status)
+    let version = [Int(status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec]
+    guard version != names.version else { return }
+    names.version = version
+    names.files.insert(path)
+    do throws(ConfigurationErrors) {
+      let configuration = try load()
+      let mistakes = HostFiles.check(configuration, at: path).filter { $0.severity != .warning }
+      names.refusal = mistakes.first.map { "\($0)" }
+      if mistakes.isEmpty { names.add(configuration) }
+    } catch {
+      names.refusal = error.diagnostics.first.map { "\($0)" }
+    }
+  }
+
+  /// A host without its name yet has the files of any other.
+  private func load() throws(ConfigurationErrors) -> NodeConfiguration {
+    do throws(ConfigurationErrors) {
+      return try NodeConfiguration.load(path: path, hostName: HostName.current)
+    } catch {
+      guard let node = error.awaitedNames.first else { throw error }
+      return try NodeConfiguration.load(path: path, hostName: node)
+    }
+  }
+}
+
+extension Allowlist.Names {
+  fileprivate mutating func add(_ configuration: NodeConfiguration) {
+    files.insert(configuration.keyFile)
+    group = configuration.controlGroup
+    probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
+    for program in configuration.programs { programs.insert([program.user] + program.arguments) }
+    for probe in configuration.settings.groups.flatMap(\.allProbes) {
+      probeFiles.formUnion(probe.kind.files)
+      files.formUnion(probe.kind.watchedFiles)
+      if let socket = probe.kind.socket { sockets.insert(socket) }
+    }
+  }
+}

@@ -1,0 +1,153 @@
+// Hears when another host says that it has one of some addresses: by any ARP message that names the address as its sender (RFC
+// 5227, section 2.4), or by a neighbour advertisement. The kernel drops all else before it costs anything (classic BPF, the
+// kernel's Documentation/networking/filter.rst).
+
+import Base
+import CLinux
+import Glibc
+import System
+
+/// Listens to ARP and neighbour discovery on all interfaces.
+package struct ConflictListener: ~Copyable, Sendable {
+  /// Who has an address, by its own word.
+  package struct Claim: Hashable, Sendable {
+    package let address: IPAddress
+    package let hardwareAddress: HardwareAddress
+  }
+
+  private let arp: OwnedDescriptor
+  private let discovery: OwnedDescriptor
+
+  /// Opens the sockets in the network namespace of the calling thread; needs CAP_NET_RAW. Nothing is heard before
+  /// `listen(for:)`.
+  package init() throws(SystemError) {
+    do throws(Errno) {
+      let arp = try OwnedDescriptor.socket(family: AF_PACKET, type: Int32(SOCK_DGRAM.rawValue), protocolNumber: 0)
+      self.arp = arp
+      discovery = Self.discoverySocket()
+    } catch {
+      throw SystemError("listen to neighbours", cause: error)
+    }
+  }
+
+  /// A kernel may have no IPv6. Then nothing is heard there, for -1 is no descriptor.
+  private static func discoverySocket() -> OwnedDescriptor {
+    let type = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
+    let socket = OwnedDescriptor(owning: Glibc.socket(AF_INET6, type, Int32(IPPROTO_ICMPV6)))
+    ClaimFilter.discovery(of: []).program.attach(to: socket.number)
+    return socket
+  }
+
+  /// Hears of these addresses from now on, and of no others.
+  package func listen(for addresses: [IPAddress]) throws(SystemError) {
+    ClaimFilter.arp(of: addresses).program.attach(to: arp.number)
+    ClaimFilter.discovery(of: addresses).program.attach(to: discovery.number)
+    do throws(Errno) {
+      let name = SocketName(linkLayer: .zero, interface: 0, protocol: UInt16(ETHERTYPE_ARP))
+      try name.use(arp.number, bind)
+    } catch {
+      throw SystemError("listen to ARP", cause: error)
+    }
+  }
+
+  /// Waits until somebody says something, and returns what; a bounded number at once.
+  ///
+  /// - Parameter milliseconds: How long at most; -1 for ever.
+  package func wait(atMost milliseconds: Int32 = -1) -> [Claim] {
+    var watched = [arp.number, discovery.number].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+    _ = poll(&watched, 2, milliseconds)
+    return read(arp.number, Self.arpClaim) + read(discovery.number, Self.discoveryClaim)
+  }
+
+  private func read(_ descriptor: Int32, _ claim: (ArraySlice<UInt8>) -> Claim?) -> [Claim] {
+    var buffer = [UInt8](repeating: 0, count: 2048)
+    var claims: [Claim] = []
+    for _ in 0..<64 {
+      let count = recv(descriptor, &buffer, buffer.count, Int32(MSG_DONTWAIT))
+      guard count >= 0 else { break }
+      if let claim = claim(buffer[..<count]) { claims.append(claim) }
+    }
+    return claims
+  }
+
+  /// Reads an ARP message, from its own header on.
+  package static func arpClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+    guard message.count >= 28, message.starts(with: [0, 1, 0x08, 0x00, 6, 4]),
+      let hardwareAddress = HardwareAddress(bytes: message.dropFirst(8).prefix(6)),
+      let address = IPAddress(bytes: message.dropFirst(14).prefix(4))
+    else { return nil }
+    return Claim(address: address, hardwareAddress: hardwareAddress)
+  }
+
+  /// Reads a neighbour advertisement, from the ICMPv6 header on. One that does not say where the address is says nothing.
+  package static func discoveryClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+    var options = message.dropFirst(24)
+    guard message.first == 136, let address = IPAddress(bytes: message.dropFirst(8).prefix(16)) else { return nil }
+    while options.count >= 8, let type = options.first, let units = options.dropFirst().first, units > 0 {
+      if type == 2, let hardwareAddress = HardwareAddress(bytes: options.dropFirst(2).prefix(6)) {
+        return Claim(address: address, hardwareAddress: hardwareAddress)
+      }
+      options = options.dropFirst(8 * Int(units))
+    }
+    return nil
+  }
+}
+
+/// A program that lets messages about some addresses pass.
+struct ClaimFilter {
+  private(set) var program: [sock_filter] = []
+
+  // Loads of a word and a byte, comparisons with a constant, return.
+  private static let word = UInt16(BPF_LD | BPF_W | BPF_ABS)
+  private static let byte = UInt16(BPF_LD | BPF_B | BPF_ABS)
+  private static let isEqual = UInt16(BPF_JMP | BPF_JEQ | BPF_K)
+  private static let isAtLeast = UInt16(BPF_JMP | BPF_JGE | BPF_K)
+  private static let isMore = UInt16(BPF_JMP | BPF_JGT | BPF_K)
+  private static let end = UInt16(BPF_RET | BPF_K)
+  /// What is loaded from here on is counted from the network header.
+  private static let networkHeader = UInt32(bitPattern: SKF_NET_OFF)
+  /// As many as a jump can pass over. More are told apart by the range that they are in, and by the reader.
+  private static let most = 200
+
+  /// ARP messages of these senders. What a switch or a promiscuous interface lets through to others is no news for this host, and
+  /// there may be much of it.
+  static func arp(of addresses: [IPAddress]) -> ClaimFilter {
+    var filter = ClaimFilter()
+    filter.program.append(sock_filter(code: word, jt: 0, jf: 0, k: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)))
+    filter.program.append(sock_filter(code: isEqual, jt: 0, jf: 1, k: UInt32(PACKET_OTHERHOST)))
+    filter.program.append(sock_filter(code: end, jt: 0, jf: 0, k: 0))
+    filter.pass(wordAt: 14, addresses.filter { $0.family == .v4 }.map { UInt32(truncatingIfNeeded: $0.number) })
+    return filter
+  }
+
+  /// Neighbour advertisements for these targets, by the last four bytes. They come from the link: no router lets the hop limit
+  /// stay at 255.
+  static func discovery(of addresses: [IPAddress]) -> ClaimFilter {
+    var filter = ClaimFilter()
+    filter.require(byteAt: 0, 136)
+    filter.require(byteAt: networkHeader + 7, 255)
+    filter.pass(wordAt: 20, addresses.filter { $0.family == .v6 }.map { UInt32(truncatingIfNeeded: $0.number) })
+    return filter
+  }
+
+  private mutating func require(byteAt offset: UInt32, _ value: UInt32) {
+    program.append(sock_filter(code: Self.byte, jt: 0, jf: 0, k: offset))
+    program.append(sock_filter(code: Self.isEqual, jt: 1, jf: 0, k: value))
+    program.append(sock_filter(code: Self.end, jt: 0, jf: 0, k: 0))
+  }
+
+  private mutating func pass(wordAt offset: UInt32, _ wanted: [UInt32]) {
+    let values = Set(wanted).sorted()
+    program.append(sock_filter(code: Self.word, jt: 0, jf: 0, k: offset))
+    if let first = values.first, let last = values.last, values.count > Self.most {
+      program.append(sock_filter(code: Self.isAtLeast, jt: 0, jf: 1, k: first))
+      program.append(sock_filter(code: Self.isMore, jt: 0, jf: 1, k: last))
+    } else {
+      for (number, value) in values.enumerated() {
+        program.append(sock_filter(code: Self.isEqual, jt: UInt8(values.count - number), jf: 0, k: value))
+      }
+    }
+    program.append(sock_filter(code: Self.end, jt: 0, jf: 0, k: 0))
+    program.append(sock_filter(code: Self.end, jt: 0, jf: 0, k: .max))
+  }
+}

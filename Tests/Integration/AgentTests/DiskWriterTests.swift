@@ -1,0 +1,54 @@
+// What is recorded is written in order. A reader that does not read costs lines, which are counted, and never time.
+
+import Control
+import Dispatch
+import Testing
+
+@testable import Agent
+
+@Suite("Recorder")
+struct RecorderTests {
+  private let lines = LogLines()
+
+  @Test func `a record is logged with its kind, its group and its fields`() {
+    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
+    recorder.log(
+      EventRecord(
+        sequence: 1,
+        time: Timestamp(milliseconds: 0),
+        level: .warning,
+        group: "web",
+        kind: "hook",
+        message: "web: hook master failed",
+        fields: ["hook": "master"]
+      )
+    )
+    recorder.log(.notice, "alpha takes part")
+    recorder.finish()
+    #expect(
+      lines.all == ["warning web: hook master failed group=web hook=master kind=hook", "notice alpha takes part"]
+    )
+  }
+
+  @Test func `a state file that cannot be written is reported, and the log goes on`() {
+    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
+    // A disk that refuses goes on refusing, and is reported once.
+    for _ in 0..<3 { recorder.save(StateFile()) }
+    recorder.log(.info, "next")
+    recorder.finish()
+    #expect(lines.all.count == 2 && lines.all.last == "info next")
+    #expect(lines.all.first?.contains("write /nowhere/state.json.new: ENOENT") == true, "\(lines.all)")
+  }
+
+  @Test func `lines that nobody reads are dropped and counted, and whoever logs does not wait`() {
+    let reading = DispatchSemaphore(value: 0)
+    let recorder = DiskWriter(logger: lines.logger { if $0 == "info 0" { reading.wait() } }, stateDirectory: "/nowhere")
+    for number in 0..<(DiskWriter.capacity + 7) { recorder.log(.info, "\(number)") }
+    reading.signal()
+    recorder.finish()
+    recorder.log(.info, "last")
+    recorder.finish()
+    #expect(lines.all.contains("warning 7 log lines were dropped: nobody read them in time"))
+    #expect(lines.all.count == DiskWriter.capacity + 2 && lines.all.last == "info last")
+  }
+}
