@@ -86,6 +86,14 @@ final class DiagnosticCollector {
     case .error where isFull:
       unlisted += 1
       return
+    case .error where isFullOfWarnings && !hasErrors:
+      // Release 0.1.0 saw nothing beyond that many findings, and a file that it accepted must still start.
+      guard found.count < Self.limit * 2 else { return }
+      known.insert(identity)
+      let text: String = "\(message); this would be an error if \(Self.limit) warnings did not precede it"
+      return found.append(
+        Diagnostic(file: file, position: position, severity: .warning, message: text, suggestion: suggestion)
+      )
     case .warning where isFullOfWarnings: return
     case .error: errorCount += 1
     case .warning: warningCount += 1

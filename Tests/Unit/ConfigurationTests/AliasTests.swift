@@ -124,13 +124,14 @@ struct AliasTests {
     #expect(try parse(text).settings.groups.count { $0.probes.count == 1 } == 10_000)
   }
 
-  @Test func `an error is not lost behind a hundred warnings`() {
+  @Test func `an error behind a hundred warnings is shown, and the file still starts as with 0.1.0`() throws {
     var text: String = Self.head + "groups:\n"
     for group in 1...102 {
       text += "  g\(group): { virtual-addresses: [10.0.0.\(group)/16 on eth0], priority: { alpha: 2, beta: 1 },\n"
       text += "    routes: [10.9.0.0/16 via 10.0.1.\(group)] }\n"
     }
     let said: [String] = complaints(about: text + "safety: quorum\n")
-    #expect(said.count == 101 && said.last?.contains("error: two nodes are no majority") == true)
+    #expect(said.count == 101 && said.last?.contains("warning: two nodes are no majority") == true)
+    #expect(try parse(text + "safety: quorum\n").settings.groups.count == 102)
   }
 }
