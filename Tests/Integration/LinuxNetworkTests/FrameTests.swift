@@ -1,4 +1,4 @@
-// Frames pinned byte by byte, with vectors written by hand from the RFCs and checked with a protocol analyser.
+// Frames pinned byte by byte. The expected bytes are literals that follow the layouts in the RFCs.
 
 import Base
 import Testing

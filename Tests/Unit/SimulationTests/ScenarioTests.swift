@@ -1,4 +1,4 @@
-// Scenarios that people wrote, and every defect that the simulation has found: none may break a promise, and each must come out as
+// Scripted scenarios, and one for each defect that the simulation has found: none may break a promise, and each must come out as
 // it once did. Below a scenario stands who changed from what to what, and in which term. Beside one that is worth reading
 // lies its transcript instead, of which each line must come out again. `make golden` keeps both anew.
 
