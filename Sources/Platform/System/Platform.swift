@@ -59,7 +59,7 @@ package struct Platform: Sendable {
       found.append(
         Shortfall(
           message: "systemd \(systemd) cannot pass a directory of credentials to baton-witness.service",
-          suggestion: "name each file in a drop-in in \(Self.witnessDropIns), as Guide/Witness.md shows"
+          suggestion: "name each file in a drop-in in \(Self.witnessDropIns), as Guide/Quorum.md shows"
         )
       )
     }
