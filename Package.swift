@@ -150,11 +150,25 @@ let package = Package(
     ),
     daemon.library("Helper", ["Base", "CLinux", "Configuration", "Health", "Settings", "System"]),
     daemon.library(
+      "Journal",
+      [
+        "Balancing", "Base", "Configuration", "Control", "Election", "Guardian", "Health", "LinuxNetwork", "Probes",
+        "Recording", "Settings", "System", logging, nioCore, nioPosix,
+      ]
+    ),
+    daemon.library(
+      "ControlServer",
+      [
+        "Base", "Configuration", "Control", "Election", "Health", "Journal", "Probes", "Recording", "Settings",
+        "System", nioCore, nioPosix,
+      ]
+    ),
+    daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "CLinux", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health",
-        "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System", "VRRP", "Wire", logging, nioCore,
-        nioPosix,
+        "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd", "Guardian",
+        "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System", "VRRP", "Wire",
+        logging, nioCore, nioPosix,
       ]
     ),
     daemon.program(
@@ -200,9 +214,9 @@ let package = Package(
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "KeepalivedImport",
-        "LinuxNetwork", "Probes", "Recording", "Settings", "Simulation", "Sodium", "StatusServer", "System", "VRRP",
-        "Wire", nioCore, nioEmbedded,
+        "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "Journal",
+        "KeepalivedImport", "LinuxNetwork", "Probes", "Recording", "Settings", "Simulation", "Sodium", "StatusServer",
+        "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 
@@ -211,7 +225,7 @@ let package = Package(
     unit.tests(
       "CompatibilityTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Probes",
+        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Journal", "Probes",
         "StatusServer", "System", "Wire",
       ],
       exclude: ["Inputs", "Releases", "keep-release"]
@@ -224,8 +238,8 @@ let package = Package(
     unit.tests(
       "DocumentTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Health", "Probes",
-        "System", "Wire",
+        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "ControlServer", "Election", "Guardian",
+        "Health", "Journal", "Probes", "System", "Wire",
       ]
     ),
     unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]),
@@ -252,9 +266,9 @@ let package = Package(
     integration.tests(
       "AgentTests",
       [
-        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "Drill", "Election", "Etcd", "Guardian",
-        "Health", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Wire", logging, nioConcurrency, nioCore,
-        nioEmbedded, nioPosix,
+        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Drill", "Election",
+        "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Wire",
+        logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),

@@ -8,9 +8,11 @@
 import Base
 import Configuration
 import Control
+import ControlServer
 import Election
 import Guardian
 import Health
+import Journal
 import LinuxNetwork
 import Logging
 import NIOCore
@@ -86,10 +88,10 @@ package final class Daemon {
   }
 
   /// Whoever has the socket has the directory: a second daemon fails here, unless the first is just ending.
-  private func openControlSocket(for group: String?) throws -> ControlServer {
+  private func openControlSocket(for group: String?) throws -> SocketServer {
     let isServed = { (error: any Error) in if case ControlServerError.alreadyServed = error { true } else { false } }
     return try InstanceLock.retry(until: BootClock.now + InstanceLock.patience, while: isServed) {
-      try ControlServer.start(
+      try SocketServer.start(
         runtimeDirectory: options.runtimeDirectory,
         group: group,
         handler: services.router,
@@ -231,7 +233,7 @@ package final class Daemon {
     services.arbiter.connect(probes, configuration, incarnation: running.bootID, after: memory.predecessor) { news in
       running.node.execute { node in node.driver.handle([.arbiter(news)]) }
     }
-    services.connect(running.node, probes, manager)
+    services.connect(NodeHandle(node: running.node), probes, manager)
     return probes
   }
 
@@ -277,7 +279,7 @@ package final class Daemon {
     try load.stop()
   }
 
-  private func close(_ probes: ProbeRunner, _ server: ControlServer) throws {
+  private func close(_ probes: ProbeRunner, _ server: SocketServer) throws {
     if let memory = guardian.program.memory { FlightMemory.clear(memory) }
     probes.stop()
     try services.close()

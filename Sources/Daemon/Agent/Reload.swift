@@ -3,6 +3,7 @@
 import Base
 import Configuration
 import Election
+import Journal
 import NIOCore
 import Probes
 import Settings

@@ -9,7 +9,9 @@
 // promotion may wait for a hook, and must not wait for those who read the status.
 
 import Control
+import ControlServer
 import Election
+import Journal
 import Logging
 import NIOCore
 import NIOPosix
@@ -37,15 +39,6 @@ struct ServiceThreads {
   private static func loop() -> any EventLoop { MultiThreadedEventLoopGroup(numberOfThreads: 1).next() }
 }
 
-extension NIOThreadPool {
-  /// One thread that does one thing after the other.
-  static func single() -> NIOThreadPool {
-    let thread = NIOThreadPool(numberOfThreads: 1)
-    thread.start()
-    return thread
-  }
-}
-
 /// The parts, connected. Any thread may use it.
 final class Services: Sendable {
   let journal: JournalService
@@ -58,7 +51,7 @@ final class Services: Sendable {
   let eventLoop: any EventLoop
   private let status: StatusService
   private let watchers: Watchers
-  private let recorder: DiskWriter
+  private let writer: DiskWriter
   let flights: FlightFiles
 
   /// - Parameters:
@@ -72,20 +65,20 @@ final class Services: Sendable {
     signOfLife: TimeAmount = JournalService.signOfLife
   ) {
     eventLoop = threads.control
-    recorder = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
-    let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [recorder] problem in
-      guard let problem else { return recorder.log(.notice, "events can be kept on disk again") }
-      recorder.log(.error, "\(problem); events are not kept on disk until it can be written")
+    writer = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
+    let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [writer] problem in
+      guard let problem else { return writer.log(.notice, "events can be kept on disk again") }
+      writer.log(.error, "\(problem); events are not kept on disk until it can be written")
     }
-    journal = JournalService(recorder, archive, on: eventLoop)
-    store = StateStore(state, on: eventLoop, write: recorder.save(_:completion:))
+    journal = JournalService(writer, archive, on: eventLoop)
+    store = StateStore(state, on: eventLoop, write: writer.save(_:completion:))
     hooks = HookService(on: threads.hooks, note: journal.note)
     balancing = BalancingService(state.drains, on: eventLoop, keep: store.keepDrains) { [journal, hooks] in
       journal.note(.service($0))
       hooks.notify($0)
     }
     arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
-    status = StatusService(journal, hooks, arbiter, on: eventLoop)
+    status = StatusService(journal, hooks: hooks.reports, arbiter: { [arbiter] in arbiter.current }, on: eventLoop)
     watchers = Watchers(status, journal, on: eventLoop)
     flights = FlightFiles(stateDirectory: stateDirectory, journal)
     router = RequestRouter(status, journal, watchers, flights, balancing, on: eventLoop)
@@ -117,7 +110,7 @@ final class Services: Sendable {
 
   /// Lets hooks end, and has everything written that is still to be written. Waits for both.
   func close() throws {
-    for close in [hooks.close, store.close, journal.close, recorder.drain] {
+    for close in [hooks.close, store.close, journal.close, writer.drain] {
       let isClosed = eventLoop.makePromise(of: Void.self)
       close { isClosed.succeed() }
       try isClosed.futureResult.wait()

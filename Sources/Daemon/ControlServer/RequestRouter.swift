@@ -4,30 +4,31 @@ import Base
 import Control
 import Election
 import Health
+import Journal
 import NIOCore
 import Probes
 import System
 
 /// Answers requests. Used on the control loop only.
-final class RequestRouter: ControlHandler {
+package final class RequestRouter: ControlHandler {
   private let status: StatusService
   private let journal: JournalService
   private let watchers: Watchers
   private let flights: FlightFiles
-  private let balancing: BalancingService
+  private let balancing: any BalancerAccess
   private let eventLoop: any EventLoop
   private let probes: NIOLoopBoundBox<ProbeRunner?>
   /// How long an operator waits for a disk.
-  private static let diskPatience: TimeAmount = .milliseconds(500)
+  private static let diskTimeout: TimeAmount = .milliseconds(500)
   /// How many records `why` shows.
   private static let historyLength = 40
 
-  init(
+  package init(
     _ status: StatusService,
     _ journal: JournalService,
     _ watchers: Watchers,
     _ flights: FlightFiles,
-    _ balancing: BalancingService,
+    _ balancing: any BalancerAccess,
     on eventLoop: any EventLoop
   ) {
     self.flights = flights
@@ -40,11 +41,11 @@ final class RequestRouter: ControlHandler {
   }
 
   /// Gets to know the probes. Any thread may call this.
-  func connect(_ runner: ProbeRunner) {
+  package func connect(_ runner: ProbeRunner) {
     eventLoop.execute { [probes] in probes.value = runner }
   }
 
-  func handle(_ request: Request, from peer: ControlPeer, reply: @escaping @Sendable (Response) -> Void) {
+  package func handle(_ request: Request, from peer: ControlPeer, reply: @escaping @Sendable (Response) -> Void) {
     switch request.command {
     case .status(let group, _): report(on: group, reply) { reply(.status($0)) }
     case .events(let since, let limit, _, let filter):
@@ -73,7 +74,7 @@ final class RequestRouter: ControlHandler {
     }
   }
 
-  func subscribe(
+  package func subscribe(
     _ request: Request,
     from peer: ControlPeer,
     send: @escaping @Sendable (EncodedResponse) -> Void
@@ -141,11 +142,11 @@ final class RequestRouter: ControlHandler {
     guard case .maintenance(let outcome) = answer else { return reply(answer) }
     eventLoop.execute { [journal, eventLoop] in
       let isWritten = eventLoop.makePromise(of: Void.self)
-      journal.recorder.drain { isWritten.succeed() }
-      eventLoop.scheduleTask(in: Self.diskPatience) { isWritten.succeed() }
+      journal.writer.drain { isWritten.succeed() }
+      eventLoop.scheduleTask(in: Self.diskTimeout) { isWritten.succeed() }
       isWritten.futureResult.whenComplete { _ in
         var outcome = outcome
-        outcome.stateProblem = journal.recorder.stateProblem
+        outcome.stateProblem = journal.writer.stateProblem
         reply(.maintenance(outcome))
       }
     }

@@ -2,11 +2,12 @@
 // looked up once and encoded once.
 
 import Control
+import Journal
 import NIOCore
 
 /// The clients that watch. Used on the control loop only.
-final class Watchers: Sendable {
-  typealias Send = @Sendable (EncodedResponse) -> Void
+package final class Watchers: Sendable {
+  package typealias Send = @Sendable (EncodedResponse) -> Void
 
   /// What somebody watches.
   private enum Scope: Hashable {
@@ -40,7 +41,7 @@ final class Watchers: Sendable {
   private let refresh: Debouncer
 
   /// - Parameter encode: Makes bytes of an answer.
-  init(
+  package init(
     _ status: StatusService,
     _ journal: JournalService,
     on eventLoop: any EventLoop,
@@ -78,7 +79,7 @@ final class Watchers: Sendable {
   }
 
   /// Shows a record of the journal, and soon what has become of the status by then.
-  func publish(_ record: EventRecord) {
+  package func publish(_ record: EventRecord) {
     guard !state.value.watchers.isEmpty else { return }
     let followers = state.value.watchers.values.filter {
       if case .events(let filter) = $0.scope { filter.admits(record) } else { false }

@@ -3,19 +3,19 @@
 import NIOCore
 
 /// Does something soon, and once, however often that is asked for until then. Used on its loop only.
-final class Debouncer: Sendable {
+package final class Debouncer: Sendable {
   private let delay: TimeAmount
   private let eventLoop: any EventLoop
   private let isDue: NIOLoopBoundBox<Bool>
 
-  init(_ delay: TimeAmount, on eventLoop: any EventLoop) {
+  package init(_ delay: TimeAmount, on eventLoop: any EventLoop) {
     self.delay = delay
     self.eventLoop = eventLoop
     isDue = .makeBoxSendingValue(false, eventLoop: eventLoop)
   }
 
   /// Has the work done after the delay, unless that is due already.
-  func schedule(_ work: @escaping @Sendable () -> Void) {
+  package func schedule(_ work: @escaping @Sendable () -> Void) {
     guard !isDue.value else { return }
     isDue.value = true
     eventLoop.scheduleTask(in: delay) { [isDue] in

@@ -7,7 +7,7 @@ import NIOPosix
 import Synchronization
 
 /// Writes log lines and the state file, in order, on one thread.
-final class DiskWriter: Sendable {
+package final class DiskWriter: Sendable {
   private let logger: Logger
   private let stateDirectory: String
   private let thread: NIOThreadPool
@@ -19,14 +19,14 @@ final class DiskWriter: Sendable {
   static let capacity = 4096
 
   /// - Parameter thread: Runs, and does one thing after the other.
-  init(logger: Logger, stateDirectory: String, on thread: NIOThreadPool = .single()) {
+  package init(logger: Logger, stateDirectory: String, on thread: NIOThreadPool = .single()) {
     self.logger = logger
     self.stateDirectory = stateDirectory
     self.thread = thread
   }
 
   /// Logs a record of the journal.
-  func log(_ record: EventRecord) {
+  package func log(_ record: EventRecord) {
     var metadata: Logger.Metadata = ["kind": .string(record.kind)]
     if let group = record.group { metadata["group"] = .string(group) }
     for (key, value) in record.fields { metadata[key] = .string(value) }
@@ -34,7 +34,7 @@ final class DiskWriter: Sendable {
   }
 
   /// Logs a line.
-  func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata = [:]) {
+  package func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata = [:]) {
     guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
       waiting.subtract(1, ordering: .relaxed)
       dropped.add(1, ordering: .relaxed)
@@ -50,7 +50,7 @@ final class DiskWriter: Sendable {
 
   /// Writes the state file, and then says whether it is written. A disk that refuses is reported once, until it takes the
   /// file again.
-  func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
+  package func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
     thread.submit { [self] _ in
       var refusal: String?
       do throws(StateFileError) {
@@ -74,10 +74,10 @@ final class DiskWriter: Sendable {
   }
 
   /// Why the state file could not be written the last time; nil when it was.
-  var stateProblem: String? { refusal.withLock(\.self) }
+  package var stateProblem: String? { refusal.withLock(\.self) }
 
-  /// Calls back, on the recorder's thread, when all that was asked before is written.
-  func drain(_ completion: @escaping @Sendable () -> Void) {
+  /// Calls back, on the writer's thread, when all that was asked before is written.
+  package func drain(_ completion: @escaping @Sendable () -> Void) {
     thread.submit { _ in completion() }
   }
 }
@@ -91,5 +91,14 @@ extension Logger.Level {
     case .warning: self = .warning
     case .error: self = .error
     }
+  }
+}
+
+extension NIOThreadPool {
+  /// One thread that does one thing after the other.
+  package static func single() -> NIOThreadPool {
+    let thread = NIOThreadPool(numberOfThreads: 1)
+    thread.start()
+    return thread
   }
 }

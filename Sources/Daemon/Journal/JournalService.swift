@@ -8,11 +8,11 @@ import NIOCore
 import Settings
 
 /// Keeps the journal. Any thread may note something; all else is for the control loop.
-final class JournalService: Sendable {
-  typealias Follower = @Sendable (EventRecord) -> Void
+package final class JournalService: Sendable {
+  package typealias Follower = @Sendable (EventRecord) -> Void
 
   private struct State {
-    var journal = Journal()
+    var journal = RecentEvents()
     var tally = Tally()
     var clock = WallClock()
     var hasLeft = false
@@ -25,21 +25,21 @@ final class JournalService: Sendable {
   static let window: TimeAmount = .seconds(10)
 
   /// How often the agent marks on disk that it is alive. With what a disk may take, the mark is never older than 10 s.
-  static let signOfLife: TimeAmount = .seconds(8)
+  package static let signOfLife: TimeAmount = .seconds(8)
 
-  let recorder: DiskWriter
+  package let writer: DiskWriter
   private let archive: Archive
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
 
-  init(_ recorder: DiskWriter, _ archive: Archive, on eventLoop: any EventLoop) {
-    (self.recorder, self.archive) = (recorder, archive)
+  package init(_ writer: DiskWriter, _ archive: Archive, on eventLoop: any EventLoop) {
+    (self.writer, self.archive) = (writer, archive)
     self.eventLoop = eventLoop
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
   }
 
   /// Begins with how the agent before this one ended, and gives signs of life so often from then on.
-  func begin(signOfLife: TimeAmount) {
+  package func begin(signOfLife: TimeAmount) {
     archive.findFormerRun { [self] in note(.started(version: "\(Version.current)", after: $0)) }
     eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: signOfLife) { [self] _ in
       noteClock()
@@ -48,7 +48,7 @@ final class JournalService: Sendable {
   }
 
   /// Has everything on disk, and that the agent left in order.
-  func close(_ completion: @escaping @Sendable () -> Void) {
+  package func close(_ completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
       state.value.hasLeft = true
       archive.markAlive(hasLeft: true)
@@ -57,10 +57,10 @@ final class JournalService: Sendable {
   }
 
   /// Notes an event of the node.
-  func note(_ event: Event) { note([event]) }
+  package func note(_ event: Event) { note([event]) }
 
   /// Notes what happened to the node in one moment.
-  func note(_ events: [Event]) {
+  package func note(_ events: [Event]) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
       for case .probeChanged(let group, let probe, of: nil, _, _) in events {
@@ -73,7 +73,7 @@ final class JournalService: Sendable {
   }
 
   /// Notes an event of the host.
-  func note(_ event: HostEvent) {
+  package func note(_ event: HostEvent) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
       noteClock()
@@ -90,7 +90,7 @@ final class JournalService: Sendable {
 
   private func publish(_ record: EventRecord?) {
     if let record {
-      recorder.log(record)
+      writer.log(record)
       archive.keep(record)
       for follower in state.value.followers { follower(record) }
     }
@@ -108,32 +108,32 @@ final class JournalService: Sendable {
   }
 
   /// Hands every later record to a follower, on the control loop.
-  func follow(_ follower: @escaping Follower) {
+  package func follow(_ follower: @escaping Follower) {
     eventLoop.execute { [self] in state.value.followers.append(follower) }
   }
 
   /// Learns which groups are counted for.
-  func configure(_ settings: ClusterSettings) {
+  package func configure(_ settings: ClusterSettings) {
     let groups = Set(settings.groups.map(\.name))
     eventLoop.execute { [state] in state.value.tally.keep(groups) }
   }
 
   /// Logs a warning that is no event.
-  func warn(_ message: String) { recorder.log(.warning, message) }
+  package func warn(_ message: String) { writer.log(.warning, message) }
 
   /// Logs something worth knowing that is no event.
-  func inform(_ message: String) { recorder.log(.notice, message) }
+  package func inform(_ message: String) { writer.log(.notice, message) }
 
   // MARK: On the control loop
 
   /// The last records of this agent after the one with a given number.
-  func last(_ limit: Int, after sequence: UInt64?) -> [EventRecord] {
+  package func last(_ limit: Int, after sequence: UInt64?) -> [EventRecord] {
     state.value.journal.last(limit, after: sequence)
   }
 
   /// Finds the last records after the one with a given number that a filter admits, and hands them over on the control loop.
   /// Those of earlier agents are looked for where the filter names a time.
-  func find(
+  package func find(
     _ limit: Int,
     after sequence: UInt64? = nil,
     matching filter: EventFilter = EventFilter(),
@@ -153,14 +153,24 @@ final class JournalService: Sendable {
   }
 
   /// How the journal on disk fares.
-  var health: JournalReport { archive.health }
+  package var health: JournalReport { archive.health }
 
   /// What led to a group's present state.
-  func history(of group: String, limit: Int) -> [EventRecord] { state.value.journal.history(of: group, limit: limit) }
+  package func history(of group: String, limit: Int) -> [EventRecord] {
+    state.value.journal.history(of: group, limit: limit)
+  }
 
   /// What has happened how often.
-  var tally: Tally { state.value.tally }
+  package var tally: Tally { state.value.tally }
 
   /// When the verdict of each probe here last changed.
-  var probeChanges: [ProbeName: Timestamp] { state.value.probeChanges }
+  package var probeChanges: [ProbeName: Timestamp] { state.value.probeChanges }
+}
+
+/// A probe, by name.
+package struct ProbeName: Hashable, Sendable {
+  package let group: String
+  package let probe: String
+
+  package init(group: String, probe: String) { (self.group, self.probe) = (group, probe) }
 }

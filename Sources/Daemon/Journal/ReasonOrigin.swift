@@ -5,7 +5,7 @@ import Election
 
 extension Reason {
   /// Where it came from.
-  var origin: OutageCause.Origin {
+  package var origin: OutageCause.Origin {
     switch self {
     case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.origin
     case .ineligible(let ineligibility), .keptThough(let ineligibility), .recovered(let ineligibility):
@@ -21,7 +21,7 @@ extension Reason {
   }
 
   /// Whether somebody wanted it, or had it arranged so.
-  var isPlanned: Bool {
+  package var isPlanned: Bool {
     switch self {
     case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.isPlanned
     case .ineligible(let ineligibility): ineligibility.origin == .people

@@ -5,7 +5,7 @@ import Control
 import Election
 
 /// The records of this incarnation of the agent, the newest thousand of them. Used on the control loop only.
-struct Journal {
+struct RecentEvents {
   /// How many records are kept.
   static let capacity = 1000
 

@@ -4,21 +4,21 @@ import Control
 import Election
 
 /// Counts events. What it counts by is bounded by the configuration, and by the reasons that there are.
-struct Tally {
-  struct Change: Hashable {
-    let group: String
-    let state: GroupState
+package struct Tally {
+  package struct Change: Hashable {
+    package let group: String
+    package let state: GroupState
     /// The kind of reason in short.
-    let reason: String
+    package let reason: String
   }
 
-  struct HookName: Hashable {
-    let group: String
-    let hook: String
+  package struct HookName: Hashable {
+    package let group: String
+    package let hook: String
   }
 
-  private(set) var transitions: [Change: UInt64] = [:]
-  private(set) var hooks: [HookName: (runs: UInt64, failures: UInt64)] = [:]
+  package private(set) var transitions: [Change: UInt64] = [:]
+  package private(set) var hooks: [HookName: (runs: UInt64, failures: UInt64)] = [:]
 
   /// Counts what happened to the node.
   mutating func note(_ events: [Event]) {

@@ -1,10 +1,10 @@
 // The files that Baton writes and reads again. A disk, an editor or another release may have made anything of them.
 
-import Agent
 import Base
 import Control
 import Election
 import FoundationEssentials
+import Journal
 import Recording
 
 enum StoredFiles {

@@ -7,6 +7,7 @@ import Foundation
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 private func record(_ sequence: UInt64, _ kind: String = "peer", at seconds: Int64? = nil) -> EventRecord {
   EventRecord(

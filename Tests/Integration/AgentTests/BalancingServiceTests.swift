@@ -13,6 +13,7 @@ import System
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 /// Keeps what the kernel is told, and has counted what a test says.
 private final class NotedTable: ServiceTable {

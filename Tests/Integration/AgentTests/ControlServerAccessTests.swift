@@ -1,13 +1,13 @@
-import Agent
 import Control
+import ControlServer
 import Glibc
 import NIOCore
 import Testing
 
 @Suite("Control server: the socket")
 struct ControlServerSocketTests {
-  private static func start(_ directory: String, group: String? = nil) throws -> ControlServer {
-    try ControlServer.start(
+  private static func start(_ directory: String, group: String? = nil) throws -> SocketServer {
+    try SocketServer.start(
       runtimeDirectory: directory,
       group: group,
       handler: ScriptedHandler(),

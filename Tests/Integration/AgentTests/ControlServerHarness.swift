@@ -1,8 +1,8 @@
 // What the tests of the control server share: a directory of its own, a handler that does as it is told, a client that
 // speaks raw bytes, and the CLI run as another user.
 
-import Agent
 import Control
+import ControlServer
 import Glibc
 import NIOCore
 import NIOPosix
@@ -13,11 +13,11 @@ import Testing
 final class ControlServerHarness: Sendable {
   let directory: String
   let handler = ScriptedHandler()
-  let server: ControlServer
+  let server: SocketServer
 
   init(group: String? = nil, limits: ControlLimits = ControlLimits()) throws {
     directory = try Self.makeDirectory()
-    server = try ControlServer.start(
+    server = try SocketServer.start(
       runtimeDirectory: directory,
       group: group,
       handler: handler,

@@ -1,5 +1,5 @@
-import Agent
 import Control
+import ControlServer
 import Dispatch
 import Glibc
 import NIOCore
@@ -227,7 +227,7 @@ struct ControlServerStreamTests {
     #expect(harness.handler.cancellations == 1)
     #expect(throws: ControlError.notRunning(path: harness.socketPath)) { try harness.client.status() }
     #expect(access(harness.socketPath, F_OK) != 0)
-    let next = try ControlServer.start(
+    let next = try SocketServer.start(
       runtimeDirectory: harness.directory,
       group: nil,
       handler: harness.handler,

@@ -5,6 +5,7 @@ import Dispatch
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Recorder")
 struct RecorderTests {

@@ -9,6 +9,7 @@ import Synchronization
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Flight recorder")
 struct FlightRecorderTests {

@@ -15,6 +15,7 @@ import Wire
 import enum Drill.Tool
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Heartbeat sockets")
 struct HeartbeatSocketTests {

@@ -11,6 +11,7 @@ import Settings
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Hooks")
 struct HookServiceTests {

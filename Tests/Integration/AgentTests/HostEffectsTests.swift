@@ -11,6 +11,7 @@ import Testing
 import Wire
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Effects on this host")
 struct HostEffectsTests {

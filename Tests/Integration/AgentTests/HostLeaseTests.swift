@@ -10,6 +10,7 @@ import System
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Host lease")
 struct HostLeaseTests {

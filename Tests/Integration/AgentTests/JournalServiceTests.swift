@@ -5,6 +5,7 @@ import Election
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Journal service")
 struct JournalServiceTests {
@@ -20,14 +21,14 @@ struct JournalServiceTests {
     let found = Collector<[EventRecord]>()
     stage.journal.find(10, found.take)
     #expect(found.all == [heard.all])
-    stage.journal.recorder.finish()
+    stage.journal.writer.finish()
     #expect(stage.lines.all.map { $0.prefix { $0 != " " } } == ["info", "warning"])
   }
 
   @Test func `a defect is an error that asks to be reported`() {
     stage.journal.note(.defect("web does not settle"))
     stage.loop.run()
-    stage.journal.recorder.finish()
+    stage.journal.writer.finish()
     let line = "error a defect of Baton, please report it: web does not settle cause=web does not settle kind=defect"
     #expect(stage.lines.all == [line])
   }

@@ -6,21 +6,22 @@ import Election
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Journal")
 struct JournalTests {
   private let time = Timestamp(milliseconds: 1_800_000_000_000)
 
   @Test func `records are numbered, and only the newest thousand are kept`() {
-    var journal = Journal()
-    for number in 0..<(Journal.capacity + 5) { _ = journal.note([.peerAlive(node: "node\(number)")], at: time) }
-    #expect(journal.records.count == Journal.capacity)
+    var journal = RecentEvents()
+    for number in 0..<(RecentEvents.capacity + 5) { _ = journal.note([.peerAlive(node: "node\(number)")], at: time) }
+    #expect(journal.records.count == RecentEvents.capacity)
     #expect(journal.records.first?.sequence == 6)
-    #expect(journal.records.last?.sequence == UInt64(Journal.capacity + 5))
+    #expect(journal.records.last?.sequence == UInt64(RecentEvents.capacity + 5))
   }
 
   @Test func `events are asked for by number and count`() {
-    var journal = Journal()
+    var journal = RecentEvents()
     for number in 1...5 { _ = journal.note([.peerAlive(node: "\(number)")], at: time) }
     #expect(journal.last(2, after: nil).map(\.sequence) == [4, 5])
     #expect(journal.last(10, after: 3).map(\.sequence) == [4, 5])
@@ -29,7 +30,7 @@ struct JournalTests {
   }
 
   @Test func `a group's history has its own events and what explains them, and nothing of other groups`() {
-    var journal = Journal()
+    var journal = RecentEvents()
     let reason = Reason.masterDead(node: "alpha", silence: .milliseconds(186), challenges: 28)
     _ = journal.note([.peerDead(node: "alpha", silence: .milliseconds(186), challenges: 28)], at: time)
     _ = journal.note([.transition(group: "web", from: .backup, to: .master, term: 2, reason: reason)], at: time)
@@ -43,7 +44,7 @@ struct JournalTests {
   }
 
   @Test func `what many groups go through for one cause is one record, which explains each of them`() {
-    var journal = Journal()
+    var journal = RecentEvents()
     let reason = Reason.masterDead(node: "alpha", silence: .milliseconds(186), challenges: 28)
     let changes: [Event] = (1...20).map { number in
       .transition(group: "web\(number)", from: .backup, to: .master, term: UInt64(number), reason: reason)
@@ -58,7 +59,7 @@ struct JournalTests {
   }
 
   @Test func `many addresses that are put back are one record, of one group or of many`() {
-    var journal = Journal()
+    var journal = RecentEvents()
     let lost = (1...20).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
     let one = journal.note(lost.map { .addressRepaired(group: "web", $0) }, at: time)
     #expect(one.map(\.message) == ["web: somebody removed 20 addresses; they are put back"])
@@ -69,7 +70,7 @@ struct JournalTests {
   }
 
   @Test func `a few groups are named one by one`() {
-    var journal = Journal()
+    var journal = RecentEvents()
     let changes: [Event] = (1...3).map { .rivalSeen(group: "web\($0)", node: "beta") }
     #expect(journal.note(changes, at: time).map(\.group) == ["web1", "web2", "web3"])
   }

@@ -8,6 +8,7 @@ import System
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Lease renewer", .enabled(if: geteuid() == 0, "needs root"))
 struct LeaseRenewerTests {

@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 /// Remembers what is logged.
 final class LogLines: Sendable {

@@ -5,6 +5,7 @@ import Probes
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite struct ProbeWarningsTests {
   @Test func `a warning is logged when it appears, changes or returns`() {

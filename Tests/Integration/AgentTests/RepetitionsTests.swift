@@ -6,6 +6,7 @@ import Election
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Repetitions")
 struct RepetitionsTests {

@@ -5,6 +5,8 @@ import Election
 import Testing
 
 @testable import Agent
+@testable import ControlServer
+@testable import Journal
 
 @Suite("Requests")
 struct RequestRouterTests {

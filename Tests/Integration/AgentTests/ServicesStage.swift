@@ -9,6 +9,8 @@ import Recording
 import Synchronization
 
 @testable import Agent
+@testable import ControlServer
+@testable import Journal
 
 /// A node that answers at once.
 final class CountingNode: NodeAccess {
@@ -18,19 +20,7 @@ final class CountingNode: NodeAccess {
 
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) {
     looks.add(1, ordering: .relaxed)
-    completion(
-      Snapshot(
-        node: node.status(at: Instant(nanoseconds: 1_000_000)),
-        time: .now,
-        present: [],
-        refusals: [:],
-        ownAddresses: [:],
-        sending: [:],
-        isRealtime: false,
-        gate: .off,
-        guardian: nil
-      )
-    )
+    completion(Snapshot(node: node.status(at: Instant(nanoseconds: 1_000_000))))
   }
 
   func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
@@ -62,7 +52,12 @@ struct ServicesStage {
     let recorder = DiskWriter(logger: lines.logger(), stateDirectory: stateDirectory)
     journal = JournalService(recorder, Archive(stateDirectory: stateDirectory) { _ in }, on: loop)
     let arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
-    status = StatusService(journal, HookService(on: loop, note: journal.note), arbiter, on: loop)
+    status = StatusService(
+      journal,
+      hooks: HookService(on: loop, note: journal.note).reports,
+      arbiter: { arbiter.current },
+      on: loop
+    )
     watchers = Watchers(status, journal, on: loop) { [encoded] response in
       encoded.take(response)
       return EncodedResponse(response)

@@ -7,6 +7,7 @@ import NIOEmbedded
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("State store")
 struct StateStoreTests {

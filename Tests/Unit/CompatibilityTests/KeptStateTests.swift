@@ -5,6 +5,7 @@ import Control
 import Testing
 
 @testable import Agent
+@testable import Journal
 
 @Suite("Compatibility: state")
 struct KeptStateTests {

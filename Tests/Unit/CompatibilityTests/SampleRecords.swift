@@ -9,6 +9,7 @@ import System
 
 @testable import Agent
 @testable import Election
+@testable import Journal
 
 let sampleRecords: [EventRecord] =
   events.map { $0.record(sequence: 1, at: time) } + hostEvents.map { $0.record(sequence: 1, at: time) }

@@ -10,6 +10,7 @@ import Testing
 
 @testable import Agent
 @testable import Election
+@testable import Journal
 
 @Suite("Documents: events")
 struct EventTableTests {

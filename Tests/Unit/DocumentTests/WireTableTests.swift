@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Agent
+@testable import ControlServer
 @testable import Election
 
 @Suite("Documents: wire format")

@@ -5,24 +5,10 @@ import Balancing
 import Base
 import Election
 import Health
+import Journal
 import LinuxNetwork
 import Probes
 import Settings
-
-/// What tells a service from all others.
-struct ServiceName: Hashable, Sendable, CustomStringConvertible {
-  let group: String
-  let service: String
-
-  /// `web/http`
-  var description: String { "\(group)/\(service)" }
-}
-
-/// Something that happened to a service.
-struct ServiceEvent: Hashable, Sendable {
-  let name: ServiceName
-  let change: BalanceEvent
-}
 
 /// The services of the groups that this host may hold.
 struct BalancedGroups: Sendable {

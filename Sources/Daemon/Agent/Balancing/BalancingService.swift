@@ -4,7 +4,9 @@
 import Balancing
 import Base
 import Control
+import ControlServer
 import Election
+import Journal
 import LinuxNetwork
 import NIOCore
 import Probes
@@ -24,7 +26,7 @@ protocol ServiceTable: Sendable {
 extension Kernel: ServiceTable {}
 
 /// The virtual services of this host. Any thread may call it; the work is done on the control loop.
-final class BalancingService: Sendable {
+final class BalancingService: BalancerAccess {
   private struct State {
     var services = BalancedGroups()
     var kernel: (any ServiceTable)?

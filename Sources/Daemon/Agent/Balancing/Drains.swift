@@ -3,16 +3,9 @@
 import Balancing
 import Base
 import Control
+import Journal
 
-/// A drain as the state file has it.
-struct DrainMemory: Codable, Hashable, Sendable {
-  var group: String
-  var service: String
-  /// Its address and port.
-  var server: String
-  /// When it ends by itself, by the wall clock; nil for never.
-  var until: Timestamp?
-
+extension DrainMemory {
   var name: ServiceName { ServiceName(group: group, service: service) }
 
   /// Begins the drain again, if it is not over.

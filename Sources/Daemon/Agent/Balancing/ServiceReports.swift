@@ -3,6 +3,7 @@
 import Balancing
 import Base
 import Control
+import Journal
 import System
 
 extension BalancedGroups {

@@ -9,22 +9,6 @@ import Supervision
 import Synchronization
 import System
 
-/// What became of a guardian.
-package enum GuardianNews: Sendable, CustomStringConvertible {
-  /// It died, and another one took its place.
-  case replaced(old: pid_t, end: End, new: pid_t, took: Duration)
-  /// It died, and no other could be started; that is tried again.
-  case missing(old: pid_t, end: End, cause: String)
-
-  package var description: String {
-    switch self {
-    case .replaced(let old, let end, let new, let took):
-      "the guardian (pid \(old)) \(end); replaced by pid \(new) in \(took.readable)"
-    case .missing(let old, let end, let cause): "the guardian (pid \(old)) \(end), and there is none now: \(cause)"
-    }
-  }
-}
-
 /// The connection to the guardian, whoever that is at the time. Any thread may use it.
 package final class GuardianLink: Sendable {
   private struct State {

@@ -1,6 +1,7 @@
 // News of the host's network, on a thread of their own.
 
 import Glibc
+import Journal
 import LinuxNetwork
 import Synchronization
 import System

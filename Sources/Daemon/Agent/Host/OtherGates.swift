@@ -4,6 +4,7 @@
 import Base
 import Election
 import Glibc
+import Journal
 import LinuxNetwork
 import Settings
 import System

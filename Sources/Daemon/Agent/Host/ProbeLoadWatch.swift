@@ -1,5 +1,6 @@
 // Probes wait for their turn when too many are under way at once. Verdicts come later then than they could.
 
+import Journal
 import NIOCore
 import Probes
 

@@ -1,5 +1,6 @@
 // How the agent comes by a process that speaks with the services that it probes.
 
+import CLinux
 import Glibc
 import Probes
 import System

@@ -1,6 +1,8 @@
 // How the groups stand in one line, as `systemctl status` shows it.
 
 import Control
+import ControlServer
+import Journal
 import NIOCore
 
 /// Shows a service manager how the groups stand, soon after one has changed. Used on the control loop only.

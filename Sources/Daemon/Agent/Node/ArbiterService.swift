@@ -6,6 +6,7 @@ import Configuration
 import Control
 import Election
 import Etcd
+import Journal
 import Probes
 import Settings
 import Synchronization

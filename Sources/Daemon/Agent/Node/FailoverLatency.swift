@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Journal
 
 /// Measures from the last sign of a group's former master to the first announcement by this node.
 struct FailoverLatency: Sendable {

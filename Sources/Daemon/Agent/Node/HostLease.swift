@@ -6,30 +6,16 @@
 // twice (Election, `Timing.gateTime`).
 
 import Base
+import ControlServer
 import Election
+import Journal
 import LinuxNetwork
 import Settings
 import System
 
 /// Keeps the gate. Used on the heartbeat loop only.
 final class HostLease {
-  /// Whether the gate is in force.
-  enum Gate: Hashable, Sendable {
-    case on
-    /// The configuration wants none.
-    case off
-    /// The kernel has none to offer, for this cause.
-    case unavailable(String)
-
-    var isOn: Bool { self == .on }
-
-    /// Why there is none that was wanted.
-    var problem: String? {
-      if case .unavailable(let cause) = self { cause } else { nil }
-    }
-  }
-
-  let state: Gate
+  let state: GateState
   let renewer: LeaseRenewer
   private let gate: LeaseGate?
   private var others: OtherGates?

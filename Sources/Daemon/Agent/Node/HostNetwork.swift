@@ -5,6 +5,7 @@ import Base
 import Control
 import Election
 import Glibc
+import Journal
 import LinuxNetwork
 import NIOCore
 import Settings

@@ -2,6 +2,7 @@
 // safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads its rules.
 
 import Base
+import Journal
 import LinuxNetwork
 import System
 

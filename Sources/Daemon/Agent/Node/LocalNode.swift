@@ -2,8 +2,10 @@
 
 import Base
 import Control
+import ControlServer
 import Election
 import Guardian
+import Journal
 import LinuxNetwork
 import NIOCore
 import Probes
@@ -88,27 +90,24 @@ final class LocalNode: DrivenNode {
 
   /// How things stand at this moment.
   var snapshot: Snapshot {
-    Snapshot(
-      node: driver.status,
-      time: .now,
-      present: host.network.present,
-      refusals: host.transport.refusals,
-      ownAddresses: host.network.own.faults,
-      sending: host.sending.faults,
-      missingRouting: host.network.missingRouting,
-      routerWarnings: host.routers.warnings,
-      isRealtime: isRealtime,
-      gate: host.lease.state,
-      renewalProblem: host.lease.renewer.problem,
-      guardian: host.guardian.isAlive ? host.guardian.pid : nil,
-      measurements: Measurements(
-        lateness: driver.lateness,
-        arrivals: host.arrivals,
-        additions: host.network.additions,
-        removals: host.network.removals,
-        refusedChanges: host.network.refusedChanges
-      )
-    )
+    var snapshot: Snapshot = Snapshot(node: driver.status)
+    snapshot.present = host.network.present
+    snapshot.refusals = host.transport.refusals
+    snapshot.ownAddresses = host.network.own.faults
+    snapshot.sending = host.sending.faults
+    snapshot.missingRouting = host.network.missingRouting
+    snapshot.routerWarnings = host.routers.warnings
+    snapshot.isRealtime = isRealtime
+    snapshot.gate = host.lease.state
+    snapshot.renewalProblem = host.lease.renewer.problem
+    snapshot.guardian = host.guardian.isAlive ? host.guardian.pid : nil
+    snapshot.measurements.lateness = driver.lateness
+    snapshot.measurements.failovers = host.arrivals.failovers
+    snapshot.measurements.handovers = host.arrivals.handovers
+    snapshot.measurements.additions = host.network.additions
+    snapshot.measurements.removals = host.network.removals
+    snapshot.measurements.refusedChanges = host.network.refusedChanges
+    return snapshot
   }
 }
 
@@ -139,18 +138,6 @@ extension NIOLoopBound<LocalNode> {
     // A loop that refuses is ending.
     try? applied.wait()
   }
-}
-
-/// A node that can be asked from any thread. Answers come on some thread.
-protocol NodeAccess: Sendable {
-  /// How things stand.
-  func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
-  /// Hands a group over; answers when that is done, or refused.
-  func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void)
-  /// Switches maintenance; answers when every group has settled.
-  func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void)
-  /// Hands over what was recorded of the last minutes; nil when nothing was.
-  func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void)
 }
 
 /// A node with its driver. Used on the heartbeat loop only.
@@ -184,18 +171,21 @@ extension NIOLoopBound where Value: DrivenNode {
   func heardNodes() -> [String: HeardNode] { (try? eventLoop.submit { value.heardNodes }.wait()) ?? [:] }
 }
 
-extension NIOLoopBound: NodeAccess where Value: DrivenNode {
-  func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) { execute { completion($0.snapshot) } }
+/// The node as the control server asks it.
+struct NodeHandle<Value: DrivenNode>: NodeAccess {
+  let node: NIOLoopBound<Value>
+
+  func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) { node.execute { completion($0.snapshot) } }
 
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) {
-    execute { $0.driver.capture(completion) }
+    node.execute { $0.driver.capture(completion) }
   }
 
   func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
-    execute { $0.driver.handover(of: group, to: target, answer: answer) }
+    node.execute { $0.driver.handover(of: group, to: target, answer: answer) }
   }
 
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void) {
-    execute { $0.driver.maintenance(on, for: span, answer: answer) }
+    node.execute { $0.driver.maintenance(on, for: span, answer: answer) }
   }
 }

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Journal
 import LinuxNetwork
 import NIOCore
 import Settings

@@ -8,6 +8,7 @@
 import Base
 import Control
 import Election
+import Journal
 import NIOCore
 import Recording
 import Settings

@@ -90,8 +90,3 @@ struct OperatorRequests {
     for settling in done { settling.answer(.maintenance(report)) }
   }
 }
-
-extension NodeStatus {
-  /// The group with this name; nil when there is none.
-  func group(_ name: String) -> GroupStatus? { groups.first { $0.settings.name == name } }
-}

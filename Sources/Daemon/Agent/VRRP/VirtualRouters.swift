@@ -5,6 +5,7 @@ import Base
 import Election
 import Glibc
 import Guardian
+import Journal
 import LinuxNetwork
 import NIOCore
 import Settings

@@ -2,7 +2,9 @@
 
 import Base
 import Control
+import ControlServer
 import Election
+import Journal
 import Logging
 import NIOCore
 import System
@@ -21,7 +23,7 @@ final class WitnessCluster {
   private(set) var loaded: LoadedConfiguration
   private let services: Services
   private let claim: InstanceLock
-  private let server: ControlServer
+  private let server: SocketServer
   private let node: NIOLoopBound<WitnessNode>
 
   /// Begins to vote.
@@ -47,7 +49,7 @@ final class WitnessCluster {
     )
     services.configure(settings)
     self.services = services
-    server = try ControlServer.start(
+    server = try SocketServer.start(
       runtimeDirectory: runtime,
       group: loaded.configuration.controlGroup,
       handler: services.router,
@@ -73,7 +75,7 @@ final class WitnessCluster {
       node.start()
       return NIOLoopBound(node, eventLoop: loop)
     }.wait()
-    services.connect(node)
+    services.connect(NodeHandle(node: node))
     services.journal.inform("\(settings.node.name) votes in cluster \(settings.cluster)")
   }
 

@@ -2,7 +2,9 @@
 
 import Base
 import Control
+import ControlServer
 import Election
+import Journal
 import NIOCore
 import Settings
 import System
@@ -31,18 +33,7 @@ final class WitnessNode: DrivenNode {
   }
 
   var snapshot: Snapshot {
-    Snapshot(
-      node: driver.status,
-      time: .now,
-      present: [],
-      refusals: host.transport.refusals,
-      ownAddresses: [:],
-      sending: host.sending.faults,
-      isRealtime: false,
-      gate: .off,
-      guardian: nil,
-      measurements: Measurements(lateness: driver.lateness)
-    )
+    Snapshot(node: driver.status)
   }
 }
 

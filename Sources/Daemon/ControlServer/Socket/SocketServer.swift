@@ -68,7 +68,7 @@ package struct ControlLimits: Hashable, Sendable {
 }
 
 /// A control socket that is being served.
-package final class ControlServer: Sendable {
+package final class SocketServer: Sendable {
   private let listener: ControlListener
   private let channel: any Channel
   private let connections: ControlConnections
@@ -91,7 +91,7 @@ package final class ControlServer: Sendable {
     handler: any ControlHandler,
     on eventLoop: any EventLoop,
     limits: ControlLimits = ControlLimits()
-  ) throws -> EventLoopFuture<ControlServer> {
+  ) throws -> EventLoopFuture<SocketServer> {
     let listener = try ControlListener(runtimeDirectory: runtimeDirectory, group: group)
     guard let socket = listener.takeSocket() else { return eventLoop.makeFailedFuture(ChannelError.alreadyClosed) }
     let connections = ControlConnections(limits: limits, eventLoop: eventLoop)
@@ -114,7 +114,7 @@ package final class ControlServer: Sendable {
         }
       }
       .withBoundSocket(socket)
-      .map { ControlServer(listener: listener, channel: $0, connections: connections) }
+      .map { SocketServer(listener: listener, channel: $0, connections: connections) }
   }
 
   /// Removes the socket and closes every connection.

@@ -5,6 +5,7 @@ import Configuration
 import Control
 import Election
 import Health
+import Journal
 import Settings
 
 extension Snapshot {
@@ -249,7 +250,7 @@ extension GroupReport.State {
 }
 
 extension ProbeReport.Verdict {
-  init(_ state: RiseFall.State) {
+  package init(_ state: RiseFall.State) {
     switch state {
     case .unknown: self = .unknown
     case .passing: self = .passing

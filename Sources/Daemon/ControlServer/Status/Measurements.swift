@@ -3,16 +3,18 @@
 import Control
 import Election
 import Health
+import Journal
 import Probes
 import System
 
 /// What the parts on the heartbeat loop have measured.
-struct Measurements: Sendable {
-  var lateness = Histogram()
-  var arrivals = FailoverLatency()
-  var additions = Histogram()
-  var removals = Histogram()
-  var refusedChanges: UInt64 = 0
+package struct Measurements: Sendable {
+  package var lateness = Histogram()
+  package var failovers: Histogram = Histogram()
+  package var handovers: Histogram = Histogram()
+  package var additions = Histogram()
+  package var removals = Histogram()
+  package var refusedChanges: UInt64 = 0
 }
 
 extension StatsReport {
@@ -30,8 +32,8 @@ extension StatsReport {
       residentBytes: usage.residentBytes,
       processorSeconds: usage.processorSeconds,
       lateness: SpansReport(measured.lateness),
-      failovers: SpansReport(measured.arrivals.failovers),
-      handovers: SpansReport(measured.arrivals.handovers),
+      failovers: SpansReport(measured.failovers),
+      handovers: SpansReport(measured.handovers),
       additions: SpansReport(measured.additions),
       removals: SpansReport(measured.removals),
       refusedChanges: measured.refusedChanges,

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Journal
 
 extension Snapshot {
   /// Reports on a node, by its position.

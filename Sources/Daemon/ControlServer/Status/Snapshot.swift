@@ -4,42 +4,45 @@ import Base
 import Control
 import Election
 import Glibc
+import Journal
 import Probes
 import Settings
 import System
 
 /// Everything that reports are made of.
-struct Snapshot: Sendable {
-  let node: NodeStatus
+package struct Snapshot: Sendable {
+  package let node: NodeStatus
   /// The wall clock at `node.time`.
-  let time: Timestamp
+  package let time: Timestamp = .now
   /// The configured addresses that the kernel has.
-  let present: Set<VirtualAddress>
+  package var present: Set<VirtualAddress> = []
   /// How many datagrams were refused before the node looked at them, by cause.
-  let refusals: [String: UInt64]
+  package var refusals: [String: UInt64] = [:]
   /// The node's own addresses that do not work.
-  let ownAddresses: [IPAddress: OwnAddresses.Fault]
+  package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
   /// The ways to peers on which this host does not let heartbeats go.
-  let sending: [SendingFaults.Route: SendingFaults.Fault]
+  package var sending: [SendingFaults.Route: SendingFaults.Fault] = [:]
   /// The routes and rules that should be here and are not.
-  var missingRouting: [RoutingEntry: Errno] = [:]
+  package var missingRouting: [RoutingEntry: Errno] = [:]
   /// What is wrong with the advertisements that groups have heard of late.
-  var routerWarnings: [WireID: [String]] = [:]
-  let isRealtime: Bool
-  let gate: HostLease.Gate
+  package var routerWarnings: [WireID: [String]] = [:]
+  package var isRealtime: Bool = false
+  package var gate: GateState = .off
   /// Why the lease is renewed by transactions.
-  var renewalProblem: String?
+  package var renewalProblem: String?
   /// The process that watches this one; nil while there is none.
-  let guardian: pid_t?
-  var measurements = Measurements()
+  package var guardian: pid_t?
+  package var measurements: Measurements = Measurements()
   /// How the hooks of each group stand, by its name.
-  var hooks: [String: [HookReport]] = [:]
+  package var hooks: [String: [HookReport]] = [:]
   /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.
-  var arbiter: ArbiterState?
+  package var arbiter: ArbiterState?
   /// The addresses of this host on interfaces without neighbours, and those interfaces.
   var quietAddresses: [IPAddress: String] = [:]
 
-  var settings: ClusterSettings { node.settings }
+  package init(node: NodeStatus) { self.node = node }
+
+  package var settings: ClusterSettings { node.settings }
 
   func wallClock(_ instant: Instant) -> Timestamp { time + (instant - node.time) }
   func milliseconds(since instant: Instant) -> Int64 { (node.time - instant).nanoseconds / 1_000_000 }
@@ -71,7 +74,7 @@ struct Snapshot: Sendable {
   private var lease: LeaseReport {
     LeaseReport(
       remainingMilliseconds: node.leaseEnds.map(milliseconds),
-      gate: LeaseReport.Gate(gate),
+      gate: gate.report,
       gateProblem: gate.problem,
       renewalProblem: renewalProblem,
       addressLifetimeSeconds: Int(settings.addressLifetime.valid.components.seconds),
@@ -87,12 +90,6 @@ struct Snapshot: Sendable {
   private var rejections: [String: UInt64] { node.rejected.counts.merging(refusals) { $0 + $1 } }
 }
 
-/// A probe, by name.
-struct ProbeName: Hashable, Sendable {
-  let group: String
-  let probe: String
-}
-
 extension Node.Rejections {
   /// The counts by the names that reports have for them.
   var counts: [String: UInt64] {
@@ -100,12 +97,31 @@ extension Node.Rejections {
   }
 }
 
-extension LeaseReport.Gate {
-  fileprivate init(_ state: HostLease.Gate) {
-    switch state {
-    case .on: self = .on
-    case .off: self = .off
-    case .unavailable: self = .unavailable
+/// Whether the gate is in force.
+package enum GateState: Hashable, Sendable {
+  case on
+  /// The configuration wants none.
+  case off
+  /// The kernel has none to offer, for this cause.
+  case unavailable(String)
+
+  package var isOn: Bool { self == .on }
+
+  /// Why there is none that was wanted.
+  package var problem: String? {
+    if case .unavailable(let cause) = self { cause } else { nil }
+  }
+
+  fileprivate var report: LeaseReport.Gate {
+    switch self {
+    case .on: .on
+    case .off: .off
+    case .unavailable: .unavailable
     }
   }
+}
+
+extension NodeStatus {
+  /// The group with this name; nil when there is none.
+  package func group(_ name: String) -> GroupStatus? { groups.first { $0.settings.name == name } }
 }

@@ -2,19 +2,29 @@
 // control loop, so that its cost never falls on the heartbeat loop.
 
 import Control
+import Journal
 import NIOCore
+import Probes
 import System
 
 /// Reports on the cluster as seen from here. Used on the control loop only.
-final class StatusService: Sendable {
+package final class StatusService: Sendable {
+  /// Asks for the state of each group's hooks, which comes on some thread.
+  package typealias HookReports = @Sendable (@escaping @Sendable ([String: [HookReport]]) -> Void) -> Void
+
   private let journal: JournalService
-  private let hooks: HookService
-  private let arbiter: ArbiterService
+  private let hooks: HookReports
+  private let arbiter: @Sendable () -> ArbiterState?
   private let eventLoop: any EventLoop
   private let started = Timestamp.now
   private let connected: NIOLoopBoundBox<(any NodeAccess)?>
 
-  init(_ journal: JournalService, _ hooks: HookService, _ arbiter: ArbiterService, on eventLoop: any EventLoop) {
+  package init(
+    _ journal: JournalService,
+    hooks: @escaping HookReports,
+    arbiter: @escaping @Sendable () -> ArbiterState?,
+    on eventLoop: any EventLoop
+  ) {
     self.journal = journal
     self.hooks = hooks
     self.arbiter = arbiter
@@ -23,12 +33,12 @@ final class StatusService: Sendable {
   }
 
   /// Gets to know the node. Any thread may call this.
-  func connect(_ node: any NodeAccess) {
+  package func connect(_ node: any NodeAccess) {
     eventLoop.execute { [connected] in connected.value = node }
   }
 
   /// The node; throws while there is none.
-  func node() throws(Failure) -> any NodeAccess {
+  package func node() throws(Failure) -> any NodeAccess {
     guard let node = connected.value else {
       throw Failure(.busy, "the agent is starting", hint: "ask again in a moment")
     }
@@ -36,7 +46,7 @@ final class StatusService: Sendable {
   }
 
   /// Takes a look at how things stand now; hands it over on the control loop.
-  func look(_ completion: @escaping @Sendable (Result<Snapshot, Failure>) -> Void) {
+  package func look(_ completion: @escaping @Sendable (Result<Snapshot, Failure>) -> Void) {
     let node: any NodeAccess
     do throws(Failure) {
       node = try self.node()
@@ -44,11 +54,11 @@ final class StatusService: Sendable {
       return completion(.failure(error))
     }
     node.snapshot { [hooks, arbiter, eventLoop] snapshot in
-      hooks.reports { reports in
+      hooks { reports in
         eventLoop.execute {
           var snapshot = snapshot
           snapshot.hooks = reports
-          snapshot.arbiter = arbiter.current
+          snapshot.arbiter = arbiter()
           snapshot.quietAddresses = InterfaceAddress.quiet()
           completion(.success(snapshot))
         }
@@ -60,13 +70,13 @@ final class StatusService: Sendable {
   ///
   /// - Parameter group: The one group to report on; all when nil.
   /// - Throws: When there is no such group.
-  func report(_ snapshot: Snapshot, only group: String? = nil) throws(Failure) -> StatusReport {
+  package func report(_ snapshot: Snapshot, only group: String? = nil) throws(Failure) -> StatusReport {
     if let group, snapshot.node.group(group) == nil {
       throw .unknownGroup(group, known: snapshot.node.groups.map(\.settings.name))
     }
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
     report.journal = journal.health
-    report.stateProblem = journal.recorder.stateProblem
+    report.stateProblem = journal.writer.stateProblem
     return report
   }
 }

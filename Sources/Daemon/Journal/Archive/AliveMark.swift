@@ -48,7 +48,7 @@ package struct AliveMark: Codable {
 }
 
 /// How the agent before this one ended.
-struct FormerRun: Hashable, Sendable, CustomStringConvertible {
+package struct FormerRun: Hashable, Sendable, CustomStringConvertible {
   enum End: String {
     case inOrder = "in order"
     /// The agent died, and the host went on.
@@ -67,7 +67,7 @@ struct FormerRun: Hashable, Sendable, CustomStringConvertible {
     self.init(aliveUntil: mark.time, end: mark.hasLeft ? .inOrder : mark.boot == boot ? .alone : .withHost)
   }
 
-  var description: String {
+  package var description: String {
     switch end {
     case .inOrder: "the one before had left at \(aliveUntil)"
     case .alone: "the one before died; its last sign of life is of \(aliveUntil)"

@@ -8,7 +8,7 @@ import Synchronization
 import System
 
 /// Keeps records, and finds them again. Any thread may use it; the disk is used by a thread of its own.
-final class Archive: Sendable {
+package final class Archive: Sendable {
   private let directory: String
   private let thread: NIOThreadPool
   private let files: Mutex<JournalFiles>
@@ -35,7 +35,7 @@ final class Archive: Sendable {
   ///   - stateDirectory: Where the journal has a directory of its own.
   ///   - thread: Runs, and does one thing after the other.
   ///   - report: Takes why records cannot be kept, once; and nil when they can again.
-  init(
+  package init(
     stateDirectory: String,
     on thread: NIOThreadPool = .single(),
     report: @escaping @Sendable (String?) -> Void

@@ -9,7 +9,7 @@ import LinuxNetwork
 import Probes
 
 /// Something that the node itself did not see.
-enum HostEvent: Sendable {
+package enum HostEvent: Sendable {
   /// The agent before this one died, and its guardian released what it held.
   case agentDied(CrashReport)
   /// Something became of the guardian.
@@ -43,7 +43,7 @@ enum HostEvent: Sendable {
   case recorded(String, because: String)
 
   /// The event as a journal record.
-  func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
+  package func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     EventRecord(
       sequence: sequence,
       time: self.time ?? time,

@@ -5,9 +5,9 @@ import Base
 import LinuxNetwork
 
 /// Watches whether the host has the node's own addresses.
-struct OwnAddresses {
+package struct OwnAddresses {
   /// Why heartbeats cannot pass through an address.
-  enum Fault: Hashable, Sendable {
+  package enum Fault: Hashable, Sendable {
     /// No interface has it.
     case missing
     /// Another host has it, too (RFC 4862, section 5.4.5).
@@ -15,12 +15,14 @@ struct OwnAddresses {
   }
 
   /// The addresses that do not work.
-  private(set) var faults: [IPAddress: Fault] = [:]
+  package private(set) var faults: [IPAddress: Fault] = [:]
+
+  package init() {}
 
   /// Takes all that the host has.
   ///
   /// - Returns: The addresses of which something else holds now than before.
-  mutating func take(_ installed: [InstalledAddress], for node: [IPAddress]) -> [IPAddress] {
+  package mutating func take(_ installed: [InstalledAddress], for node: [IPAddress]) -> [IPAddress] {
     let (former, installed) = (faults, installed.filter { node.contains($0.address) })
     let sound = Set(installed.filter { !$0.flags.contains(.duplicateDetected) }.map(\.address))
     let known = Set(installed.map(\.address))
@@ -34,7 +36,7 @@ struct OwnAddresses {
 
 extension OwnAddresses.Fault {
   /// What is wrong with an address, as a sentence.
-  func description(of address: IPAddress) -> String {
+  package func description(of address: IPAddress) -> String {
     switch self {
     case .missing: "\(address), an address of this node, is on no interface of this host"
     case .duplicate: "\(address), an address of this node, belongs to another host as well"

@@ -5,11 +5,13 @@ import Probes
 import Synchronization
 
 /// Remembers what each probe has warned of. Any thread may use it.
-final class ProbeWarnings: Sendable {
+package final class ProbeWarnings: Sendable {
   private let logged: Mutex<[ProbeKey: String]> = Mutex([:])
 
+  package init() {}
+
   /// The log lines for the warnings that are new or have changed.
-  func news(in results: [ProbeRunner.Finished]) -> [String] {
+  package func news(in results: [ProbeRunner.Finished]) -> [String] {
     logged.withLock { logged in
       var lines: [String] = []
       // A failed attempt has seen no certificate, so it ends no warning.

@@ -7,41 +7,45 @@ import Settings
 import System
 
 /// The ways to peers on which heartbeats are refused.
-struct SendingFaults: Sendable {
+package struct SendingFaults: Sendable {
   /// The way to a peer over a path, by their positions.
-  struct Route: Hashable {
-    let path: Int
+  package struct Route: Hashable {
+    package let path: Int
     let peer: Int
 
+    package init(path: Int, peer: Int) { (self.path, self.peer) = (path, peer) }
+
     /// What happened to it, for the journal.
-    func event(_ news: News, _ settings: ClusterSettings) -> HostEvent {
+    package func event(_ news: News, _ settings: ClusterSettings) -> HostEvent {
       .heartbeats(from: settings.node.boundAddresses[path], to: settings.nodes[peer].addresses[path], news)
     }
   }
 
-  struct Fault: Hashable {
+  package struct Fault: Hashable {
     /// What the kernel said last.
-    let cause: Errno
+    package let cause: Errno
     /// How many heartbeats it has refused.
-    let count: UInt64
-    let last: Instant
+    package let count: UInt64
+    package let last: Instant
   }
 
   /// What is worth an event.
-  enum News: Hashable {
+  package enum News: Hashable {
     case began(Errno)
     case ended(count: UInt64)
   }
 
-  private(set) var faults: [Route: Fault] = [:]
+  package private(set) var faults: [Route: Fault] = [:]
 
   /// A fault is over when nothing has been refused for so long: a filter that lets every second heartbeat through is one fault.
   static let calm: Duration = .seconds(10)
 
+  package init() {}
+
   /// Notes how the sending of a heartbeat went.
   ///
   /// - Parameter cause: Why it was refused; nil when it left.
-  mutating func note(_ cause: Errno?, on route: Route, at now: @autoclosure () -> Instant) -> News? {
+  package mutating func note(_ cause: Errno?, on route: Route, at now: @autoclosure () -> Instant) -> News? {
     guard cause != nil || !faults.isEmpty else { return nil }
     let former = faults[route]
     if let cause {
@@ -54,9 +58,9 @@ struct SendingFaults: Sendable {
   }
 
   /// Forgets all: peers and paths may have changed.
-  mutating func removeAll() { faults.removeAll() }
+  package mutating func removeAll() { faults.removeAll() }
 }
 
 extension SendingFaults.Fault: CustomStringConvertible {
-  var description: String { "heartbeats do not leave this host: \(cause); \(count) so far" }
+  package var description: String { "heartbeats do not leave this host: \(cause); \(count) so far" }
 }

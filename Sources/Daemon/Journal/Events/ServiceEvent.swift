@@ -5,6 +5,25 @@ import Base
 import Control
 import Health
 
+/// What tells a service from all others.
+package struct ServiceName: Hashable, Sendable, CustomStringConvertible {
+  package let group: String
+  package let service: String
+
+  package init(group: String, service: String) { (self.group, self.service) = (group, service) }
+
+  /// `web/http`
+  package var description: String { "\(group)/\(service)" }
+}
+
+/// Something that happened to a service.
+package struct ServiceEvent: Hashable, Sendable {
+  package let name: ServiceName
+  package let change: BalanceEvent
+
+  package init(name: ServiceName, change: BalanceEvent) { (self.name, self.change) = (name, change) }
+}
+
 extension ServiceEvent {
   var level: EventRecord.Level {
     switch change {
@@ -14,7 +33,7 @@ extension ServiceEvent {
   }
 
   /// What sort of event it is: about a server, or the service.
-  var kind: String {
+  package var kind: String {
     switch change {
     case .serverUp, .serverDown: "server"
     case .drainBegan, .drained, .drainEnded: "drain"
@@ -22,7 +41,7 @@ extension ServiceEvent {
     }
   }
 
-  var message: String { "\(name.group): \(what)" }
+  package var message: String { "\(name.group): \(what)" }
 
   private var what: String {
     let service = name.service

@@ -8,7 +8,7 @@ import Synchronization
 import System
 
 /// Keeps recordings in the state directory. Any thread may use it.
-final class FlightFiles: Sendable {
+package final class FlightFiles: Sendable {
   private let directory: String
   private let journal: JournalService
   /// When an incident was last kept.
@@ -19,7 +19,7 @@ final class FlightFiles: Sendable {
   private static let pause: Duration = .seconds(600)
   private static let suffix = ".flight"
 
-  init(stateDirectory: String, _ journal: JournalService) {
+  package init(stateDirectory: String, _ journal: JournalService) {
     (directory, self.journal) = ("\(stateDirectory)/flights", journal)
   }
 
@@ -27,7 +27,7 @@ final class FlightFiles: Sendable {
   ///
   /// - Returns: Its path.
   @discardableResult
-  func keep(_ flight: FlightRecording, because cause: String) throws(SystemError) -> String {
+  package func keep(_ flight: FlightRecording, because cause: String) throws(SystemError) -> String {
     try Directories.make(directory, mode: 0o700)
     // A name that sorts by time, and that a shell does not have to be told of.
     let time = "\(Timestamp.now)".filter { $0 != ":" && $0 != "-" }
@@ -39,7 +39,7 @@ final class FlightFiles: Sendable {
   }
 
   /// The same for something that may come again and again.
-  func keep(incident cause: String, _ capture: (@escaping @Sendable (FlightRecording?) -> Void) -> Void) {
+  package func keep(incident cause: String, _ capture: (@escaping @Sendable (FlightRecording?) -> Void) -> Void) {
     let now = BootClock.now
     let isWanted = latest.withLock { latest in
       if let latest, now - latest < Self.pause { return false }

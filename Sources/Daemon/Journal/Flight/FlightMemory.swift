@@ -10,7 +10,7 @@ import Recording
 import System
 
 /// The recorder's memory. Used on the heartbeat loop only, but for its static functions, which any thread may call.
-final class FlightMemory {
+package final class FlightMemory {
   /// What stands at the beginning. The arrays have one element for each part.
   private struct Header {
     /// Tells a memory that is in use, with this layout.
@@ -27,7 +27,7 @@ final class FlightMemory {
   }
 
   /// How far a log had been written.
-  struct Mark: Sendable {
+  package struct Mark: Sendable {
     let number: UInt64
     let length: Int
   }
@@ -104,14 +104,14 @@ final class FlightMemory {
 
   /// Says that nothing is to be found here any more. The file stays as long as it is: the heartbeat loop may write on, and to touch
   /// what was cut off ends a process (SIGBUS, mmap(2)).
-  static func clear(_ descriptor: Int32) {
+  package static func clear(_ descriptor: Int32) {
     withUnsafeBytes(of: UInt64(0)) { _ = pwrite(descriptor, $0.baseAddress, $0.count, 0) }
   }
 
   /// What is there; nil when there is nothing.
   ///
   /// - Parameter mark: Up to where; all when nil.
-  static func flight(in descriptor: Int32, upTo mark: Mark? = nil) -> FlightRecording? {
+  package static func flight(in descriptor: Int32, upTo mark: Mark? = nil) -> FlightRecording? {
     let bytes = read(MemoryLayout<Header>.size, at: 0, of: descriptor)
     guard !bytes.isEmpty else { return nil }
     let header = bytes.withUnsafeBytes { $0.loadUnaligned(as: Header.self) }

@@ -9,7 +9,7 @@ import Settings
 import System
 
 /// Writes down what a node takes and draws. Used on the heartbeat loop only.
-final class FlightRecorder {
+package final class FlightRecorder {
   private let memory: FlightMemory
   private let eventLoop: any EventLoop
   private let inBackground: Background
@@ -18,11 +18,11 @@ final class FlightRecorder {
   private var nextCheckpoint = Instant(nanoseconds: 0)
 
   /// Whether there is a thread for it.
-  typealias Background = (@escaping @Sendable () -> Void) -> Bool
+  package typealias Background = (@escaping @Sendable () -> Void) -> Bool
 
   /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
   /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
-  static func bears(_ settings: ClusterSettings) -> Bool {
+  package static func bears(_ settings: ClusterSettings) -> Bool {
     settings.groups.count <= 200 && settings.addressCount <= 2000
   }
 
@@ -33,7 +33,7 @@ final class FlightRecorder {
   ///   - descriptor: The memory that outlives the agent.
   ///   - groups: How many the node has. The more it has, the more there is to write.
   ///   - inBackground: Has something done by another thread, since it takes long.
-  init?(
+  package init?(
     descriptor: Int32,
     groups: Int,
     on eventLoop: any EventLoop,
@@ -49,7 +49,7 @@ final class FlightRecorder {
   /// Writes down what the node is about to take.
   ///
   /// - Parameter node: How it stands. Only a checkpoint needs that.
-  func note(_ inputs: [Input], at now: Instant, before node: @autoclosure () -> Node) {
+  package func note(_ inputs: [Input], at now: Instant, before node: @autoclosure () -> Node) {
     if memory.append(turn: log.bytes(for: inputs, at: now)) { return }
     // The log is full. It goes on when there may be another checkpoint.
     guard !isWritingCheckpoint, now >= nextCheckpoint else { return }
@@ -61,7 +61,7 @@ final class FlightRecorder {
   }
 
   /// Writes down what the node has drawn.
-  func note(drawn numbers: [UInt64]) {
+  package func note(drawn numbers: [UInt64]) {
     if !numbers.isEmpty { memory.append(drawn: FlightLog.bytes(drawn: numbers)) }
   }
 
@@ -71,7 +71,8 @@ final class FlightRecorder {
     let isStarted = inBackground {
       let bytes = (try? StateCoding.encode(node)) ?? []
       let isWritten = !bytes.isEmpty && place.write(bytes)
-      bound.execute { recorder in
+      bound.eventLoop.execute {
+        let recorder: FlightRecorder = bound.value
         recorder.isWritingCheckpoint = false
         if isWritten { recorder.memory.confirm(place, length: bytes.count) }
       }
@@ -80,7 +81,7 @@ final class FlightRecorder {
   }
 
   /// Hands over the last minutes, up to how the node stands now, on some thread.
-  func capture(_ node: Node, _ completion: @escaping @Sendable (FlightRecording?) -> Void) {
+  package func capture(_ node: Node, _ completion: @escaping @Sendable (FlightRecording?) -> Void) {
     let (descriptor, mark) = (memory.descriptor, memory.mark)
     let isStarted = inBackground {
       var flight = FlightMemory.flight(in: descriptor, upTo: mark)
@@ -92,18 +93,20 @@ final class FlightRecorder {
 }
 
 /// The kernel's random numbers, and which of them were taken.
-struct NotedRandomness: RandomNumberGenerator {
+package struct NotedRandomness: RandomNumberGenerator {
   private var source = KernelRandomness()
   private var drawn: [UInt64] = []
 
-  mutating func next() -> UInt64 {
+  package init() {}
+
+  package mutating func next() -> UInt64 {
     let number = source.next()
     drawn.append(number)
     return number
   }
 
   /// Those since the last call.
-  mutating func takeDrawn() -> [UInt64] {
+  package mutating func takeDrawn() -> [UInt64] {
     guard !drawn.isEmpty else { return [] }
     defer { drawn.removeAll(keepingCapacity: true) }
     return drawn

@@ -22,30 +22,30 @@ package struct StateFile: Codable, Equatable {
   /// The longest interval by which a node of the cluster was known to live.
   var longestIntervalMicroseconds: Int64?
   /// The addresses of the configuration that was in force.
-  var addresses: [Address] = []
+  package var addresses: [Address] = []
   /// Its routes and rules, as text.
   package var routing: [String] = []
   /// The last agent.
   var agent: Agent?
   /// The servers that an operator keeps without new connections.
-  var drains: [DrainMemory] = []
+  package var drains: [DrainMemory] = []
   /// The nodes on which all had last agreed.
   var voters: [String]?
 
-  struct Address: Codable, Hashable {
-    var address: String
-    var prefixLength: Int
-    var interface: String
+  package struct Address: Codable, Hashable {
+    package var address: String
+    package var prefixLength: Int
+    package var interface: String
   }
 
   /// An agent, and the boot of its host: the same file may be on two hosts, of which one is a copy.
-  struct Agent: Codable, Hashable {
+  package struct Agent: Codable, Hashable {
     var incarnation: UInt64
     var hostBoot: String
   }
 
   /// The last agent since this host's boot.
-  var predecessor: UInt64? { agent?.hostBoot == AliveMark.presentBoot ? agent?.incarnation : nil }
+  package var predecessor: UInt64? { agent?.hostBoot == AliveMark.presentBoot ? agent?.incarnation : nil }
 
   /// The file's name in the state directory.
   static let name = "state.json"
@@ -86,6 +86,20 @@ package struct StateFile: Codable, Equatable {
   private static let maximumSize = ConfigurationText.maximumSize * 8
 }
 
+/// A drain as the state file has it.
+package struct DrainMemory: Codable, Hashable, Sendable {
+  package var group: String
+  package var service: String
+  /// Its address and port.
+  package var server: String
+  /// When it ends by itself, by the wall clock; nil for never.
+  package var until: Timestamp?
+
+  package init(group: String, service: String, server: String, until: Timestamp? = nil) {
+    (self.group, self.service, self.server, self.until) = (group, service, server, until)
+  }
+}
+
 extension StateFile.Address {
   init(_ address: VirtualAddress) {
     self.init(address: "\(address.address)", prefixLength: address.prefixLength, interface: address.interface)
@@ -94,7 +108,7 @@ extension StateFile.Address {
 
 extension VirtualAddress {
   /// Nil for one that no file can have got from Baton.
-  init?(_ former: StateFile.Address) {
+  package init?(_ former: StateFile.Address) {
     guard let address = IPAddress(former.address) else { return nil }
     self.init(address: address, prefixLength: former.prefixLength, interface: former.interface)
   }
@@ -117,7 +131,7 @@ enum StateFileError: Error, CustomStringConvertible {
 
 extension StateFile {
   /// What an earlier incarnation left. A damaged memory is reported and done without, because the address must answer.
-  static func remembered(in directory: String, _ logger: Logger) -> StateFile {
+  package static func remembered(in directory: String, _ logger: Logger) -> StateFile {
     do throws(StateFileError) {
       let (file, damaged) = try load(directory: directory)
       if !damaged.isEmpty {

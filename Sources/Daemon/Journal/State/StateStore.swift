@@ -7,9 +7,9 @@ import NIOCore
 import Settings
 
 /// Keeps the state file. Any thread may call it; the work is done on its loop.
-final class StateStore: Sendable {
+package final class StateStore: Sendable {
   /// Writes the file without holding up the caller, and then says whether it is written.
-  typealias Write = @Sendable (StateFile, _ completion: @escaping @Sendable (Bool) -> Void) -> Void
+  package typealias Write = @Sendable (StateFile, _ completion: @escaping @Sendable (Bool) -> Void) -> Void
 
   private struct State {
     var file: StateFile
@@ -32,7 +32,7 @@ final class StateStore: Sendable {
   static let retryDelay: TimeAmount = .seconds(5)
 
   /// - Parameter file: What an earlier incarnation left.
-  init(_ file: StateFile, on eventLoop: any EventLoop, write: @escaping Write) {
+  package init(_ file: StateFile, on eventLoop: any EventLoop, write: @escaping Write) {
     self.eventLoop = eventLoop
     self.write = write
     state = .makeBoxSendingValue(State(file: file), eventLoop: eventLoop)
@@ -42,7 +42,7 @@ final class StateStore: Sendable {
   }
 
   /// Learns the groups, and keeps their addresses and what goes with them at once: they are about to be used.
-  func configure(_ settings: ClusterSettings) {
+  package func configure(_ settings: ClusterSettings) {
     change(at: .now) { state in
       let former = state.file
       for group in settings.groups { state.groups[WireID(name: group.name)] = group.name }
@@ -53,7 +53,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps the highest term known of a group.
-  func keepTerm(_ term: UInt64, of group: WireID) {
+  package func keepTerm(_ term: UInt64, of group: WireID) {
     change(at: .afterMoves) { state in
       guard let name = state.groups[group], term > state.file.terms[name] ?? 0 else { return false }
       state.file.terms[name] = term
@@ -62,7 +62,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps the longest interval by which a node is known to live.
-  func keepInterval(_ interval: Duration) {
+  package func keepInterval(_ interval: Duration) {
     change(at: .soon) { state in
       state.file.longestIntervalMicroseconds = interval.nanoseconds / 1000
       return true
@@ -70,7 +70,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps the names of the nodes on which all agree.
-  func keepVoters(_ names: [String]) {
+  package func keepVoters(_ names: [String]) {
     change(at: .soon) { state in
       guard names != state.file.voters else { return false }
       state.file.voters = names
@@ -79,7 +79,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps whether the node is in maintenance, and until when.
-  func keepMaintenance(_ on: Bool, until: Timestamp?) {
+  package func keepMaintenance(_ on: Bool, until: Timestamp?) {
     change(at: .now) { state in
       state.file.isInMaintenance = on
       state.file.maintenanceUntil = until
@@ -89,7 +89,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps which agent runs.
-  func keepAgent(_ incarnation: UInt64) {
+  package func keepAgent(_ incarnation: UInt64) {
     change(at: .now) { state in
       state.file.agent = StateFile.Agent(incarnation: incarnation, hostBoot: AliveMark.presentBoot)
       return true
@@ -97,7 +97,7 @@ final class StateStore: Sendable {
   }
 
   /// Keeps which servers are to get no new connections.
-  func keepDrains(_ drains: [DrainMemory]) {
+  package func keepDrains(_ drains: [DrainMemory]) {
     change(at: .now) { state in
       guard drains != state.file.drains else { return false }
       state.file.drains = drains
@@ -106,7 +106,7 @@ final class StateStore: Sendable {
   }
 
   /// Has written what is still to be written, and then calls back.
-  func close(completion: @escaping @Sendable () -> Void) {
+  package func close(completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
       writeIfChanged()
       completion()
