@@ -1,4 +1,4 @@
-// Detection: how long silence must last before a peer is dead. Docs/Explanation/Detection.md, explains the formulas.
+// Detection: how long silence must last before a peer is dead. Docs/Design/Detection.md, explains the formulas.
 //
 // Silence is not death: under loss it is what the network does anyway. So silence only raises suspicion, and suspicion
 // asks: each challenge must be answered at once by a live agent, and only a run of unanswered challenges whose chance

@@ -1,5 +1,5 @@
 // The daemon's options, and the one by which its two processes start each other. They are read by hand: an argument
-// parser would cost the daemon a third of its memory (Docs/Decisions/0005-batond-arguments.md).
+// parser would cost the daemon a third of its memory (Docs/Design/Rationale.md).
 
 import Agent
 import Base

@@ -1,6 +1,6 @@
 // batond: arguments in, and on as one of its processes. People start the guardian; it starts the agent, and each starts the other
-// anew when it dies (Docs/Decisions/0019-guardian.md). Helper and prober do for them what they should not do themselves
-// (Docs/Decisions/0038-separation.md).
+// anew when it dies (Docs/Design/Rationale.md). Helper and prober do for them what they should not do themselves
+// (Docs/Design/Architecture.md).
 
 import Agent
 import CLinux

@@ -84,7 +84,7 @@ package enum Scenario: String, CaseIterable, Sendable {
   /// - Parameter virtualMAC: Whether the address has a MAC address that moves along. Its interface has to be made then.
   package func budget(interval: Duration, virtualMAC: Bool = false) -> Budget {
     // From the fault to the first answer of the other host, where nobody can tell it: at best a bit more than an
-    // interval, and never before the dead master's lease must have run out (Docs/Explanation/Detection.md).
+    // interval, and never before the dead master's lease must have run out (Docs/Design/Detection.md).
     let unannounced = Budget(
       median: max(interval.scaled(by: 1.5), interval + .milliseconds(15)),
       worst: max(interval.scaled(by: 2.1), interval + .milliseconds(25))

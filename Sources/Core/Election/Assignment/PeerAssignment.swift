@@ -1,5 +1,5 @@
 // Which addresses another node has in which groups. Nodes tell each other only while their configurations differ: a group may
-// have another name there, or an address may be in another group. Docs/Explanation/Disagreement.md says what follows.
+// have another name there, or an address may be in another group. Docs/Design/Election.md#configuration-mismatch says what follows.
 
 import Base
 import Settings

@@ -2,7 +2,7 @@
 //
 // The highest-ranked live node takes over at once. Each lower rank waits a little longer, so that a better one can be
 // seen doing it first. There is no skew: rank, not chance, decides. A returning node that outranks the master asks for
-// the group and never grabs it. Docs/Explanation/OneMaster.md says why no two take over at once where nothing is lost.
+// the group and never grabs it. Docs/Design/Election.md#takeover says why no two take over at once where nothing is lost.
 
 import Base
 import Settings

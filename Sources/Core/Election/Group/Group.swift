@@ -4,7 +4,7 @@
 // looks at all of them and draws the conclusions, again and again until none is left. So it does not matter in which
 // order facts arrive, a timer that fires early or twice concludes nothing, and each rule stands in one place.
 // The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which concern
-// several. Docs/Explanation/Election.md describes the rules.
+// several. Docs/Design/Election.md describes the rules.
 
 import Health
 import Base

@@ -1,5 +1,5 @@
 // A virtual address is a lease, not a setting: this node may answer for what it holds only while it keeps saying so, and
-// the kernel enforces it (Docs/Explanation/Lease.md).
+// the kernel enforces it (Docs/Design/Fencing.md).
 //
 // The lease is one for the whole node. It begins when the node takes its first group and is renewed with each heartbeat,
 // as soon as that has been sent. Its end is counted from the moment at which the node decided, never from the one at

@@ -1,6 +1,6 @@
 // Whether this agent itself is in time. One that was late finds everybody silent and is itself the reason: so it doubts
 // itself, reads what was sent meanwhile, and concludes nothing from a silence that may be its own.
-// Docs/Explanation/Detection.md, "A late agent".
+// Docs/Design/Detection.md, "A late agent".
 
 import Base
 import Settings

@@ -1,5 +1,5 @@
 // Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP that still
-// answers then has a live master. Docs/Explanation/Detection.md describes the rules.
+// answers then has a live master. Docs/Design/Detection.md describes the rules.
 //
 // Unanswered pings are counted as well as timed, since an agent that was away has asked nothing.
 

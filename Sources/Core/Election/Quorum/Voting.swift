@@ -4,7 +4,7 @@
 // group; and after it was last heard, for as long as a lease may run. What a master may answer under is counted from when it *sent* what
 // a majority has heard since. So its lease is over before any promise is. Any two majorities have a voter in common.
 //
-// Docs/Explanation/Quorum.md has the argument for each rule.
+// Docs/Design/Quorum.md has the argument for each rule.
 
 import Etcd
 import Base

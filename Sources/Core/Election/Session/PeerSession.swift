@@ -3,7 +3,7 @@
 // Admission: a boot id that we do not know says nothing until its owner has answered a nonce that we have just drawn,
 // so what was recorded in an earlier incarnation, of either side, is worthless. The same goes for a heartbeat of the known
 // incarnation that is older than any network makes it, as both clocks show: somebody held it back. Liveness: silence makes a
-// peer suspect, a suspect is challenged on all paths, and any authentic answer clears it (Docs/Explanation/Detection.md).
+// peer suspect, a suspect is challenged on all paths, and any authentic answer clears it (Docs/Design/Detection.md).
 
 import Base
 import Settings

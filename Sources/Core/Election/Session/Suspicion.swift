@@ -1,5 +1,5 @@
 // What silence comes to mean: a suspicion, which asks, and a verdict, which takes enough questions without an answer and no
-// less time than the peer's lease may run (Docs/Explanation/Detection.md).
+// less time than the peer's lease may run (Docs/Design/Detection.md).
 
 import Base
 import Settings

@@ -1,4 +1,4 @@
-// The flight recorder: whatever goes into the node is written down before the node takes it (Docs/Decisions/0040-flight-recorder.md).
+// The flight recorder: whatever goes into the node is written down before the node takes it (Docs/Design/Architecture.md).
 
 import Base
 import Control

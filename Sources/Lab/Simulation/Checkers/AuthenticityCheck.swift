@@ -5,7 +5,7 @@
 // What they may differ in is named here, and is what a node needs to have an unadmitted peer prove itself:
 //
 // - that it counted a heartbeat that changed nothing, and when an unadmitted peer was heard, for which one that starts listens a little
-//   longer (Docs/Explanation/Election.md, I4);
+//   longer (Docs/Design/Election.md, I4);
 // - the nonce that it has drawn, the question with it, which says nothing of any group, and the number that this took; and the
 //   obituary that goes to the guardian before any heartbeat;
 // - when its next heartbeat is due, if it sends one now: that is drawn after the nonce.

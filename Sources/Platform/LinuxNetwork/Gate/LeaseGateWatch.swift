@@ -1,6 +1,6 @@
 // Whether somebody else has been at the gate: `nft flush ruleset`, a firewall that loads its rules again, a saved copy of the
 // gate itself. The gate does not listen to the events of nf_tables, because the kernel makes one for each element of
-// each set then, for everybody (Docs/Decisions/0032-gate-generation.md). It looks instead:
+// each set then, for everybody (Docs/Design/Rationale.md). It looks instead:
 //
 // 1. Every transaction gives nf_tables a new generation. A renewal names the one that is known, and the kernel says if that
 //    is not the present one. Where nothing is renewed, to ask for the number costs a few microseconds.
