@@ -41,7 +41,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, group: web, instance: beta }
             exp_annotations:
-              summary: "beta does not hear the master of web, which still serves the VIP"
+              summary: "beta receives no heartbeats from the master of web, which still serves the VIP"
               description: "Check firewall, key, cluster name and port on both hosts: baton diagnose"
 
   - name: groups of the same name in two clusters are two groups
@@ -57,8 +57,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cluster: wiki, group: web }
             exp_annotations:
-              summary: "nobody holds web of wiki"
-              description: "Clients get no answer. Ask any of its hosts: baton why web"
+              summary: "group web of wiki has no master"
+              description: "The VIPs are down. Run on any node: baton why web"
 
   - name: the master's agent dies, and the other host takes over with nobody behind it
     interval: 5s
@@ -75,8 +75,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: alpha }
             exp_annotations:
-              summary: "batond on alpha does not answer"
-              description: "The host holds no address and stands by for none. Ask it: systemctl status batond"
+              summary: "batond on alpha is not responding"
+              description: "The host is neither master nor standby. Run: systemctl status batond"
       - { eval_time: 3m, alertname: BatonNoMaster }
       - { eval_time: 3m, alertname: BatonNoStandby }
       - eval_time: 8m
@@ -84,8 +84,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, group: web, instance: beta }
             exp_annotations:
-              summary: "nobody could take web of shop over"
-              description: "If beta fails now, clients get no answer. Ask it: baton status web"
+              summary: "group web of shop has no standby"
+              description: "If beta fails now, the VIPs go down. Run there: baton status web"
 
   - name: the hosts do not hear each other
     interval: 5s
@@ -98,8 +98,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cluster: shop, group: web }
             exp_annotations:
-              summary: "2 nodes hold web of shop"
-              description: "They do not hear each other. Look at the paths between them: baton status"
+              summary: "split brain: 2 masters in group web of shop"
+              description: "The masters receive no heartbeats from each other. Check the paths: baton status"
 
   - name: a group moves again and again, and its hosts are slow
     interval: 5s
@@ -113,22 +113,22 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, group: web }
             exp_annotations:
-              summary: "web of shop moves again and again"
-              description: "Ask why: baton why web"
+              summary: "group web of shop is flapping"
+              description: "Run: baton why web"
       - eval_time: 8m
         alertname: BatonNearFalseAlarm
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha, peer: beta }
             exp_annotations:
-              summary: "beta was nearly given up by alpha though it was alive"
-              description: "Network or host is slow at times. Ask when: baton events --since 1h --kind near-miss"
+              summary: "beta was nearly declared dead by alpha while alive"
+              description: "The network or the host has latency spikes. Run: baton events --since 1h --kind near-miss"
       - eval_time: 8m
         alertname: BatonLate
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: beta }
             exp_annotations:
-              summary: "batond on beta was late by more than a heartbeat"
-              description: "A master that is late loses its groups. Ask when: baton events --since 15m --kind late"
+              summary: "batond on beta stalled for more than a heartbeat interval"
+              description: "A stalled master loses its groups. Run: baton events --since 15m --kind late"
 
   - name: what would cost the next failover
     interval: 5s
@@ -151,42 +151,42 @@ tests:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha, peer: beta, path: "2" }
             exp_annotations:
               summary: "path 2 from alpha to beta is down"
-              description: "The nodes hear each other over another path only. Ask which: baton status"
+              description: "Heartbeats still arrive on another path. Run: baton status"
       - eval_time: 20m
         alertname: BatonConfigurationsDiffer
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha, peer: beta }
             exp_annotations:
               summary: "beta and alpha have different configurations"
-              description: "Copy the right one to both, and run on each: systemctl reload batond"
+              description: "Copy the correct file to both, and run on each: systemctl reload batond"
       - eval_time: 20m
         alertname: BatonGateMissing
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha }
             exp_annotations:
-              summary: "the kernel on alpha has no lease gate"
-              description: "If the agent there hangs, two hosts may answer. Ask why: baton status"
+              summary: "the gate (self-fencing in nf_tables) is unavailable on alpha"
+              description: "A hung agent there can cause split brain. Run: baton status"
       - eval_time: 20m
         alertname: BatonGuardianMissing
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha }
             exp_annotations:
-              summary: "no guardian watches batond on alpha"
-              description: "If the agent there dies, its addresses stay for a while. Ask why: baton events --kind guardian"
+              summary: "the guardian (watchdog process) is not running on alpha"
+              description: "If the agent there dies, its VIPs stay until their lifetime expires. Run: baton events --kind guardian"
       - eval_time: 20m
         alertname: BatonAddressWarning
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, group: web, instance: alpha }
             exp_annotations:
-              summary: "something is wrong with the addresses of web on alpha"
-              description: "Ask what: baton status web"
+              summary: "group web has a VIP problem on alpha"
+              description: "Run: baton status web"
       - eval_time: 20m
         alertname: BatonJournalLost
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, instance: alpha }
             exp_annotations:
-              summary: "alpha cannot keep its journal"
-              description: "The disk is full or read-only. Ask why: baton status"
+              summary: "alpha cannot write its journal"
+              description: "The disk is full or read-only. Run: baton status"
 
   - name: a certificate ends soon
     interval: 1m
@@ -199,7 +199,7 @@ tests:
           - exp_labels: { severity: warning, cluster: shop, group: web, instance: alpha, probe: https }
             exp_annotations:
               summary: "probe https of web on alpha will fail soon"
-              description: "Often, a certificate ends. Ask what: baton probes web"
+              description: "Usually a certificate is about to expire. Run: baton probes web"
 
   - name: a witness is lost, and nobody notices it by a failure
     interval: 5s
@@ -215,5 +215,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shop, group: web }
             exp_annotations:
-              summary: "one more host less, and nobody may answer for web of shop"
-              description: "A master needs a majority. See who does not vote: baton status web"
+              summary: "group web of shop loses quorum if one more voter fails"
+              description: "A master needs a majority. Find the missing voter: baton status web"
