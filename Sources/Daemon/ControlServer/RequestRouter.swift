@@ -201,17 +201,8 @@ package final class RequestRouter: ControlHandler {
     return WhyReport(
       group: group,
       time: report.time,
-      headline: Self.headline(group, on: report.node, at: report.time),
+      headline: report.headline(of: group),
       transitions: journal.history(of: group.name, limit: Self.historyLength)
     )
-  }
-
-  /// The same in one sentence.
-  static func headline(_ group: GroupReport, on node: String, at time: Timestamp) -> String {
-    let span = (time - group.since).readable
-    let own = "\(node) has been \(group.state.rawValue) for \(span): \(group.reason)"
-    guard let master = group.master else { return "No node is known to hold \(group.name); \(own)." }
-    if master == node { return "\(node) has held \(group.name) for \(span): \(group.reason)." }
-    return "\(master) holds \(group.name); \(own)."
   }
 }

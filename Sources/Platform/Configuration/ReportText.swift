@@ -22,20 +22,20 @@ extension ConfigurationReport {
       "Cluster \(settings.cluster), as seen from \(settings.node.name); \(company)",
       "",
       "Heartbeats  every \(settings.interval.readable) over \(counted(paths, "path")), UDP port \(settings.port)",
-      "Detection   a dead host is suspected after \(detection.suspectAfter.readable) of silence and given up "
+      "Detection   a peer is suspect after \(detection.suspectAfter.readable) of silence, and declared dead "
         + "\(detection.verdict.readable) after its last heartbeat",
-      "            with \(Detection.lossPercent) % of all packets lost: after \(detection.verdictUnderLoss.readable)",
+      "            with \(Detection.lossPercent) % packet loss: after \(detection.verdictUnderLoss.readable)",
     ]
     lines += failoverLines
     lines += lease.lines
     lines += safetyLines
     if probeWait > .zero {
       lines.append(
-        "Probes      \(configuration.probesAtOnce) at once: should the others hang, one waits up to "
-          + "\(probeWait.readable) for its turn"
+        "Probes      \(configuration.probesAtOnce) run concurrently; if they all hang, the next is delayed by up to "
+          + "\(probeWait.readable)"
       )
     }
-    lines.append("Files       up to \(configuration.openFiles) open at once; the limit is LimitNOFILE= of the service")
+    lines.append("Files       up to \(configuration.openFiles) file descriptors, limited by the service's LimitNOFILE=")
     for group in groups { lines += [""] + group.lines(wait: probeWait) }
     return lines
   }
@@ -46,10 +46,10 @@ extension ConfigurationReport {
   private var failoverLines: [String] {
     guard groups.contains(where: { $0.settings.vrrp == nil }) else { return [] }
     return [
-      "Failover    host crash, power-off: no answer for \(detection.outage.lowerBound.readable) to "
-        + "\(detection.outage.upperBound.readable), and the milliseconds that the move takes",
-      "            agent killed: its guardian tells the others at once, which takes milliseconds",
-      "            stop, handover, failed probe, return of a better node: handed over without waiting for silence",
+      "Failover    host crash, power loss: outage of \(detection.outage.lowerBound.readable) to "
+        + "\(detection.outage.upperBound.readable), plus a few ms to move the VIPs",
+      "            agent killed: a few ms, because the guardian (watchdog process) notifies the peers",
+      "            stop, handover, failed probe, failback: immediate handover, without a detection delay",
     ]
   }
 
@@ -58,7 +58,7 @@ extension ConfigurationReport {
     let available = configuration.settings.groups.filter { $0.safety == .available }.map(\.name)
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
     let who = isMixed ? " for " + available.joined(separator: ", ") : ""
-    let line = "available\(who): in a split network each side with a live host answers, so there may be two masters"
+    let line = "available\(who): a network partition can cause split brain, with a master on each side"
     return (configuration.settings.hasQuorum ? majorityLines : [])
       + (available.isEmpty ? [] : [(isMixed ? "            " : "Safety      ") + line]) + pacingLines
   }
@@ -67,7 +67,7 @@ extension ConfigurationReport {
   private var pacingLines: [String] {
     let settings = configuration.settings
     guard settings.pacing > .zero else { return [] }
-    return ["            so many groups move in turns, the last one up to \(settings.pacing.readable) after the first"]
+    return ["            groups fail over in batches, the last one up to \(settings.pacing.readable) after the first"]
   }
 
   /// Who decides, and what may fail.
@@ -81,7 +81,7 @@ extension ConfigurationReport {
     let spare = (nodes.count - 1) / 2
     return [
       "Safety      quorum: a master needs the votes of \(configuration.settings.majority) of the \(nodes.count) nodes\(who)",
-      "            any \(spare == 1 ? "one" : "\(spare)") may die or be cut off; with one more gone, nobody answers",
+      "            any \(spare == 1 ? "one" : "\(spare)") may fail or be partitioned; one more failure takes the VIPs down",
     ]
   }
 }
@@ -95,12 +95,12 @@ extension ConfigurationReport {
     return arbiter.onLoss == .keep
       ? [
         whole + ", or those of all nodes",
-        "            while a node is gone, nobody answers without etcd; while all nodes agree, etcd may be gone",
-        "            a host that dies while etcd has its word for a group is waited for up to \(span.readable) longer",
+        "            survives the loss of a node or of etcd, but not of both",
+        "            failover takes up to \(span.readable) longer if the failed master held an etcd lease",
       ]
       : [
         whole,
-        "            without etcd nobody answers (on-arbiter-loss: drop); every move waits for it, and a takeover up to "
+        "            without etcd the VIPs go down (on-arbiter-loss: drop); every move waits for etcd, a failover for up to "
           + span.readable,
       ]
   }
@@ -110,16 +110,16 @@ extension ConfigurationReport.Lease {
   fileprivate var lines: [String] {
     guard let margin else {
       return [
-        "Lease       gate: off. When the agent dies or hangs, its guardian removes the addresses; when both are gone, the",
-        "            kernel does, up to \(lifetime.latestEnd.readable) later, and two hosts may answer until then",
+        "Lease       gate: off. If the agent dies or hangs, the guardian removes the VIPs; if both are gone, the",
+        "            kernel does, up to \(lifetime.latestEnd.readable) later, with a risk of split brain until then",
       ]
     }
     return [
-      "Lease       a master that dies or hangs stops answering within \(latestAnswer.readable) of its last heartbeat, and "
-        + "nobody takes",
-      "            over before \(earliestTakeover.readable): \(slack.readable) to spare; a heartbeat may be "
+      "Lease       a dead or hung master is fenced within \(latestAnswer.readable) of its last heartbeat, and "
+        + "no standby takes",
+      "            over before \(earliestTakeover.readable) (margin \(slack.readable)); a heartbeat may be "
         + "\(margin.readable) late",
-      "            with agent and guardian gone the kernel removes the addresses within \(lifetime.latestEnd.readable)",
+      "            if agent and guardian both die, the kernel removes the VIPs within \(lifetime.latestEnd.readable)",
     ]
   }
 }
@@ -132,38 +132,38 @@ extension ConfigurationReport.Group {
 
   fileprivate func lines(wait: Duration) -> [String] {
     var lines = ["Group \(settings.name)"]
-    lines += settings.virtualAddresses.map { "  holds     \($0)" }
+    lines += settings.virtualAddresses.map { "  VIP       \($0)" }
     for entry in settings.resources {
       // Of services there is more to say, and that follows.
       if case .service = entry { continue }
       lines.append("  with      \(entry)")
     }
     for (index, candidate) in ranking.enumerated() {
-      lines.append("  \(index == 0 ? "wins    " : "then    ")  \(candidate.node), priority \(candidate.priority)")
+      lines.append("  \(index == 0 ? "master  " : "standby ")  \(candidate.node), priority \(candidate.priority)")
     }
     if let router = settings.vrrp { lines += router.lines }
     if !settings.preempt {
-      lines.append("  returns   never by itself: whoever holds the group keeps it (preempt: false)")
+      lines.append("  failback  never: the current master keeps the group (preempt: false)")
     } else if settings.preemptDelay > .zero {
-      lines.append("  returns   when a better node has been healthy for \(settings.preemptDelay.readable)")
+      lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
     }
     if probes.isEmpty {
       lines.append(
-        "  probes    none: only the failure of a host, link or agent moves the group, not that of the service"
+        "  probes    none: host, link and agent failures cause a failover, but service failures do not"
       )
     }
     for probe in probes { lines += probe.lines }
-    if let rule = settings.rule { lines.append("  judge     the group may be held where this passes: \(rule)") }
+    if let rule = settings.rule { lines.append("  require   a node is eligible while this passes: \(rule)") }
     if mayFailEverywhere {
       lines.append(
         settings.whenAllFail == .keep
-          ? "  all fail  while the service is sick on every live node, the group stays where it is"
-          : "  all fail  while the service is sick on every live node, nobody answers (when-all-fail: drop)"
+          ? "  all fail  if the service is unhealthy on every live node, the master keeps the group"
+          : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
       )
     }
     if settings.hooks[.beforePromote] != nil {
       lines.append(
-        "  failover  no answer for \(outage.lowerBound.readable) to \(outage.upperBound.readable), with the time of before-promote"
+        "  failover  outage of \(outage.lowerBound.readable) to \(outage.upperBound.readable), including before-promote"
       )
     }
     for service in settings.services {
@@ -174,10 +174,10 @@ extension ConfigurationReport.Group {
     for hook in Hook.allCases {
       guard let command = settings.hooks[hook] else { continue }
       let text = command.arguments.joined(separator: " ")
-      lines.append("  hook      \(hook.rawValue): \(text) as \(command.user), within \(command.timeout.readable)")
+      lines.append("  hook      \(hook.rawValue): \(text) as \(command.user), timeout \(command.timeout.readable)")
       if hook.isAwaited { lines.append("            \(hook.consequence)") }
       if hook == .beforeRelease, settings.vrrp != nil {
-        lines.append("            nor does a router that preempts this host: VRRP does not ask first")
+        lines.append("            nor does preemption by another router: VRRP has no handover")
       }
     }
     return lines
@@ -191,31 +191,31 @@ extension RouterSettings {
     let place: String = interface.map { " on \($0)" } ?? ""
     let others: String = (peers.isEmpty ? all : peers.map { "\($0)" }.joined(separator: ", ")) + place
     return [
-      "  elects    by VRRP version \(version.rawValue) as virtual router \(number), among \(others)",
-      "            no answer for \((interval * 2).readable) to \((interval * 4).readable) when the master's host dies, "
-        + "and for up to \(interval.readable) when it stops",
-      "            nobody proves who he is, and routers that do not hear each other all answer",
+      "  election  VRRP version \(version.rawValue), VRID \(number), with \(others)",
+      "            outage of \((interval * 2).readable) to \((interval * 4).readable) if the master's host dies, "
+        + "and of up to \(interval.readable) on a clean stop",
+      "            VRRP is not authenticated, and a network partition causes split brain",
     ]
   }
 }
 
 extension ConfigurationReport.Probe {
   fileprivate var lines: [String] {
-    let pace = specification.fastInterval.map { ", \($0.readable) while its verdict changes" } ?? ""
+    let pace = specification.fastInterval.map { ", \($0.readable) while changing state" } ?? ""
     var lines = [
       "  probe     \(specification.name): \(specification.kind.readable), every \(specification.interval.readable)\(pace)"
     ]
     let death = specification.kind.suddenEnd.map { "\($0), " } ?? ""
     lines.append(
       "            fails \(death)within \(errorVerdict.readable) on errors, "
-        + "within \(hangVerdict.readable) when nothing answers"
+        + "within \(hangVerdict.readable) on timeouts"
     )
     if let askers { lines += askers.lines(specification.peers, errorVerdict, hangVerdict) }
     if let effect { lines.append("            then \(effect.readable)") }
     if let limits = specification.holdDown {
       lines.append(
-        "            when it flaps it must pass for \(limits.first.readable), doubled each time up to "
-          + "\(limits.longest.readable), to be believed"
+        "            after flapping it is held down for \(limits.first.readable), doubled each time up to "
+          + "\(limits.longest.readable)"
       )
     }
     return lines
@@ -226,13 +226,13 @@ extension ConfigurationReport.Askers {
   /// Who asks as well, and when the service is sick then.
   fileprivate func lines(_ rule: PeerRule?, _ error: Duration, _ hang: Duration) -> [String] {
     let (error, hang) = ((error + delay).readable, (hang + delay).readable)
-    let bound = "within \(error) on errors, within \(hang) when nothing answers"
+    let bound = "within \(error) on errors, within \(hang) on timeouts"
     let names = nodes.joined(separator: ", ")
     return [
-      "            asked by \(names) too: \(target)",
+      "            also probed by \(names): \(target)",
       rule == .both
-        ? "            sick only if they agree, \(bound)"
-        : "            sick as well if they alone find it so, \(bound)",
+        ? "            fails only if they agree, \(bound)"
+        : "            also fails if only they see a failure, \(bound)",
     ]
   }
 }
@@ -252,10 +252,10 @@ extension ConfigurationReport.Effect {
   fileprivate var readable: String {
     switch self {
     case .moves(let from, let to): "the group moves from \(from) to \(to)"
-    case .stays(let node, let priority): "\(node) goes on with priority \(priority), still the highest"
-    case .abandons(let node): "\(node) gives the addresses up, and nobody else may hold them"
+    case .stays(let node, let priority): "\(node) stays master with priority \(priority), still the highest"
+    case .abandons(let node): "\(node) releases the VIPs, and no other node can take over"
     case .holds(let rule): "nothing changes while the rest of the rule holds: \(rule)"
-    case .ignored: "nothing changes: it is only shown"
+    case .ignored: "nothing changes: the result is only reported"
     }
   }
 }
@@ -283,10 +283,10 @@ extension ProbeSpecification.Kind {
       (watch.debounce == .zero ? "at once when" : "\(watch.debounce.readable) after") + " the process ends"
     case .watch(.interface(let watch)):
       (watch.debounce == .zero ? "at once" : "\(watch.debounce.readable)") + " after the carrier is lost"
-    case .watch(.file(let watch)): watch.rule == .weight ? nil : "at once when the file comes or goes"
+    case .watch(.file(let watch)): watch.rule == .weight ? nil : "at once when the file appears or disappears"
     case .watch(.gateway), .watch(.disk), .watch(.listener), .exec: nil
     case .tcp, .udp, .dns, .redis, .postgres, .http, .grpc:
-      noticesEnd ? "at once when its standing connection breaks" : nil
+      noticesEnd ? "at once when its persistent connection breaks" : nil
     }
   }
 }

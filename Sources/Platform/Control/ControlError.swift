@@ -16,7 +16,7 @@ package enum ControlError: Error, Hashable, Sendable {
   case system(SystemError)
   /// The daemon did not answer within this time.
   case timeout(path: String, after: Duration)
-  /// The daemon closed the connection before its answer was whole.
+  /// The daemon closed the connection before the response was complete.
   case truncated(path: String)
   /// The daemon's answer cannot be read.
   case unreadable(ProtocolError)
@@ -41,17 +41,17 @@ extension ControlError: CustomStringConvertible {
   /// What is wrong: one line.
   package var description: String {
     switch self {
-    case .notRunning(let path): "batond is not running: nobody answers on \(path)"
+    case .notRunning(let path): "batond is not running: nothing is listening on \(path)"
     case .permissionDenied(let path, _): "permission denied on \(path)"
     case .pathTooLong(let path):
       "the socket path \(path) is longer than the \(ControlSocket.maximumPathLength) bytes that Linux allows"
     case .system(let error): error.description
     case .timeout(let path, let span): "batond did not answer within \(span.components.seconds) s on \(path)"
-    case .truncated(let path): "batond closed the connection on \(path) before its answer was whole"
+    case .truncated(let path): "batond closed the connection on \(path) before the response was complete"
     case .unreadable(.unsupportedVersion(let version)):
       "batond speaks protocol version \(version), this CLI speaks version \(ControlProtocol.version)"
-    case .unreadable(let error): "batond's answer cannot be read: \(error)"
-    case .unexpected(let what): "batond answered \(what), which is not what was asked"
+    case .unreadable(let error): "cannot parse batond's response: \(error)"
+    case .unexpected(let what): "unexpected response from batond: \(what)"
     case .refused(let failure): failure.message
     }
   }
@@ -61,14 +61,13 @@ extension ControlError: CustomStringConvertible {
     switch self {
     case .notRunning:
       """
-      `systemctl status batond` says why; start it with `systemctl start batond` (or \
-      `batond --config /etc/baton/baton.yaml`); \
-      if it runs elsewhere, name its directory with --runtime-directory
+      check `systemctl status batond`, or start it with `systemctl start batond`; \
+      if it uses another directory, pass --runtime-directory
       """
     case .permissionDenied(_, let group?): "become root or a member of the group \"\(group)\""
     case .permissionDenied(_, nil): "become root"
     case .pathTooLong: "choose a shorter --runtime-directory"
-    case .timeout: "it may be stopped or overloaded: look at `systemctl status batond`"
+    case .timeout: "it may be stopped or overloaded: check `systemctl status batond`"
     case .truncated: "it may have been stopped or restarted: try again"
     case .unreadable(.unsupportedVersion): "use the CLI of the same release as the daemon"
     case .refused(let failure): failure.hint

@@ -47,7 +47,7 @@ extension StatusReport {
     var findings: [Finding] = []
     for node in nodes where !node.isHere {
       let isServing: Bool = groups.contains { $0.heartbeatsBlocked == true && $0.master == node.name }
-      if let text = isServing ? "\(node.name) is not heard" : node.trouble {
+      if let text = isServing ? "no heartbeats from \(node.name)" : node.trouble {
         findings.append(Finding(gravity: .warning, text: text))
       }
       for path in node.paths where node.state == .alive {
@@ -55,7 +55,7 @@ extension StatusReport {
         if let problem = path.problem {
           findings.append(Finding(gravity: .warning, text: "\(name): \(problem)"))
         } else if path.state == .down || path.state == .unknown {
-          findings.append(Finding(gravity: .warning, text: "\(name): nothing arrives"))
+          findings.append(Finding(gravity: .warning, text: "\(name): no heartbeats received"))
         }
       }
     }
@@ -66,12 +66,19 @@ extension StatusReport {
     switch lease.gate {
     case .on: break
     case .off:
-      findings.append(Finding(gravity: .warning, text: "the gate is off: a hanging agent's host may go on answering"))
+      findings.append(
+        Finding(gravity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
+      )
     case .unavailable:
-      findings.append(Finding(gravity: .warning, text: "there is no gate: \(lease.gateProblem ?? "unavailable")"))
+      findings.append(
+        Finding(
+          gravity: .warning,
+          text: "the gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")"
+        )
+      )
     }
     if lease.guardian == nil {
-      findings.append(Finding(gravity: .warning, text: "there is no guardian beside the agent on \(node)"))
+      findings.append(Finding(gravity: .warning, text: "the guardian (watchdog process) is not running on \(node)"))
     }
     return findings
   }
@@ -84,8 +91,8 @@ extension NodeReport {
     // A suspicion is over before anybody has read of it.
     case .alive, .suspect: maintenance ? "\(name) is in maintenance" : clockTrouble
     case .dead: "\(name) is dead"
-    case .leaving: "\(name) has said that it stops"
-    case .unknown: "\(name) has not been heard yet"
+    case .leaving: "\(name) is shutting down"
+    case .unknown: "\(name) has not been seen since this agent started"
     }
   }
 }
@@ -98,7 +105,7 @@ extension NodeReport {
     guard let drift = clockDriftPartsPerMillion, drift.magnitude > Self.greatestDrift else { return nil }
     let percent = (drift.magnitude / 1_000).rounded() / 10
     return
-      "the clock of \(name) runs \(percent) % \(drift > 0 ? "faster" : "slower") than the one here; more than 1 % makes "
+      "the clock of \(name) runs \(percent) % \(drift > 0 ? "faster" : "slower") than the local one; more than 1 % makes "
       + "leases unsafe"
   }
 }
@@ -114,11 +121,11 @@ extension GroupReport {
   package func findings(on node: String) -> [Finding] {
     var bad = misplacements(on: node)
     let masters = nodes.filter { $0.state == .master }.map(\.node)
-    if master == nil { bad.insert("held by nobody", at: 0) }
-    if masters.count > 1 { bad.insert("held by \(masters.joined(separator: " and ")) at once", at: 0) }
+    if master == nil { bad.insert("no master", at: 0) }
+    if masters.count > 1 { bad.insert("split brain: \(masters.joined(separator: " and ")) are master", at: 0) }
     var warnings = [sicknessNote].compactMap(\.self) + disagreementNotes + self.warnings
     if master != nil, standbys.isEmpty { warnings.insert("no standby", at: 0) }
-    if state == .fault { warnings.append("\(node) cannot hold it: \(sickness ?? reason)") }
+    if state == .fault { warnings.append("\(node) is in fault state: \(sickness ?? reason)") }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
     return bad.map { Finding(gravity: .bad, text: $0) } + warnings.map { Finding(gravity: .warning, text: $0) }
   }

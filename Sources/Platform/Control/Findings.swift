@@ -29,7 +29,7 @@ extension GroupReport {
     let live = nodes.filter { $0.eligible != nil }
     guard !live.isEmpty, live.allSatisfy({ $0.eligible == false }) else { return nil }
     let holder = live.first { $0.state == .master }
-    return "no live node may hold it" + (holder.map { ", so \($0.node) keeps it" } ?? "")
+    return "no reachable node is eligible" + (holder.map { ", so \($0.node) stays master" } ?? "")
   }
 
   /// What status and log say of a master that is not heard and yet answers pings.
@@ -41,7 +41,7 @@ extension GroupReport {
   /// What other nodes' configurations say otherwise of the group.
   package var disagreementNotes: [String] {
     nodes.compactMap { node in
-      node.elsewhere.map { "\(node.node) has \($0) in a group of another name: make the configurations agree" }
+      node.elsewhere.map { "\(node.node) has \($0) in a different group: use the same configuration on all nodes" }
     }
   }
 
@@ -63,13 +63,32 @@ extension StatusReport {
   package var disagreementNote: String? {
     let different = nodes.filter { $0.configurationMatches == false }.map(\.name)
     guard !different.isEmpty else { return nil }
-    return "the configuration of \(different.joined(separator: ", ")) differs from the one here"
+    return "the configuration of \(different.joined(separator: ", ")) differs from this node's"
+  }
+
+  /// The state of the reporting node in a group, and why. Maintenance comes first: the reason of the last transition may be older.
+  package func localState(in group: GroupReport, for span: String) -> String {
+    let reason: String = group.reason.isEmpty ? "" : ": \(group.reason)"
+    return switch group.state {
+    case .backup where maintenance.on: "\(node) is backup: in maintenance"
+    case .backup, .master: "\(node) has been \(group.state.rawValue) for \(span)\(reason)"
+    case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
+    }
+  }
+
+  /// The answer of `baton why` in one sentence.
+  package func headline(of group: GroupReport) -> String {
+    let span: String = (time - group.since).readable
+    if group.master == node { return "\(node) has been master of \(group.name) for \(span): \(group.reason)." }
+    let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
+    return "\(master); \(localState(in: group, for: span))."
   }
 
   /// That the reporting node is in maintenance, and until when.
   package var maintenanceNote: String? {
     guard maintenance.on else { return nil }
-    let end = maintenance.until.map { "until \($0), \(($0 - time).readable) from now" } ?? "until told otherwise"
+    let end =
+      maintenance.until.map { "until \($0), \(($0 - time).readable) from now" } ?? "until `baton maintenance off`"
     return "\(node) is in maintenance \(end)"
   }
 }
@@ -80,16 +99,16 @@ extension StatusReport {
     if group.heartbeatsBlocked == true {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }
-    guard let master = group.master else { return "no node holds it" }
+    guard let master = group.master else { return "no master, so the VIPs are down" }
     guard let next = group.standbys.first else {
-      return "if \(master) died now, nobody would answer: there is no standby"
+      return "if \(master) fails now, the VIPs go down: there is no standby"
     }
     guard group.votes?.hasMajority(without: master) ?? true else {
-      return "if \(master) died now, nobody would answer: too few nodes would be left to vote"
+      return "if \(master) fails now, the VIPs go down: quorum would be lost"
     }
-    return "if \(master) died now, \(next.node) would answer"
+    return "if \(master) fails now, \(next.node) takes over"
       + (takeoverTime(of: group).map { " within \($0.readable)" } ?? "")
-      + (group.asksBeforePromotion ? " and the time of its hook before-promote" : "")
+      + (group.asksBeforePromotion ? ", plus the run time of its before-promote hook" : "")
   }
 
   /// How long clients would have no answer if the node that holds a group died now, at most; nil when nobody would take it over.

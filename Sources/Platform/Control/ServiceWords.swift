@@ -6,8 +6,8 @@ extension ServiceReport.State {
   package var words: String {
     switch self {
     case .serving: "serving"
-    case .sorry: "sorry"
-    case .desperate: "no fit server"
+    case .sorry: "sorry server"
+    case .desperate: "no healthy server"
     }
   }
 }
@@ -20,11 +20,11 @@ extension ServicesOfGroup {
   package func note(on service: ServiceReport, by node: String) -> (text: String, gravity: Finding.Gravity?) {
     if let problem = service.problem { return (problem, .bad) }
     if service.state == .sorry, let sorryServer = service.sorryServer {
-      return ("all new ones to \(sorryServer)", .bad)
+      return ("new connections go to \(sorryServer)", .bad)
     }
-    if service.weight < service.quorum { return ("should have a weight of \(service.quorum)", .warning) }
+    if service.weight < service.quorum { return ("below the minimum weight of \(service.quorum)", .warning) }
     if master == node { return (service.scheduler, nil) }
-    return (master.map { "clients come to \($0)" } ?? "no node holds the group", nil)
+    return (master.map { "active on \($0)" } ?? "the group has no master", nil)
   }
 }
 
@@ -69,6 +69,6 @@ extension ServerReport {
   /// For how much longer it is drained, or why it fails; empty when there is nothing to say.
   package func note(at now: Timestamp) -> String {
     guard let drain else { return failure ?? "" }
-    return drain.until.map { "for \(max($0 - now, .zero).readable) more" } ?? "until told otherwise"
+    return drain.until.map { "for \(max($0 - now, .zero).readable) more" } ?? "until `baton drain --end`"
   }
 }

@@ -104,7 +104,7 @@ final class LivePage: Sendable {
     guard let number else {
       throw Refusal(
         .serviceUnavailable,
-        Failure(.busy, "\(Self.viewerLimit) viewers look at this already", hint: "try again later")
+        Failure(.busy, "the limit of \(Self.viewerLimit) live viewers is reached", hint: "try again later")
       )
     }
     viewer.yield(page(of: view))

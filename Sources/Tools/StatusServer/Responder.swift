@@ -29,11 +29,11 @@ struct Responder: Sendable {
 
   private func answer(_ request: Request, _ view: AgentView) async throws(Refusal) -> Response {
     guard request.method == .get || request.method == .head else {
-      let failure = Failure(.badRequest, "\(request.method) is not possible: nothing here changes anything")
+      let failure = Failure(.badRequest, "\(request.method) is not allowed: the API is read-only")
       throw Refusal(.methodNotAllowed, failure, [.allow: "GET, HEAD"])
     }
     guard let route = Route(path: request.uri.path) else {
-      throw Refusal(.notFound, Failure(.notFound, "there is nothing here", hint: "/openapi.json says what there is"))
+      throw Refusal(.notFound, Failure(.notFound, "no such path", hint: "/openapi.json lists the paths"))
     }
     // Whoever watches this program itself needs no token for it.
     if route != .health { try token?.check(request.headers) }
@@ -59,7 +59,7 @@ struct Responder: Sendable {
       let status = try current(view)
       // Before the first answer nothing is known of them, and that is not to be taken for none.
       guard let services = view.services else {
-        throw Refusal(.serviceUnavailable, Failure(.noAnswer, "\(status.node) has not told of its services yet"))
+        throw Refusal(.serviceUnavailable, Failure(.noAnswer, "\(status.node) has not reported its services yet"))
       }
       return try Response(json: services)
     case .metrics:
@@ -89,8 +89,8 @@ struct Responder: Sendable {
       throw Refusal(.notFound, .unknownGroup(name, known: status.groups.map(\.name)))
     }
     guard group.state == state else {
-      let holder = group.master.map { "held by \($0)" } ?? "held by nobody"
-      let message = "\(status.node) is \(group.state.rawValue) in \(name), which is \(holder)"
+      let holder = group.master.map { "the master is \($0)" } ?? "there is no master"
+      let message = "\(status.node) is \(group.state.rawValue) in \(name); \(holder)"
       throw Refusal(.serviceUnavailable, Failure(.otherRole, message))
     }
     return group

@@ -16,8 +16,8 @@ struct TokenCheck: Sendable {
     guard let given = Self.token(in: headers), Digest(sha256: given) == digest else {
       let failure = Failure(
         .notPermitted,
-        "this needs the token",
-        hint: "send `Authorization: Bearer TOKEN`; a browser takes it as the password of any user"
+        "a valid token is required",
+        hint: "send `Authorization: Bearer TOKEN`; in a browser, enter it as the password with any user name"
       )
       throw Refusal(.unauthorized, failure, [.wwwAuthenticate: #"Basic realm="Baton", charset="UTF-8""#])
     }

@@ -15,12 +15,12 @@ import System
 struct BatonWeb: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "baton-web",
-    abstract: "Serve the status of the batond on this host over HTTP: a page, JSON, and answers for load balancers.",
-    discussion: "It only reads. Its options are in a file, and without one it answers on this host alone.",
+    abstract: "Serve the local batond's status over HTTP: a page, JSON, metrics, and health checks for load balancers.",
+    discussion: "The server is read-only. Without a configuration file it listens on loopback only.",
     version: Version.text(of: "baton-web", with: Component.ofWebServer + [.libsodium, .libyaml])
   )
 
-  @Option(help: ArgumentHelp("The options' file.", valueName: "file"))
+  @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
   var config: String?
 
   @Option(help: ArgumentHelp("The directory of the daemon's control.sock.", valueName: "directory"))

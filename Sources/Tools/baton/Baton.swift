@@ -12,11 +12,11 @@ import Sodium
 struct Baton: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "baton",
-    abstract: "Ask a running batond how things stand, and tell it what to do.",
+    abstract: "Inspect and control batond, the failover agent for virtual IP addresses (VIPs).",
     discussion: """
-      The daemon is reached through control.sock in its runtime directory: --runtime-directory, else \
-      $\(ControlSocket.environmentVariable), else \(ControlSocket.defaultRuntimeDirectory). Reading is for those who \
-      may open the socket, changing for root.
+      baton connects to control.sock in the daemon's runtime directory: --runtime-directory, else \
+      $\(ControlSocket.environmentVariable), else \(ControlSocket.defaultRuntimeDirectory). Queries need access to the \
+      socket; changes need root.
 
       Exit status:
       \(Exit.explanation)
@@ -46,12 +46,12 @@ enum Exit {
 
   /// The list in `--help`; a usage error's status is the argument parser's (sysexits(3): EX_USAGE).
   static let explanation = """
-      0  done
+      0  success
       1  refused or failed
       3  the daemon is not running
       4  permission denied
       5  the configuration is invalid
-      6  the daemon's answer was late, cut short or not understood
+      6  the daemon's response timed out, or was truncated or invalid
      64  usage error
     """
 
@@ -103,7 +103,7 @@ struct DaemonOptions: ParsableArguments {
         return true
       }
     }
-    Terminal.complain("batond ended the stream", hint: "it was stopped, or this reader was too slow for it")
+    Terminal.complain("batond ended the stream", hint: "it was stopped, or this client was reading too slowly")
     throw Exit.notRunning
   }
 }

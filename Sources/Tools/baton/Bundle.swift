@@ -21,7 +21,7 @@ enum Bundle {
     parts.append(part("baton status --json", answer { () throws(ControlError) in try client.status() }))
     let events = (try? client.events(limit: 500)) ?? []
     parts.append(part("baton events", events.map { eventText($0, on: Canvas()) }.joined()))
-    parts.append(part("baton metrics", (try? client.stats()).map(Metrics.text) ?? "no answer"))
+    parts.append(part("baton metrics", (try? client.stats()).map(Metrics.text) ?? "no response"))
     let file = try? FileContent(path: configuration, limit: ConfigurationText.maximumSize)
     parts.append(part(configuration, file.map { DecodedText($0.bytes).text } ?? "cannot be read"))
     for command in commands { parts.append(part(command, output(of: command))) }
@@ -31,7 +31,7 @@ enum Bundle {
   private static func part(_ title: String, _ text: String) -> String { "==== \(title)\n\(text)\n" }
 
   private static func answer(_ ask: () throws(ControlError) -> StatusReport) -> String {
-    (try? JSONText.pretty(try ask())) ?? "no answer"
+    (try? JSONText.pretty(try ask())) ?? "no response"
   }
 
   private static func output(of command: String) -> String {

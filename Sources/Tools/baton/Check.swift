@@ -10,28 +10,28 @@ import System
 /// `baton check [FILE]`
 struct Check: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Check a configuration file and show what follows from it.",
+    abstract: "Validate a configuration file and summarize its effect.",
     discussion: """
-      Every mistake is named with its line and column, then the status is 5. A file without mistakes is shown as what it \
-      means: how fast a dead host is noticed, how long clients go without an answer, who holds what and what each probe \
-      does. Warnings name what is allowed but probably not meant.
+      Errors are reported with line and column, and the exit status is 5. For a valid file, prints the detection and \
+      failover times, the ranking of the nodes and the effect of each probe. Warnings mark settings that are valid but \
+      probably unintended.
 
-      The key file is checked too, as the daemon would, and whether the files that probes need are there. On the host that \
-      the file is for, so are its interfaces, addresses, programs, kernel settings and packet filter. To check a file away \
-      from its hosts use --without-key and --node.
+      The key file and the files that probes need are checked too. On the host that the file is for, so are \
+      interfaces, addresses, programs, sysctls and the firewall. To check a file on another machine, use --without-key \
+      and --node.
       """
   )
 
   @Argument(help: "The configuration file.", completion: .file(extensions: ["yaml", "yml"]))
   var file: String = FirstFiles.usualPath
 
-  @Option(help: ArgumentHelp("See the cluster as this node, whatever this host is called.", valueName: "node"))
+  @Option(help: ArgumentHelp("Check as this node, regardless of the host name.", valueName: "node"))
   var node: String?
 
-  @Flag(help: "Leave the key file and the files of probes alone.")
+  @Flag(help: "Skip the key file and the files that probes need.")
   var withoutKey = false
 
-  @Flag(help: "Take warnings for mistakes, which end with status 5.")
+  @Flag(help: "Treat warnings as errors (exit status 5).")
   var strict = false
 
   func run() throws {
@@ -41,7 +41,7 @@ struct Check: ParsableCommand {
       let report = ConfigurationReport(configuration, tick: NodeConfiguration.kernelTick)
       Terminal.write(report.lines.joined(separator: "\n") + "\n")
       guard strict, !configuration.warnings.isEmpty else { return }
-      Terminal.complain("\(counted(configuration.warnings.count, "warning")), and --strict permits none")
+      Terminal.complain("\(counted(configuration.warnings.count, "warning")), which --strict treats as errors")
     } catch {
       Terminal.complain(error.diagnostics.map(\.description))
     }

@@ -9,23 +9,23 @@ import System
 /// `baton diagnose [--compare FILE] [--bundle FILE]`
 struct Diagnose: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Look for the usual mistakes, and say what would happen if a host died now.",
+    abstract: "Check for common problems, and predict what happens if a master fails now.",
     discussion: """
-      It asks the daemon, reads the configuration, compares it with this host, and tries to reach the nodes that are not heard. \
-      The status is 1 if something is bad. Where configurations differ, --compare shows in what:
+      Queries the daemon, checks the configuration against this host, and tests the paths to unreachable nodes. Exits \
+      with 1 if a check fails. --compare shows how another node's configuration differs:
 
         ssh beta cat /etc/baton/baton.yaml > beta.yaml
         baton diagnose --compare beta.yaml
 
-      --bundle writes all of that into one text file for a bug report, with the status, the last events and what the host says of \
-      its network. Keys and passwords are left out; read it before you send it.
+      --bundle writes the results, the status, recent events and the host's network state to one text file for a bug \
+      report. Keys and passwords are redacted; review the file before you send it.
       """
   )
 
   @Option(help: ArgumentHelp("The configuration file.", valueName: "file"), completion: .file())
   var config = FirstFiles.usualPath
 
-  @Option(help: ArgumentHelp("Another host's configuration. Once for each.", valueName: "file"), completion: .file())
+  @Option(help: ArgumentHelp("Another node's configuration. Repeatable.", valueName: "file"), completion: .file())
   var compare: [String] = []
 
   @Option(help: ArgumentHelp("Write a file for a bug report.", valueName: "file"))
@@ -66,11 +66,11 @@ struct Diagnose: ParsableCommand {
     do throws(SystemError) {
       try WholeFile.create(path, with: Array(text.utf8), permissions: 0o600)
     } catch {
-      Terminal.complain("\(error)", hint: error.cause.code == EEXIST ? "name a file that is not there yet" : nil)
+      Terminal.complain("\(error)", hint: error.cause.code == EEXIST ? "choose a file that does not exist yet" : nil)
       throw Exit.failed
     }
     Terminal.write(
-      "\n\(path) is written. It has no keys or passwords that Baton knows of; read it before you send it.\n"
+      "\nWrote \(path). Known keys and passwords are redacted; review it before you send it.\n"
     )
   }
 }

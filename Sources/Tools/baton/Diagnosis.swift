@@ -29,7 +29,7 @@ struct Diagnosis {
   /// The agent's answer; nil when there is none.
   mutating func take(_ status: StatusReport) {
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
-    add(.good, "batond \(status.version) answers, and has for \(uptime)")
+    add(.good, "batond \(status.version) is running, uptime \(uptime)")
     for finding in status.findings {
       let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
       add(finding.gravity == .bad ? .bad : .warning, groups + finding.text)
@@ -43,9 +43,10 @@ struct Diagnosis {
   /// - Parameter running: The fingerprint of what is in force; nil when no agent answers.
   mutating func take(_ configuration: NodeConfiguration, at path: String, running: String?) {
     switch running {
-    case configuration.fingerprint?: add(.good, "\(path) is right, and in force")
-    case nil: add(.good, "\(path) is right")
-    case _?: add(.warning, "\(path) is right, but not in force", "run `systemctl reload batond`")
+    case configuration.fingerprint?: add(.good, "\(path) is valid and loaded")
+    case nil: add(.good, "\(path) is valid")
+    case _?:
+      add(.warning, "\(path) is valid, but differs from the running configuration", "run `systemctl reload batond`")
     }
     for warning in configuration.warnings { add(.warning, warning.message, warning.suggestion) }
   }
@@ -61,7 +62,7 @@ struct Diagnosis {
     for node in status.nodes where !node.isHere {
       if node.state == .alive {
         let paths = node.paths.filter { $0.state == .up }.count
-        add(.good, "\(node.name) is heard on \(paths) of \(node.paths.count) paths")
+        add(.good, "\(node.name) is reachable on \(paths) of \(counted(node.paths.count, "path"))")
       }
       // One that has just left was heard on all of them a moment ago.
       let isGone = node.state != .alive && node.state != .suspect
@@ -76,17 +77,18 @@ struct Diagnosis {
 
   /// Compares what follows from this host's file with what follows from another's.
   mutating func compare(_ own: NodeConfiguration, with other: NodeConfiguration, at path: String) {
-    guard own.fingerprint != other.fingerprint else { return add(.good, "\(path) says the same") }
+    guard own.fingerprint != other.fingerprint else { return add(.good, "\(path) is equivalent") }
     let (here, there) = (ConfigurationReport(own).lines, ConfigurationReport(other).lines)
     let changes = there.difference(from: here).map { change in
       switch change {
-      case .remove(_, let line, _): "here   \(line)"
-      case .insert(_, let line, _): "there  \(line)"
+      case .remove(_, let line, _): "local  \(line)"
+      case .insert(_, let line, _): "other  \(line)"
       }
     }
     let text =
-      changes.isEmpty ? "the difference is in what `baton check` does not show" : changes.joined(separator: "\n")
-    add(.warning, "\(path) differs:\n\(text)", "give all hosts the same file, and reload")
+      changes.isEmpty
+      ? "the difference is in settings that `baton check` does not print" : changes.joined(separator: "\n")
+    add(.warning, "\(path) differs:\n\(text)", "copy the same file to all nodes, and reload")
   }
 }
 
@@ -95,13 +97,13 @@ extension StatusReport {
   fileprivate var refusedHeartbeats: (text: String, advice: String)? {
     func count(_ causes: String...) -> UInt64 { causes.reduce(0) { $0 + (rejectedDatagrams[$1] ?? 0) } }
     let keys = count("badMAC", "unknownKey")
-    if keys > 0 { return ("\(keys) heartbeats had another key", "copy the key file to all hosts, and reload") }
+    if keys > 0 { return ("\(keys) heartbeats failed authentication", "copy the key file to all hosts, and reload") }
     let names = count("misaddressed")
     if names > 0 {
       return ("\(names) heartbeats were for another cluster or node", "compare `cluster` and `nodes` on all hosts")
     }
     let versions = count("version")
-    return versions > 0 ? ("\(versions) heartbeats had another format", "upgrade all hosts") : nil
+    return versions > 0 ? ("\(versions) heartbeats had an unsupported protocol version", "upgrade all hosts") : nil
   }
 }
 
@@ -112,12 +114,12 @@ func diagnosisText(_ diagnosis: Diagnosis, on canvas: Canvas) -> String {
     let mark =
       switch item.grade {
       case .good: canvas.paint("ok  ", .good)
-      case .warning: canvas.paint("look", .warning)
-      case .bad: canvas.paint("BAD ", .bad)
+      case .warning: canvas.paint("WARN", .warning)
+      case .bad: canvas.paint("FAIL", .bad)
       }
     lines.append("\(mark)  \(item.text.replacing("\n", with: "\n        "))")
     if let advice = item.advice { lines.append(canvas.paint("      → \(advice)", .faint)) }
   }
-  if !diagnosis.forecasts.isEmpty { lines += ["", "What would happen now:"] + diagnosis.forecasts.map { "  \($0)" } }
+  if !diagnosis.forecasts.isEmpty { lines += ["", "Failover forecast:"] + diagnosis.forecasts.map { "  \($0)" } }
   return lines.joined(separator: "\n") + "\n"
 }

@@ -6,39 +6,42 @@ import Control
 /// `baton events [--since 2h] [--group GROUP] [--follow] [--json]`
 struct Events: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Show what happened, oldest first.",
+    abstract: "Show events, oldest first.",
     discussion: """
-      Without --since, these are the last events since batond began. With a time, they come from the journal on disk, too. \
-      Times are UTC. --json prints one object on each line.
+      Without --since, shows the latest events since batond started. With a time, also reads the journal on disk. \
+      Times are UTC. --json prints one object per line.
 
         baton events --since 2h --group web
       """
   )
 
-  @Flag(name: .shortAndLong, help: "Go on and show each event as it happens, until Ctrl-C.")
+  @Flag(name: .shortAndLong, help: "Print new events as they occur, until Ctrl-C.")
   var follow = false
 
   @Option(
     name: [.customShort("n"), .long],
-    help: ArgumentHelp("Show at most this many past events: 50, or with a time all, up to 10000.", valueName: "limit")
+    help: ArgumentHelp(
+      "Maximum number of past events, up to 10000. Default: 50, or all since a time.",
+      valueName: "limit"
+    )
   )
   var limit: Int?
 
   @Option(
     help: ArgumentHelp(
-      "Show only events since then: 90s, 30m, 2h, 1d or 2030-01-31T02:14:00Z; or after the one with this number.",
+      "Only events since this time (90s, 30m, 2h, 1d, 2030-01-31T02:14:00Z) or after this sequence number.",
       valueName: "time"
     )
   )
   var since: EventStart?
 
-  @Option(help: "Show only events of this group.", completion: .groups)
+  @Option(help: "Only events of this group.", completion: .groups)
   var group: String?
 
-  @Option(help: "Show only events of this kind, such as transition, or of several with commas between them.")
+  @Option(help: "Only events of these kinds, comma-separated, such as transition.")
   var kind: String?
 
-  @Option(help: "Show only events that name this node.")
+  @Option(help: "Only events about this node.")
   var node: String?
 
   @Flag(help: "Print JSON.")

@@ -8,9 +8,9 @@ struct Handover: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Move a group to another node.",
     discussion: """
-      Asks the group's master to hand it to NODE, and waits until it is done. Without --to, this node gets it, or the \
-      best other one if this node has it. If the successor is not ready, the master keeps the group and the reason is \
-      printed. Needs root.
+      Asks the group's master to hand over to NODE, and waits for the result. Without --to, the group moves to this \
+      node, or to the best standby if this node is master. If the target is not ready, the master keeps the group and \
+      the reason is printed. Needs root.
       """
   )
 
@@ -19,7 +19,7 @@ struct Handover: ParsableCommand {
 
   @Option(
     name: .customLong("to"),
-    help: ArgumentHelp("The node that shall hold it.", valueName: "node"),
+    help: ArgumentHelp("The new master.", valueName: "node"),
     completion: .nodes
   )
   var node: String?

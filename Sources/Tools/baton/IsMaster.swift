@@ -6,13 +6,12 @@ import Control
 /// `baton is-master GROUP`
 struct IsMaster: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Answer by the exit status whether this node is a group's master.",
+    abstract: "Test whether this node is a group's master.",
     discussion: """
-      The status is 0 if it is, 1 if it is not, and anything else if nobody can tell. So a cron job runs on one host:
+      Exits with 0 if it is, 1 if it is not, and another status if the state is unknown. Prints only errors. To run a \
+      cron job on one host only:
 
         baton is-master web && /usr/local/bin/nightly-report
-
-      Nothing is printed but what went wrong.
       """
   )
 

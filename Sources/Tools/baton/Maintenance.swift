@@ -6,9 +6,10 @@ import Control
 /// `baton maintenance on|off [--for 30m]`
 struct Maintenance: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Hand this node's groups over and keep it from taking any.",
+    abstract: "Move all groups off this node and keep it from becoming master.",
     discussion: """
-      Maintenance survives a restart of batond. Groups that no other node can take stay here, and are named. Needs root.
+      Maintenance survives a restart of batond. Groups that no other node can take over stay here, and are listed. \
+      Needs root.
       """
   )
 
@@ -22,7 +23,7 @@ struct Maintenance: ParsableCommand {
 
   @Option(
     name: .customLong("for"),
-    help: ArgumentHelp("End it after this long: 90s, 30m, 2h, 1d, 1h30m.", valueName: "time")
+    help: ArgumentHelp("End automatically after: 90s, 30m, 2h, 1d, 1h30m.", valueName: "time")
   )
   var span: Span?
 
@@ -32,7 +33,7 @@ struct Maintenance: ParsableCommand {
   @OptionGroup var daemon: DaemonOptions
 
   func validate() throws {
-    guard span == nil || state == .on else { throw ValidationError("--for goes with `on` only") }
+    guard span == nil || state == .on else { throw ValidationError("--for is only valid with `on`") }
   }
 
   func run() throws {

@@ -9,12 +9,12 @@ struct PrintMetrics: ParsableCommand {
     commandName: "metrics",
     abstract: "Print the agent's metrics for Prometheus.",
     discussion: """
-      This is what node_exporter's textfile collector reads. A file has to appear at once and whole:
+      The output suits node_exporter's textfile collector. Replace the file atomically:
 
         cd /var/lib/prometheus/node-exporter
         baton metrics > baton.new && mv baton.new baton.prom
 
-      When the daemon does not answer, that is what the metrics say, with status 0: baton_up is 0, and there is nothing else.
+      If the daemon does not respond, the only metric is baton_up 0, and the exit status is still 0.
       """
   )
 

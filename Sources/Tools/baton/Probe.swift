@@ -6,14 +6,14 @@ import Control
 /// `baton probes [GROUP]`
 struct Probes: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "List all probes with what they found of late.",
+    abstract: "List all probes with their recent results.",
     discussion: """
-      Each of the last 60 attempts is one sign: the higher, the longer it took, compared with the slowest of them; a \
-      cross is one that failed. Below stand the verdicts of the other nodes' probes.
+      Each of the last 60 attempts is a bar whose height is its latency relative to the slowest; × marks a failure. \
+      The results of the other nodes follow.
       """
   )
 
-  @Argument(help: "Only this group's.", completion: .groups)
+  @Argument(help: "Only this group.", completion: .groups)
   var group: String?
 
   @Flag(help: "Print JSON.")
@@ -36,15 +36,15 @@ struct Probes: ParsableCommand {
 /// `baton probe [GROUP/]NAME`
 struct Probe: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Make one attempt of a probe now, and show each step with its time.",
+    abstract: "Run a probe once, and show the time of each step.",
     discussion: """
-      The attempt is made by the daemon, over connections of its own, and counts for nothing. The exit status is 0 when \
-      it passed, and 1 when it did not.
+      The daemon runs the probe on a separate connection; the result does not affect the probe's state. Exits with 0 \
+      if it passed and 1 if it failed.
       """
   )
 
   @Argument(
-    help: ArgumentHelp("The probe; with its group where several have one of this name.", valueName: "[group/]name"),
+    help: ArgumentHelp("The probe; prefix its group if the name is ambiguous.", valueName: "[group/]name"),
     completion: .probes
   )
   var name: String

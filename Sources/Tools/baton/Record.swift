@@ -6,11 +6,11 @@ import Control
 /// `baton record`
 struct Record: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Keep what was recorded of the last minutes, for a bug report.",
+    abstract: "Dump the flight recorder to a file, for a bug report.",
     discussion: """
-      The daemon always remembers what went into its decisions of the last minutes. This command writes that into a file, and says \
-      where. It happens by itself when an agent dies, loses its lease, or meets another master. There are no keys in it. \
-      `simulate replay FILE`, of the same version's sources, shows every decision again.
+      The daemon records the inputs of its decisions for the last few minutes. This command writes them to a file and \
+      prints its path. A dump is also written when the agent dies, loses its lease or sees another master. It contains \
+      no keys. `simulate replay FILE`, built from the same version, replays the decisions.
       """
   )
 

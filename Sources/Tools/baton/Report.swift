@@ -1,4 +1,4 @@
-// `baton report`: for how much of the time each group was answered for, and why not for all of it.
+// `baton report`: the availability of each group, and its outages.
 
 import ArgumentParser
 import Control
@@ -7,25 +7,28 @@ import System
 /// `baton report [GROUP] [--since 30d] [--journal FILE]`
 struct Report: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Show for how much of the time each group was answered for.",
+    abstract: "Show the availability and outages of each group.",
     discussion: """
-      It is made of this node's journal on disk. While this node was down it cannot tell, unless the journals of the others \
-      say how things stood. Each file has what `baton events --json` prints:
+      The report is computed from this node's journal on disk. To cover the periods when this node was down, add the \
+      journals of the other nodes, as printed by `baton events --json`:
 
         ssh beta baton events --json --since 30d > beta.json
         baton report --journal beta.json
       """
   )
 
-  @Argument(help: "Report on this group alone.", completion: .groups)
+  @Argument(help: "Only this group.", completion: .groups)
   var group: String?
 
   @Option(
-    help: ArgumentHelp("When the time begins: 2h, 1d or 90d ago, or 2030-01-31T02:14:00Z; else 30d.", valueName: "time")
+    help: ArgumentHelp(
+      "Start of the period: 2h, 1d or 90d ago, or 2030-01-31T02:14:00Z. Default: 30d.",
+      valueName: "time"
+    )
   )
   var since: Moment?
 
-  @Option(help: ArgumentHelp("The journal of another node. Once for each.", valueName: "file"), completion: .file())
+  @Option(help: ArgumentHelp("Another node's journal. Repeatable.", valueName: "file"), completion: .file())
   var journal: [String] = []
 
   @Flag(help: "Print JSON.")

@@ -9,19 +9,19 @@ struct Services: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "List the virtual services with their servers and connections.",
     discussion: """
-      Each node asks the servers itself, so this is what it finds. Connections are those that go through this node.
+      Each node probes the real servers itself; this shows the local results, and the connections through this node.
 
-      --json prints the whole report; with --watch one report on each line.
+      --json prints the full report; with --watch, one report per line.
       """
   )
 
-  @Argument(help: "Only this group's.", completion: .groups)
+  @Argument(help: "Only this group.", completion: .groups)
   var group: String?
 
   @Flag(help: "Print JSON.")
   var json = false
 
-  @Flag(help: "Go on and show how things stand each second, until Ctrl-C.")
+  @Flag(help: "Update every second, until Ctrl-C.")
   var watch = false
 
   @OptionGroup var daemon: DaemonOptions
@@ -49,35 +49,35 @@ struct Services: ParsableCommand {
 /// `baton drain [GROUP/]SERVICE SERVER [--for 10m] [--wait]`, or with `--end`
 struct Drain: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Give a server of a virtual service no new connections, and let those that it has end.",
+    abstract: "Stop sending new connections to a real server, and let the open ones finish.",
     discussion: """
-      The drain lasts until --end, or as long as --for says, also when batond restarts. Only this node knows of it: where \
-      another one may take the group over meanwhile, drain the server there as well. Needs root.
+      The drain lasts until --end or the time given with --for, and survives a restart of batond. It applies to this \
+      node only: drain the server on the standbys too if the group may fail over. Needs root.
       """
   )
 
   @Argument(
     help: ArgumentHelp(
-      "The service; with its group where several have one of this name.",
+      "The service; prefix its group if the name is ambiguous.",
       valueName: "[group/]service"
     ),
     completion: .services
   )
   var service: String
 
-  @Argument(help: "The server's address, with its port where several have the same one.", completion: .servers)
+  @Argument(help: "The server's address; add the port if the address is ambiguous.", completion: .servers)
   var server: String
 
   @Option(
     name: .customLong("for"),
-    help: ArgumentHelp("End it after this long: 90s, 30m, 2h, 1d, 1h30m.", valueName: "time")
+    help: ArgumentHelp("End automatically after: 90s, 30m, 2h, 1d, 1h30m.", valueName: "time")
   )
   var span: Span?
 
-  @Flag(help: "Give the server new connections again.")
+  @Flag(help: "End the drain.")
   var end = false
 
-  @Flag(help: "Return when the last connection has ended, and say meanwhile how many are left.")
+  @Flag(help: "Wait until the last connection has closed, and print how many remain.")
   var wait = false
 
   @Flag(help: "Print JSON.")
@@ -86,7 +86,7 @@ struct Drain: ParsableCommand {
   @OptionGroup var daemon: DaemonOptions
 
   func validate() throws {
-    if end, span != nil || wait { throw ValidationError("--end goes with neither --for nor --wait") }
+    if end, span != nil || wait { throw ValidationError("--end cannot be combined with --for or --wait") }
   }
 
   func run() throws {
@@ -118,9 +118,9 @@ struct Drain: ParsableCommand {
       uncounted = report.server.connections == nil ? uncounted + 1 : 0
       guard uncounted <= Self.patience else {
         Terminal.complain(
-          "this host does not know the connections of \(report.server.name): "
-            + (report.service.problem ?? "its kernel does not have the service now"),
-          hint: "wait on the host that clients come to; the drain goes on"
+          "cannot count the connections of \(report.server.name): "
+            + (report.service.problem ?? "the service is not in this host's IPVS table"),
+          hint: "use --wait on the master; the drain continues"
         )
         return false
       }

@@ -3,26 +3,30 @@
 import ArgumentParser
 import Control
 
-/// `baton status [GROUP] [--json] [--watch]`
+/// `baton status [GROUP] [--json] [--watch] [--verbose]`
 struct Status: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Show the cluster as seen from this node.",
     discussion: """
-      Nodes, the paths to them with round-trip time and loss, groups with who holds them and who stands by, and the \
-      probes of the service here. With GROUP: that group in full.
+      Lists the nodes and heartbeat paths, each group with its master and standbys, and the local probes. Lease, \
+      packet loss and other details appear when they are unusual, or with --verbose. With GROUP, shows that group in \
+      detail.
 
-      --json prints the whole report, or with GROUP that group's object; with --watch one report on each line.
+      --json prints the full report, or with GROUP that group's object; with --watch, one report per line.
       """
   )
 
-  @Argument(help: "Show this group in full.", completion: .groups)
+  @Argument(help: "Show this group in detail.", completion: .groups)
   var group: String?
 
   @Flag(help: "Print JSON.")
   var json = false
 
-  @Flag(help: "Go on and show each change, until Ctrl-C.")
+  @Flag(help: "Update on every change, until Ctrl-C.")
   var watch = false
+
+  @Flag(name: .shortAndLong, help: "Also show details that are normal: lease, packet loss, versions, terms.")
+  var verbose: Bool = false
 
   @OptionGroup var daemon: DaemonOptions
 
@@ -60,8 +64,8 @@ struct Status: ParsableCommand {
   }
 
   private func text(_ report: StatusReport) throws(ControlError) -> String {
-    guard group != nil else { return statusText(report, on: Terminal.canvas) }
-    return groupText(try single(report), in: report, on: Terminal.canvas)
+    guard group != nil else { return statusText(report, verbose: verbose, on: Terminal.canvas) }
+    return groupText(try single(report), in: report, verbose: verbose, on: Terminal.canvas)
   }
 
   private func printReport(_ report: StatusReport, pretty: Bool) throws(ControlError) {

@@ -6,10 +6,10 @@ import Control
 /// `baton why GROUP [--at TIME]`
 struct Why: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Explain why a group stands as it does.",
+    abstract: "Explain why a group is in its current state.",
     discussion: """
-      The answer in one sentence, then the transitions that led there with how long each state lasted. With --at, it is \
-      about the past, as the journal on disk has it.
+      Prints the reason in one sentence, then the events that led to it. With --at, explains a past state from the \
+      journal on disk.
       """
   )
 
@@ -17,11 +17,14 @@ struct Why: ParsableCommand {
   var group: String
 
   @Option(
-    help: ArgumentHelp("Explain how it stood then: 90s, 30m, 2h, 1d ago, or 2030-01-31T02:14:00Z.", valueName: "time")
+    help: ArgumentHelp(
+      "Explain the state at this time: 90s, 30m, 2h, 1d ago, or 2030-01-31T02:14:00Z.",
+      valueName: "time"
+    )
   )
   var at: Moment?
 
-  @Flag(help: "Print JSON. With --at, one event on each line.")
+  @Flag(help: "Print JSON. With --at, one event per line.")
   var json = false
 
   @OptionGroup var daemon: DaemonOptions

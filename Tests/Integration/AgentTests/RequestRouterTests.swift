@@ -49,7 +49,10 @@ struct RequestRouterTests {
       return
     }
     #expect(report.transitions.map(\.group) == ["web"])
-    #expect(report.headline.hasPrefix("No node is known to hold web; alpha has been init for "), "\(report.headline)")
+    #expect(
+      report.headline.hasPrefix("web has no known master; alpha has been in init state for "),
+      "\(report.headline)"
+    )
   }
 
   @Test func `the numbers count what the journal was told, for groups that are configured`() throws {

@@ -192,7 +192,7 @@ extension BatonTests {
         let result = try pair.baton(pair.alpha, "drain", "http", "10.77.0.1", "--wait")
         // A kernel with IPVS counts none, and the drain is over at once.
         let hasIPVS = access("/proc/net/ip_vs", F_OK) == 0
-        #expect(result.status == 0 ? hasIPVS : result.output.contains("does not know the connections"), "\(result)")
+        #expect(result.status == 0 ? hasIPVS : result.output.contains("cannot count the connections"), "\(result)")
       }
     }
 

@@ -42,7 +42,7 @@ extension BatonTests {
         #expect(answers(Lab.virtualAddress, pair))
         let said = try pair.baton(pair.alpha, "status", "web").output
         #expect(said.contains("not all addresses can be served here: interface br9 has no carrier"), "\(said)")
-        #expect(said.contains("but for 1 address"))
+        #expect(said.contains("yes, 1 VIP unavailable"))
 
         try pair.ip(pair.beta.namespace, "link", "set", "w9", "up")
         try pair.wait(for: "beta to serve everything") {

@@ -15,17 +15,20 @@ extension BatonTests {
         let (alpha, beta) = (pair.alpha, pair.beta)
         let well = try pair.diagnose(on: alpha)
         #expect(well.status == 0, "\(well.output)")
-        #expect(well.output.contains("is right, and in force") && well.output.contains("beta is heard on 1 of 1 paths"))
-        #expect(well.output.contains("web: if alpha died now, beta would answer within"))
+        #expect(well.output.contains("is valid and loaded") && well.output.contains("beta is reachable on 1 of 1 path"))
+        #expect(well.output.contains("web: if alpha fails now, beta takes over within"))
 
         let other = try pair.diagnose(on: alpha, "--compare", pair.configurationPath(on: beta))
-        #expect(other.output.contains("says the same"), "\(other.output)")
+        #expect(other.output.contains("is equivalent"), "\(other.output)")
 
         let bundle = alpha.directory + "/bundle.txt"
         try pair.end(beta, by: SIGTERM)
         let stopped = try pair.diagnose(on: alpha, "--bundle", bundle)
-        #expect(stopped.status == 1 && stopped.output.contains("no batond listens on the port"), "\(stopped.output)")
-        #expect(stopped.output.contains("nobody would answer: there is no standby"))
+        #expect(
+          stopped.status == 1 && stopped.output.contains("batond is not listening on the heartbeat port"),
+          "\(stopped.output)"
+        )
+        #expect(stopped.output.contains("the VIPs go down: there is no standby"))
         let text = try #require(Files.text(of: bundle))
         #expect(text.contains("==== ip -brief address") && text.contains(Lab.virtualAddress))
         // What is there stays as it is.
@@ -56,7 +59,7 @@ extension BatonTests {
         // Alpha took the group back by a handover, which may take a millisecond.
         let known = try #require(try outages("--journal", journal).first { !$0.planned })
         #expect(known.origin == "software" && known.cause == "the agent died", "\(known)")
-        #expect(try pair.baton(beta, "report").output.contains("web was answered for"))
+        #expect(try pair.baton(beta, "report").output.contains("% available over"))
       }
     }
   }

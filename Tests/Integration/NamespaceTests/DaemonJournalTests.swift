@@ -55,7 +55,7 @@ extension BatonTests {
         #expect(try events(EventFilter(kind: "start", from: anHourAgo)).map { $0.fields["end"] } == [nil, "agent"])
         // The agent's last sign of life may be older than that time.
         let past = try pair.baton(alpha, "why", "web", "--at", "\(time)").output
-        #expect(past.contains("had been master of web") || past.contains("last sign of life"), "\(past)")
+        #expect(past.contains("had been master of web") || past.contains("last known to be running"), "\(past)")
         #expect(pair.status(of: alpha)?.journal == JournalReport())
       }
     }
@@ -116,7 +116,7 @@ extension BatonTests {
         let obstacle = pair.runtime(of: alpha) + "/state.json.new"
         try Tool.run(["mkdir", obstacle])
         let on = try pair.baton(alpha, "maintenance", "on").output
-        #expect(on.contains("the next start may not know of that: ") && on.contains("state.json.new"), "\(on)")
+        #expect(on.contains("this may not survive a restart: ") && on.contains("state.json.new"), "\(on)")
         #expect(try pair.baton(alpha, "diagnose").output.contains("may be forgotten by the next start"))
         try Tool.run(["rmdir", obstacle])
         #expect(try pair.baton(alpha, "maintenance", "off").output == "alpha is no longer in maintenance\n")

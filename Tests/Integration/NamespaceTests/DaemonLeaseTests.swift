@@ -173,7 +173,7 @@ extension BatonTests {
         #expect(pair.status(of: pair.alpha)?.lease?.gate == .off)
         #expect(!pair.ruleset(of: pair.alpha).contains("baton"))
         let (_, status) = try pair.baton(pair.alpha, "status")
-        #expect(status.contains("gate: off"))
+        #expect(status.contains("gate (self-fencing) is off"))
         try pair.end(pair.alpha, by: SIGKILL)
         #expect(pair.has(Self.address, pair.alpha))
         // 3 s, and up to 0.7 s that the kernel takes.

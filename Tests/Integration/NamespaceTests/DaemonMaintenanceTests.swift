@@ -15,7 +15,7 @@ extension BatonTests {
         let (alpha, beta) = (pair.alpha, pair.beta)
         let (status, output) = try pair.baton(alpha, "maintenance", "on")
         #expect(status == 0)
-        #expect(output == "alpha is in maintenance until told otherwise\n")
+        #expect(output == "alpha is in maintenance until `baton maintenance off`\n")
         #expect(!pair.has(Lab.virtualAddress, alpha), "it answers when it is done")
         try pair.wait(for: "beta to hold the address") { pair.isHeld(by: beta) }
         let term = try #require(pair.group(on: beta)?.term)

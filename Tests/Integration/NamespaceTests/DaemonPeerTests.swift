@@ -59,10 +59,10 @@ extension BatonTests {
         #expect(words(on: alpha, pair) == ["connection refused"])
         let found = pair.group(on: beta)?.nodes.first { $0.node == alpha.name }?.found
         #expect(found == [PeerProbeReport(name: "http", outcome: "connection refused")])
-        let note = "↳ asked from beta: connection refused, so it counts as failing (peers: either)"
+        let note = "↳ probed from beta: connection refused, so it counts as failing (peers: either)"
         #expect(try pair.baton(alpha, "status", "web").output.contains(note))
         #expect(try pair.baton(alpha, "probes").output.contains(note))
-        #expect(try pair.baton(beta, "probes").output.contains("↳ asked from here: http: connection refused"))
+        #expect(try pair.baton(beta, "probes").output.contains("↳ probed from here: http: connection refused"))
         let said = pair.events(of: alpha).map(\.message)
         #expect(said.contains("web: probe http here, asked from beta, fails: connection refused"), "\(said)")
         let noted = pair.events(of: beta).map(\.message)

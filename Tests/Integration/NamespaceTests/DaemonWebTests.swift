@@ -22,13 +22,13 @@ extension BatonTests {
           ask(pair.alpha, "groups/web/master").status == 200 && ask(pair.beta, "groups/web/backup").status == 200
         }
         #expect(ask(pair.beta, "groups/web/master").status == 503)
-        #expect(ask(pair.alpha, "").body.contains("held by <b>alpha</b>, next is beta"))
+        #expect(ask(pair.alpha, "").body.contains("master <b>alpha</b>, standby beta"))
 
         try pair.end(pair.alpha, by: SIGKILL)
         try pair.wait(for: "both to tell the new master", atMost: .seconds(2)) {
           ask(pair.alpha, "groups/web/master").status == 503 && ask(pair.beta, "groups/web/master").status == 200
         }
-        #expect(ask(pair.alpha, "").body.contains("<h1>No answer from alpha"))
+        #expect(ask(pair.alpha, "").body.contains("<h1>No response from alpha"))
         #expect(ask(pair.beta, "").body.contains("<b>beta</b>"))
         #expect(ask(pair.alpha, "healthz").status == 200 && ask(pair.alpha, "readyz").status == 503)
       }

@@ -40,7 +40,8 @@ extension BatonTests {
         Mistake(
           command: "sysctl -qw net.ipv4.conf.eth0.arp_ignore=8",
           words: [
-            "gets an answer for \(Lab.virtualAddress): `arp_ignore` is 8", "sysctl net/ipv4/conf/eth0/arp_ignore=1",
+            "ARP requests for \(Lab.virtualAddress) on `eth0` get no reply: `arp_ignore` is 8",
+            "sysctl net/ipv4/conf/eth0/arp_ignore=1",
           ]
         ),
         Mistake(
@@ -156,7 +157,9 @@ extension BatonTests {
         let program = try pair.program(["python3", "-c", script], on: alpha)
         defer { program.end() }
         try pair.wait(for: "the port to be taken") {
-          (try? pair.check(on: alpha))?.output.contains("(process \(program.pid)) has UDP port 7112 on this host")
+          (try? pair.check(on: alpha))?.output.contains(
+            "(process \(program.pid)) is using UDP port 7112, the heartbeat port"
+          )
             ?? false
         }
       }

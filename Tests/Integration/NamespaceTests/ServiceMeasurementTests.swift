@@ -14,11 +14,11 @@ struct FindingTests {
   func bounds() {
     let text = """
       Group web
-        probe     http: GET http://127.0.0.1:80/, every 1 s, 500 ms while its verdict changes
-                  fails at once when its standing connection breaks, within 2.1 s on errors, within 750 ms when nothing answers
-                  then nothing changes: it is only shown
+        probe     http: GET http://127.0.0.1:80/, every 1 s, 500 ms while changing state
+                  fails at once when its persistent connection breaks, within 2.1 s on errors, within 750 ms on timeouts
+                  then nothing changes: the result is only reported
         probe     dns: A www.example.org at 127.0.0.1:53, every 10 ms
-                  fails within 31 ms on errors, within 2 min when nothing answers
+                  fails within 31 ms on errors, within 2 min on timeouts
       """
     let bounds = Baton.bounds(in: text)
     #expect(bounds.keys.sorted() == ["dns", "http"])

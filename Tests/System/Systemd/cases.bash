@@ -177,7 +177,7 @@ asks_etcd() {
   lab_on beta systemctl start batond
   kill %%
 }
-has_arbiter() { [[ $(lab_on alpha baton status web) == *"192.0.2.1:2379: answers"* ]]; }
+has_arbiter() { [[ $(lab_on alpha baton status web) == *"192.0.2.1:2379: responded"* ]]; }
 
 # answers STATUS PATH: whether baton-web on alpha does.
 answers() {
@@ -190,7 +190,7 @@ answers() {
 refuses_second() {
   local output
   output=$(lab_on alpha baton check /etc/baton/baton.yaml 2>&1)
-  [[ $output != *"has UDP port"* ]]
+  [[ $output != *"is using UDP port"* ]]
   output=$(lab_on alpha timeout 10 batond --config /etc/baton/baton.yaml --state-directory /run 2>&1) && return 1
   echo "$output"
   [[ $output == *"another batond (process $(process agent))"* ]]

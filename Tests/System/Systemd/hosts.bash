@@ -64,7 +64,7 @@ unit_state() {
 }
 
 process() { lab_on alpha pgrep -x "$([ "$1" = guardian ] && echo baton-guardian || echo batond)"; }
-is_master() { [[ $(lab_on "$1" baton status web) == *"is held by $1 (here)"* ]]; }
+is_master() { [[ $(lab_on "$1" baton status web) == *"web: master $1 (local)"* ]]; }
 has_standby() { [[ $(lab_on alpha baton status web --json) == *'"state" : "backup"'* ]]; }
 
 # hands_over COMMAND...: beta got the address because alpha gave it, not because alpha fell silent.

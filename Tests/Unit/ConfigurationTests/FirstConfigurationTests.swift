@@ -49,7 +49,7 @@ import Testing
     #expect(configuration.settings.hasQuorum && configuration.settings.nodes.map(\.name) == ["a", "b", "w"])
     let lines = ConfigurationReport(configuration).lines
     #expect(lines.contains("Safety      quorum: a master needs the votes of 2 of the 3 nodes; w only votes"))
-    #expect(lines.contains("            any one may die or be cut off; with one more gone, nobody answers"))
+    #expect(lines.contains("            any one may fail or be partitioned; one more failure takes the VIPs down"))
   }
 
   @Test func `the first host is preferred, the last one least`() throws {

@@ -65,7 +65,7 @@ private func complaints(_ text: String) -> [String] {
   let lines = ConfigurationReport(try parse(text)).lines
   #expect(lines.contains("  hook      master: /bin/hook up as root, within 10 s"))
   #expect(lines.contains("            a handover waits for it, a failover never does"))
-  #expect(!lines.contains { $0.contains("failover  no answer") })
+  #expect(!lines.contains { $0.contains("failover  outage of") })
 }
 
 @Test func `the failover bound of a group has the time of the hook that a promotion waits for`() throws {

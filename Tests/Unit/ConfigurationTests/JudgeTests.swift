@@ -118,16 +118,16 @@ func `what is wrong with a rhythm is said with its place and a way out`(keys: St
     port: "tcp: 127.0.0.1:5432, interval: 10s, fast-interval: 1s, hold-down: 2s"
   )
   let lines = try ConfigurationReport(parse("probes: { at-once: 1 }\n" + text)).lines
-  #expect(lines.contains("Probes      1 at once: should the others hang, one waits up to 1 s for its turn"))
+  #expect(lines.contains("Probes      1 run concurrently; if they all hang, the next is delayed by up to 1 s"))
   let group = Array(lines.drop { !$0.hasPrefix("  probe     port") })
   #expect(
     group == [
-      "  probe     port: TCP 127.0.0.1:5432, every 10 s, 1 s while its verdict changes",
-      "            fails within 16 s on errors, within 17 s when nothing answers",
+      "  probe     port: TCP 127.0.0.1:5432, every 10 s, 1 s while changing state",
+      "            fails within 16 s on errors, within 17 s on timeouts",
       "            then nothing changes while the rest of the rule holds: http or port",
-      "            when it flaps it must pass for 2 s, doubled each time up to 60 s, to be believed",
-      "  judge     the group may be held where this passes: http or port",
-      "  all fail  while the service is sick on every live node, the group stays where it is",
+      "            after flapping it is held down for 2 s, doubled each time up to 60 s",
+      "  require   a node is eligible while this passes: http or port",
+      "  all fail  if the service is unhealthy on every live node, the master keeps the group",
     ]
   )
 }

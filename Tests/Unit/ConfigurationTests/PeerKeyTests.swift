@@ -66,7 +66,7 @@ func `what is wrong with peers is said with its place and a way out`(port: Strin
 }
 
 @Test(arguments: [
-  ("both", "sick only if they agree"), ("either", "sick as well if they alone find it so"),
+  ("both", "fails only if they agree"), ("either", "also fails if only they see a failure"),
 ])
 func `the report says who else asks what, and by when it is known`(rule: String, words: String) throws {
   let lines = ConfigurationReport(try parse(file("tcp: 127.0.0.1:5432, interval: 500ms, peers: \(rule)"))).lines
@@ -74,9 +74,9 @@ func `the report says who else asks what, and by when it is known`(rule: String,
   #expect(
     lines[start...].prefix(5) == [
       "  probe     port: TCP 127.0.0.1:5432, every 500 ms",
-      "            fails within 1.6 s on errors, within 2.1 s when nothing answers",
-      "            asked by beta too: 192.0.2.11:5432",
-      "            \(words), within 1.7 s on errors, within 2.2 s when nothing answers",
+      "            fails within 1.6 s on errors, within 2.1 s on timeouts",
+      "            also probed by beta: 192.0.2.11:5432",
+      "            \(words), within 1.7 s on errors, within 2.2 s on timeouts",
       "            then the group moves from alpha to beta",
     ]
   )

@@ -56,7 +56,7 @@ func `a probe's failure has the effect that its weight allows`(
   #expect(probes.map(\.effect) == [.abandons(node: "alpha"), .stays(on: "alpha", priority: 80)])
 }
 
-@Test func `a verdict takes fall intervals, and the timeout when nothing answers`() throws {
+@Test func `a verdict takes fall intervals, and the timeout on timeouts`() throws {
   let probes = try #require(report(goodFile).groups.first).probes
   #expect(probes.map(\.errorVerdict) == [.milliseconds(2100), .milliseconds(1550)])
   #expect(probes.map(\.hangVerdict) == [.milliseconds(3100), .milliseconds(2050)])
@@ -69,31 +69,31 @@ func `a probe's failure has the effect that its weight allows`(
       Cluster web, as seen from alpha; the other node is beta
 
       Heartbeats  every 100 ms over 2 paths, UDP port 7112
-      Detection   a dead host is suspected after 150 ms of silence and given up 181 ms after its last heartbeat
-                  with 30 % of all packets lost: after 181 ms
-      Failover    host crash, power-off: no answer for 81 ms to 181 ms, and the milliseconds that the move takes
-                  agent killed: its guardian tells the others at once, which takes milliseconds
-                  stop, handover, failed probe, return of a better node: handed over without waiting for silence
-      Lease       a master that dies or hangs stops answering within 179 ms of its last heartbeat, and nobody takes
-                  over before 181 ms: 2 ms to spare; a heartbeat may be 72 ms late
-                  with agent and guardian gone the kernel removes the addresses within 3.7 s
-      Safety      available: in a split network each side with a live host answers, so there may be two masters
-      Files       up to 136 open at once; the limit is LimitNOFILE= of the service
+      Detection   a peer is suspect after 150 ms of silence, and declared dead 181 ms after its last heartbeat
+                  with 30 % packet loss: after 181 ms
+      Failover    host crash, power loss: outage of 81 ms to 181 ms, plus a few ms to move the VIPs
+                  agent killed: a few ms, because the guardian (watchdog process) notifies the peers
+                  stop, handover, failed probe, failback: immediate handover, without a detection delay
+      Lease       a dead or hung master is fenced within 179 ms of its last heartbeat, and no standby takes
+                  over before 181 ms (margin 2 ms); a heartbeat may be 72 ms late
+                  if agent and guardian both die, the kernel removes the VIPs within 3.7 s
+      Safety      available: a network partition can cause split brain, with a master on each side
+      Files       up to 136 file descriptors, limited by the service's LimitNOFILE=
 
       Group web
-        holds     192.0.2.10/24 on eth0
-        holds     2001:db8::10/64 on eth0
-        wins      alpha, priority 200
-        then      beta, priority 100
-        returns   never by itself: whoever holds the group keeps it (preempt: false)
+        VIP       192.0.2.10/24 on eth0
+        VIP       2001:db8::10/64 on eth0
+        master    alpha, priority 200
+        standby   beta, priority 100
+        failback  never: the current master keeps the group (preempt: false)
         probe     http: GET http://127.0.0.1:80/health, every 1 s
-                  fails at once when its standing connection breaks, within 2.1 s on errors, \
-      within 3.1 s when nothing answers
+                  fails at once when its persistent connection breaks, within 2.1 s on errors, \
+      within 3.1 s on timeouts
                   then the group moves from alpha to beta
         probe     port: TCP 127.0.0.1:5432, every 500 ms
-                  fails within 1.6 s on errors, within 2.1 s when nothing answers
+                  fails within 1.6 s on errors, within 2.1 s on timeouts
                   then the group moves from alpha to beta
-        all fail  while the service is sick on every live node, the group stays where it is
+        all fail  if the service is unhealthy on every live node, the master keeps the group
       """
   )
 }
@@ -114,12 +114,12 @@ func `a probe's failure has the effect that its weight allows`(
   #expect(
     lines.drop { $0 != "Group web" } == [
       "Group web",
-      "  holds     192.0.2.10/24 on eth0",
-      "  wins      alpha, priority 3",
+      "  VIP       192.0.2.10/24 on eth0",
+      "  master    alpha, priority 3",
       "  then      gamma, priority 2",
-      "  then      beta, priority 1",
-      "  returns   when a better node has been healthy for 10 s",
-      "  probes    none: only the failure of a host, link or agent moves the group, not that of the service",
+      "  standby   beta, priority 1",
+      "  failback  after a higher-ranked node has been healthy for 10 s",
+      "  probes    none: host, link and agent failures cause a failover, but service failures do not",
     ]
   )
 }
@@ -135,7 +135,7 @@ func `the old holder's last answer comes before a backup's first`(interval: Stri
 @Test func `without a gate the report says what is left open`() throws {
   let lines = try report(goodFile(replacing: "realtime: true", by: "realtime: true\ngate: off")).lines
   #expect(lines.contains { $0.contains("gate: off") })
-  #expect(lines.contains { $0.contains("up to 3.7 s later, and two hosts may answer until then") })
+  #expect(lines.contains { $0.contains("up to 3.7 s later, with a risk of split brain until then") })
 }
 
 @Test func `an interval that is too short for the kernel's tick is refused, unless there is no gate`() throws {

@@ -239,12 +239,12 @@ private func `each mistake in a service has its place and a way out`(entry: Stri
       "  service   web: 192.0.2.10:80/tcp by wlc",
       "            to 10.0.0.11:80, 10.0.0.12:80 with weight 2",
       "            probe TCP 10.0.0.11:80 and so on, every 1 s",
-      "            one that fails leaves within 3.1 s on errors, within 4.1 s when nothing answers",
-      "            when all have failed, the sorry server 10.0.0.9:80 gets all new connections",
-      "            nat needs this host as the servers' router, with net.ipv4.ip_forward=1",
+      "            a failed server is removed within 3.1 s on errors, within 4.1 s on timeouts",
+      "            if all servers fail, the sorry server 10.0.0.9:80 gets all new connections",
+      "            nat needs this host as the servers' gateway, with net.ipv4.ip_forward=1",
       "  service   dns: 192.0.2.10:53/udp by rr",
       "            to 10.0.0.11:53",
-      "            nobody asks the servers: one that fails goes on getting connections",
+      "            no probe: a failed server stays in rotation",
       "            dr needs 192.0.2.10 on lo of each server, with net.ipv4.conf.all.arp_ignore=1 and arp_announce=2",
     ]
   )

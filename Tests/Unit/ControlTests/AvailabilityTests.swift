@@ -74,9 +74,9 @@ struct AvailabilityReportTests {
 
   @Test func `the text says how much is left, and why`() throws {
     let text = availabilityText(try report([beta], target: 99.99), on: Canvas())
-    #expect(text.contains("web was answered for 99.98 % of"), "\(text)")
-    #expect(text.contains("100 ms more than 99.99 % allows"), "\(text)")
-    #expect(text.contains("one outage of 200 ms") && text.contains("alpha fell silent"), "\(text)")
+    #expect(text.contains("web: 99.98 % available over"), "\(text)")
+    #expect(text.contains("target 99.99 %: error budget exceeded by 100 ms"), "\(text)")
+    #expect(text.contains("1 outage of 200 ms") && text.contains("alpha fell silent"), "\(text)")
   }
 
   @Test(

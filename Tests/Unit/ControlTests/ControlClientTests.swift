@@ -112,7 +112,7 @@ struct ControlClientTests {
     #expect(error?.description == "batond speaks protocol version 2, this CLI speaks version 1")
     daemon.serve([Array("HTTP/1.1 400 Bad Request\r\n\r\n".utf8)])
     let garbage = #expect(throws: ControlError.self) { try client.status() }
-    #expect(garbage?.description.hasPrefix("batond's answer cannot be read: malformed message: ") == true)
+    #expect(garbage?.description.hasPrefix("cannot parse batond's response: malformed message: ") == true)
   }
 
   @Test("an answer to another question is an error")

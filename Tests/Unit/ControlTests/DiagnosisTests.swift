@@ -46,19 +46,19 @@ struct DiagnosisTests {
     status.rejectedDatagrams = ["badMAC": 3, "replayed": 2]
     var diagnosis = Diagnosis()
     diagnosis.take(status)
-    #expect(diagnosis.items.contains { $0.text == "3 heartbeats had another key" && $0.advice != nil })
-    #expect(diagnosis.forecasts.first?.hasPrefix("web: if alpha died now, ") ?? false, "\(diagnosis.forecasts)")
+    #expect(diagnosis.items.contains { $0.text == "3 heartbeats failed authentication" && $0.advice != nil })
+    #expect(diagnosis.forecasts.first?.hasPrefix("web: if alpha fails now, ") ?? false, "\(diagnosis.forecasts)")
   }
 
   @Test func `a witness is not asked for what keeps a server from answering`() {
     var status = Samples.status
     status.lease?.gate = .off
-    #expect(status.findings.contains { $0.text.hasPrefix("the gate is off") })
+    #expect(status.findings.contains { $0.text.hasPrefix("the gate (self-fencing) is off") })
     for index in status.groups.indices {
       status.groups[index].votes = VoteReport(majority: 2, inForce: true, promisedTo: nil, others: [])
       status.groups[index].priority = 0
     }
-    #expect(!status.findings.contains { $0.text.hasPrefix("the gate is off") })
+    #expect(!status.findings.contains { $0.text.hasPrefix("the gate (self-fencing) is off") })
   }
 
   @Test(

@@ -58,7 +58,7 @@ struct InterviewTests {
     far.addresses = ["203.0.113.10"]
     #expect(complaint(far, host)?.hint == "name it: --interface eth0")
     far.interface = "ens3"
-    #expect(complaint(far, host)?.hint == "write it behind the address: --address 203.0.113.10/24")
+    #expect(complaint(far, host)?.hint == "append it: --address 203.0.113.10/24")
     far.addresses = ["web.example.org"]
     #expect(complaint(far, host)?.message.hasPrefix("--address web.example.org: expected an IP address") == true)
   }
@@ -76,7 +76,7 @@ struct InterviewTests {
     var questions: [String] = []
     let answers = [
       "Name of the other host": "beta", "Address of beta": "192.0.2.12",
-      "Virtual address, which is to move": "192.0.2.10",
+      "Virtual IP address (VIP)": "192.0.2.10",
     ]
     let interview = Interview(given: GivenAnswers(), host: try host(services: [nginx, postgres])) {
       question,

@@ -42,7 +42,7 @@ struct PastTextTests {
     let events = [transition(to: "master", ago: .seconds(70))]
     let time = Samples.ago(.seconds(10))
     let dead = PastStanding(of: "web", at: time, events, next: start(aliveUntil: Samples.ago(.seconds(20))))
-    #expect(dead.headline.hasPrefix("Nothing is known of web at \(time): the agent's last sign of life"))
+    #expect(dead.headline.hasPrefix("No data for web at \(time): the agent was last known to be running"))
     let alive = PastStanding(of: "web", at: time, events, next: start(aliveUntil: Samples.ago(.seconds(5))))
     #expect(alive.headline.contains("had been master"))
     #expect(PastStanding(of: "web", at: time, [], next: nil).headline.contains("does not reach back"))

@@ -9,10 +9,10 @@ struct ProbeTextTests {
   func all() {
     #expect(
       probesText(Samples.probes, on: Canvas()) == """
-        PROBE  GROUP  KIND  VERDICT    TOOK     FAILED  LATEST 60  LAST
-        http   web    http  passing  400 µs  2 of 1204  ▁▄×█▂      passed
+        PROBE  GROUP  KIND  STATE    LATENCY     FAILED  LAST 60  RESULT
+        http   web    http  passing   400 µs  2 of 1204  ▁▄×█▂    passed
 
-        NODE  GROUP  PROBES THERE
+        NODE  GROUP  PROBES
         beta  web    http: connection refused
 
         """
@@ -32,15 +32,15 @@ struct ProbeTextTests {
     report.groups[0].nodes.append(ProbesOfNode(node: "gamma", probes: [], found: timeout))
     #expect(
       probesText(report, on: Canvas()) == """
-        PROBE  GROUP  KIND  VERDICT    TOOK     FAILED  LATEST 60  LAST
-        http   web    http  passing  400 µs  2 of 1204  ▁▄×█▂      passed
-          ↳ asked from beta: connection refused
+        PROBE  GROUP  KIND  STATE    LATENCY     FAILED  LAST 60  RESULT
+        http   web    http  passing   400 µs  2 of 1204  ▁▄×█▂    passed
+          ↳ probed from beta: connection refused
 
-        NODE   GROUP  PROBES THERE
+        NODE   GROUP  PROBES
         beta   web    http: connection refused
-          ↳ asked from here: http: passed
-        gamma  web    not heard
-          ↳ asked from here: http: timeout
+          ↳ probed from here: http: passed
+        gamma  web    unreachable
+          ↳ probed from here: http: timeout
 
         """
     )

@@ -10,11 +10,11 @@ struct ServicesTextTests {
   @Test func `a service has a line, and each of its servers another one`() {
     #expect(
       servicesText(Samples.services, on: Canvas()) == """
-        SERVICE   SERVER             STATE     SHARE  OPEN  NEW/S   IN/S  NOTE
-        web/http  192.0.2.10:80/tcp  serving       1    33     12  42 kB  wlc
-                  10.0.0.11:80       passing       1    31     12  42 kB
-                  10.0.0.12:80       failing       -     -      -      -  connection refused
-                  10.0.0.13:80       draining      0     2     12  42 kB  for 10 min more
+        SERVICE   SERVER             STATE     WEIGHT  CONNS  NEW/S   IN/S  NOTE
+        web/http  192.0.2.10:80/tcp  serving        1     33     12  42 kB  wlc
+                  10.0.0.11:80       passing        1     31     12  42 kB
+                  10.0.0.12:80       failing        -      -      -      -  connection refused
+                  10.0.0.13:80       draining       0      2     12  42 kB  for 10 min more
 
         """
     )
@@ -27,7 +27,7 @@ struct ServicesTextTests {
     #expect(
       servicesText(report, on: Canvas()).contains("sorry") && servicesText(report, on: Canvas()).contains("EPERM")
     )
-    #expect(servicesText(report, on: Canvas()).contains("all new ones to 10.0.0.9:80"))
+    #expect(servicesText(report, on: Canvas()).contains("new connections go to 10.0.0.9:80"))
     report.groups[0].services[0].problem = "ENOENT"
     #expect(servicesText(report, on: Canvas()).contains("ENOENT"))
     report.groups = []
@@ -46,7 +46,7 @@ struct ServicesTextTests {
     )
     report.server.connections = 0
     report.service.state = .desperate
-    #expect(drainText(report, at: now).hasSuffix("all its connections have ended\nno other server is fit\n"))
+    #expect(drainText(report, at: now).hasSuffix("all its connections have closed\nno other server is healthy\n"))
     report.server.drain = nil
     #expect(drainText(report, at: now) == "10.0.0.13:80 of web/http gets new connections from alpha again\n")
   }

@@ -8,34 +8,68 @@ struct StatusTextTests {
   @Test("a whole status, in a pipe")
   func whole() {
     #expect(
-      statusText(Samples.status, on: Canvas()) == """
-        shop as seen from alpha (Baton 0.1.0, up 3 h 12 min, heartbeats every 100 ms)
-        lease: 143.2 ms left, gate on, guardian alive (pid 4711), addresses live 30 s
-        the configuration of beta differs from the one here
+      statusText(Samples.status, verbose: true, on: Canvas()) == """
+        shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min, heartbeat interval 100 ms)
+        lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
+        the configuration of beta differs from this node's
 
-        NODE   STATE          PATH                          RTT  LOSS IN  LOSS OUT  HEARD      VERSION
-        alpha  here                                                                            0.1.0
-        beta   alive          10.0.0.1 → 10.0.0.2  up    212 µs      0 %     2.1 %  43 ms ago  0.1.0
-                              10.1.0.1 → 10.1.0.2  down       -    100 %         -  never
-        gamma  not heard yet                                                                   -
+        NODE   STATE       PATH                          RTT  LOSS IN  LOSS OUT  LAST SEEN  VERSION
+        alpha  local                                                                        0.1.0
+        beta   alive       10.0.0.1 → 10.0.0.2  up    212 µs      0 %     2.1 %  43 ms ago  0.1.0
+                           10.1.0.1 → 10.1.0.2  down       -    100 %         -  never
+        gamma  never seen                                                                   -
 
-        GROUP     MASTER  STANDBY  ADDRESS           TERM  HERE    PRIORITY  FOR        SAFETY
+        GROUP     MASTER  STANDBY  VIP               TERM  LOCAL   PRIORITY  FOR        SAFETY
         web       alpha   beta     10.0.0.100/24       12  master  150       3 min 2 s  available
                                    2001:db8::100/64
           ↳ alpha ranks first among the live nodes
           ↳ 2001:db8::100 on eth0 is missing
-        database  nobody  nobody   10.0.0.200/24        3  fault   100       4.5 s      available
+        database  none    none     10.0.0.200/24        3  fault   100       4.5 s      available
           ↳ probe postgres fails: connection refused
           ↳ 10.0.0.200 on eth1 is present though alpha is not master
 
-        PROBE     GROUP     VERDICT  LAST                  TOOK  IF FAILING  FOR         TARGET
-        http      web       passing  passed              1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
-        postgres  database  failing  connection refused       -  ineligible  4.5 s       127.0.0.1:5432
+        PROBE     GROUP     STATE    RESULT              LATENCY  ON FAILURE  FOR         TARGET
+        http      web       passing  passed               1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
+        postgres  database  failing  connection refused        -  ineligible  4.5 s       127.0.0.1:5432
 
         rejected datagrams: 3 forged, 12 replayed
 
         """
     )
+  }
+
+  @Test("without --verbose, details appear only where they are unusual")
+  func brief() {
+    var status = Samples.status
+    let troubled: String = statusText(status, on: Canvas())
+    for word in ["LOSS IN", "LAST SEEN", "ON FAILURE", "rejected datagrams: 3 forged\n"] {
+      #expect(troubled.contains(word), "\(troubled)")
+    }
+    status.nodes.removeLast()
+    status.nodes[1].paths.removeLast()
+    status.nodes[1].paths[0].lossOutPercent = 0
+    status.nodes[1].configurationMatches = true
+    status.groups.removeLast()
+    status.groups[0].virtualAddresses.removeLast()
+    status.rejectedDatagrams = ["replayed": 10, "unknownLife": 6]
+    #expect(
+      statusText(status, on: Canvas()) == """
+        shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min)
+
+        NODE   STATE  PATH                        RTT
+        alpha  local
+        beta   alive  10.0.0.1 → 10.0.0.2  up  212 µs
+
+        GROUP  MASTER  STANDBY  VIP            LOCAL   FOR
+        web    alpha   beta     10.0.0.100/24  master  3 min 2 s
+          ↳ alpha ranks first among the live nodes
+
+        PROBE  GROUP  STATE    FOR         TARGET
+        http   web    passing  3 min 20 s  GET http://127.0.0.1:80/health
+
+        """
+    )
+    #expect(statusText(status, verbose: true, on: Canvas()).hasSuffix("10 replayed, 6 unknown incarnation\n"))
   }
 
   @Test("which nodes have which release is said while they do not all have the same")
@@ -60,11 +94,17 @@ struct StatusTextTests {
       agent: 4712,
       timesLate: 2
     )
-    let expected =
-      "lease: nothing held, no gate: open nf_tables: EPERM, no guardian, addresses live 3 s, late 2 times\n"
+    let expected = """
+
+      gate (self-fencing) is unavailable: open nf_tables: EPERM
+      guardian (watchdog process) is not running
+      agent stalled for more than a heartbeat interval 2 times
+
+      """
+    #expect(statusText(status, verbose: true, on: Canvas()).contains("\nlease: none, VIP lifetime 3 s" + expected))
     #expect(statusText(status, on: Canvas()).contains(expected))
     status.lease = nil
-    #expect(!statusText(status, on: Canvas()).contains("lease"))
+    #expect(!statusText(status, verbose: true, on: Canvas()).contains("lease"))
   }
 
   @Test("what is held back, what will be wrong, and that nobody may hold a group is said")
@@ -77,15 +117,15 @@ struct StatusTextTests {
       status.groups[1].nodes[index].eligible = false
     }
     let text = statusText(status, on: Canvas())
-    let held = "  ↳ held down until \(Samples.time + .seconds(8)), 8 s from now: it has flapped\n"
+    let held = "  ↳ flapping: held down until \(Samples.time + .seconds(8)), 8 s from now\n"
     #expect(text.contains("health\n  ↳ certificate expires on 2026-01-09\n"), "\(text)")
     #expect(text.contains("127.0.0.1:5432\n" + held), "\(text)")
-    #expect(text.contains("  ↳ no live node may hold it, so alpha keeps it\n"), "\(text)")
+    #expect(text.contains("  ↳ no reachable node is eligible, so alpha stays master\n"), "\(text)")
     status.groups[1].nodes[0].state = .fault
-    #expect(statusText(status, on: Canvas()).contains("  ↳ no live node may hold it\n"))
-    #expect(groupText(status.groups[1], in: status, on: Canvas()).contains("\nno live node may hold it\n"))
+    #expect(statusText(status, on: Canvas()).contains("  ↳ no reachable node is eligible\n"))
+    #expect(groupText(status.groups[1], in: status, on: Canvas()).contains("\nno reachable node is eligible\n"))
     status.groups[1].nodes[1].eligible = true
-    #expect(!statusText(status, on: Canvas()).contains("no live node"))
+    #expect(!statusText(status, on: Canvas()).contains("no reachable node"))
     var probes = Samples.probes
     probes.groups[0].probes[0].warning = "certificate expires on 2026-01-09"
     #expect(probesText(probes, on: Canvas()).contains("passed\n  ↳ certificate expires on 2026-01-09\n"))
@@ -101,38 +141,38 @@ struct StatusTextTests {
       found: [finding("beta", "timeout"), finding("gamma", "unknown")]
     )
     status.groups[0].nodes[1].found = [PeerProbeReport(name: "http", outcome: "passed")]
-    let note = "  ↳ asked from beta: timeout, asked from gamma: unknown, so it counts as failing (peers: either)\n"
+    let note = "  ↳ probed from beta: timeout, probed from gamma: unknown, so it counts as failing (peers: either)\n"
     #expect(statusText(status, on: Canvas()).contains("health\n" + note))
     let text = groupText(status.groups[0], in: status, on: Canvas())
     #expect(text.contains("health\n" + note), "\(text)")
-    #expect(text.contains("  http: connection refused\n  ↳ asked from here: http: passed\n"), "\(text)")
+    #expect(text.contains("  http: connection refused\n  ↳ probed from here: http: passed\n"), "\(text)")
     status.groups[0].probes[0].peers = ProbePeersReport(
       rule: "both",
       verdict: .passing,
       found: [finding("beta", "passed")]
     )
-    #expect(statusText(status, on: Canvas()).contains("health\n  ↳ asked from beta: passed\n"))
+    #expect(statusText(status, on: Canvas()).contains("health\n  ↳ probed from beta: passed\n"))
   }
 
   @Test("a group that is held, in a pipe")
   func heldGroup() {
     #expect(
-      groupText(Samples.web, in: Samples.status, on: Canvas()) == """
-        web is held by alpha (here), term 12
+      groupText(Samples.web, in: Samples.status, verbose: true, on: Canvas()) == """
+        web: master alpha (local), term 12
         alpha has been master for 3 min 2 s: alpha ranks first among the live nodes
-        safety: available (a partition can leave two masters); preempt: a higher-ranked node takes it back
+        safety: available (a partition can cause split brain); preempt: on (fails back to a higher-ranked node)
 
-        ADDRESS           INTERFACE  HERE
+        VIP               INTERFACE  LOCAL
         10.0.0.100/24     eth0       present
         2001:db8::100/64  eth0       missing
 
-        NODE   STATE      PRIORITY   ELIGIBLE  TERM  PROBES
-        alpha  master     150        yes         12  all passed
-        beta   backup     60 of 100  yes         12  http: connection refused
-        gamma  not heard  50         -            -  -
+        NODE   STATE        PRIORITY   ELIGIBLE  TERM  PROBES
+        alpha  master       150        yes         12  all passed
+        beta   backup       60 of 100  yes         12  http: connection refused
+        gamma  unreachable  50         -            -  -
 
-        PROBE  KIND  VERDICT  LAST      TOOK  IF FAILING  FOR         TARGET
-        http   http  passing  passed  1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
+        PROBE  KIND  STATE    RESULT  LATENCY  ON FAILURE  FOR         TARGET
+        http   http  passing  passed   1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
 
         """
     )
@@ -140,10 +180,12 @@ struct StatusTextTests {
 
   @Test("a group that nobody holds says so, and an address that should not be there")
   func strayGroup() {
-    let text = groupText(Samples.database, in: Samples.status, on: Canvas())
-    #expect(text.hasPrefix("database is held by nobody, term 3\nalpha has been fault for 4.5 s: probe postgres fails"))
+    let text = groupText(Samples.database, in: Samples.status, verbose: true, on: Canvas())
+    #expect(
+      text.hasPrefix("database: no master, term 3\nalpha has been in fault state for 4.5 s: probe postgres fails")
+    )
     #expect(text.contains("\n10.0.0.200/24  eth1       present though not master\n"))
-    #expect(text.contains("preempt: stays where it is when a higher rank returns\n"))
+    #expect(text.contains("preempt: off (no automatic failback)\n"))
   }
 
   @Test("maintenance is announced at the top and in the table")
@@ -153,9 +195,11 @@ struct StatusTextTests {
     status.nodes[0].maintenance = true
     let text = statusText(status, on: Canvas())
     #expect(text.contains("\nalpha is in maintenance until 2026-01-02T03:05:35.678Z, 90 s from now\n"))
-    #expect(text.contains("\nalpha  here, maintenance "))
+    #expect(text.contains("\nalpha  local, maintenance "))
+    status.groups[0].state = .backup
+    #expect(groupText(status.groups[0], in: status, on: Canvas()).contains("\nalpha is backup: in maintenance\n"))
     status.maintenance.until = nil
-    #expect(statusText(status, on: Canvas()).contains("\nalpha is in maintenance until told otherwise\n"))
+    #expect(statusText(status, on: Canvas()).contains("\nalpha is in maintenance until `baton maintenance off`\n"))
   }
 
   @Test("colour changes nothing but colour")
@@ -184,7 +228,7 @@ struct StatusTextTests {
       whyText(Samples.why, on: Canvas()) == """
         alpha holds web because it ranks first among the live nodes
 
-        WHEN                                LASTED  WHAT HAPPENED
+        TIME                              DURATION  EVENT
         2026-01-02T03:00:55.678Z               8 s  web: backup: beta is master with a higher rank
         2026-01-02T03:01:03.678Z  3 min 2 s so far  web: master: alpha ranks first among the live nodes
 
@@ -218,7 +262,7 @@ struct StatusTextTests {
     handover.from = nil
     #expect(handoverText(handover) == "web moved to beta in 1.3 ms, term 13\n")
     handover.from = "beta"
-    #expect(handoverText(handover) == "web is held by beta, term 13\n")
+    #expect(handoverText(handover) == "beta is master of web, term 13\n")
 
     var outcome = MaintenanceOutcome(
       node: "alpha",
@@ -228,7 +272,7 @@ struct StatusTextTests {
     #expect(
       maintenanceText(outcome, at: Samples.time) == """
         alpha is in maintenance until 2026-01-02T03:34:05.678Z, 30 min from now
-        still held here, because no other node can take it: web, database
+        still master, because no other node can take over: web, database
 
         """
     )

@@ -23,7 +23,10 @@ struct AvailabilityPartTests {
 
   @Test func `an outage of today can be seen, however short`() {
     let text = part(outageAgo: .seconds(3600), target: 99.9)
-    #expect(text.contains("answered for 99.9996 % of the last month, 43 min 2 s left of 99.9 %"), "\(text)")
+    #expect(
+      text.contains("99.9996 % available over the last month; target 99.9 %: 43 min 2 s of error budget left"),
+      "\(text)"
+    )
     #expect(text.contains("aria-label=\"The last 24 hours: one outage\"") && text.contains("x=\"82800\" width=\"200\""))
     #expect(text.contains("10 s: &lt;b&gt;sick&lt;/b&gt;"))
   }

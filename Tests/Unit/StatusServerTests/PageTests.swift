@@ -11,9 +11,9 @@ struct PageTests {
   @Test func `a pair that is well needs no look`() {
     #expect(Sample.status().findings == [])
     let text = page()
-    #expect(text.contains("<h1>All is well</h1>"))
-    #expect(text.contains("alpha holds web, and beta is ready to take it."))
-    #expect(text.contains("held by <b>alpha</b>, next is beta"))
+    #expect(text.contains("<h1>Healthy</h1>"))
+    #expect(text.contains("alpha is master of web, and beta is ready to take over."))
+    #expect(text.contains("master <b>alpha</b>, standby beta"))
   }
 
   @Test func `what is broken stands above what is only less safe`() throws {
@@ -27,23 +27,23 @@ struct PageTests {
       status.findings == [
         Finding(gravity: .bad, text: "10.0.0.100 on eth0 is missing", groups: ["mail"]),
         Finding(gravity: .warning, text: "beta is dead"),
-        Finding(gravity: .warning, text: "the gate is off: a hanging agent's host may go on answering"),
+        Finding(gravity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs"),
         Finding(gravity: .warning, text: "no standby", groups: ["web", "mail"]),
       ]
     )
-    #expect(page(status).contains("<h1>Something is broken</h1>"))
+    #expect(page(status).contains("<h1>Critical</h1>"))
   }
 
   @Test func `two masters are a breakdown`() {
     var group = Sample.group()
     group.nodes[1].state = .master
-    #expect(group.findings(on: "alpha").first == Finding(gravity: .bad, text: "held by alpha and beta at once"))
+    #expect(group.findings(on: "alpha").first == Finding(gravity: .bad, text: "split brain: alpha and beta are master"))
   }
 
   @Test func `an old report says how old it is`() {
     let text = Document.html(Page(Sample.view(heard: .seconds(75)))).text
-    #expect(text.contains("<h1>No answer from alpha for 75 s</h1>") && text.contains("It may be different now."))
-    #expect(!text.contains("All is well"))
+    #expect(text.contains("<h1>No response from alpha for 75 s</h1>") && text.contains("may be out of date."))
+    #expect(!text.contains("Healthy"))
   }
 
   @Test func `an agent that never answered leaves no picture`() {
@@ -78,7 +78,7 @@ struct PageTests {
     var groups = (1...200).map { Sample.group("web\($0)") }
     groups[149].master = nil
     let text = page(Sample.status(groups))
-    #expect(text.contains("<summary>199 groups are well</summary>"))
+    #expect(text.contains("<summary>199 healthy groups</summary>"))
     let (sick, fold) = (
       try #require(text.range(of: "id=\"group-web150\"")), try #require(text.range(of: "<details id=\"well\""))
     )
@@ -89,7 +89,7 @@ struct PageTests {
     let text = ServicesPart(Sample.services()).html.text
     #expect(
       text.contains("<h3>web/http</h3>") && text.contains("<b>serving</b>, wlc")
-        && text.contains("62 open, 12 new per second")
+        && text.contains("62 connections, 12 new per second")
     )
     #expect(
       text.contains("10.0.0.11:80</th><td class=\"state good\">passing</td><td>1</td><td>31</td><td>12</td><td></td>")
@@ -113,17 +113,17 @@ struct PageTests {
 
   @Test func `the verdict is also about services`() {
     var view = Sample.view()
-    #expect(Page(view).title == "All is well: shop")
+    #expect(Page(view).title == "Healthy: shop")
     view.services = Sample.services(.desperate)
-    #expect(Page(view).title == "Something is broken: shop")
-    #expect(Document.html(Page(view)).text.contains("services: no fit server:  <a href=\"#group-web\">web</a>"))
+    #expect(Page(view).title == "Critical: shop")
+    #expect(Document.html(Page(view)).text.contains("services: no healthy server:  <a href=\"#group-web\">web</a>"))
   }
 
   @Test func `many services are folded, and none leave no heading`() {
     var report = Sample.services()
     report.groups[0].services[0].servers.remove(at: 1)
     report.groups[0].services = Array(repeating: report.groups[0].services[0], count: 30)
-    #expect(ServicesPart(report).html.text.contains("<summary>30 services are well</summary>"))
+    #expect(ServicesPart(report).html.text.contains("<summary>30 healthy services</summary>"))
     report.groups[0].services = []
     #expect(ServicesPart(report).html == "<section id=\"services\" hidden></section>")
   }
@@ -136,7 +136,7 @@ struct PageTests {
     let events = try await text(of: response, pieces: 2).split(separator: "\n\n")
     let (first, second) = (try #require(events.first), try #require(events.dropFirst().first))
     #expect(first.hasPrefix("data: <header id=\"verdict\"") && first.contains("<section id=\"groups\""))
-    #expect(second.contains("No answer from alpha for 5 s") && !second.contains("<section id=\"groups\""))
+    #expect(second.contains("No response from alpha for 5 s") && !second.contains("<section id=\"groups\""))
   }
 
   private func page(_ status: StatusReport = Sample.status()) -> String {

@@ -15,25 +15,26 @@ struct AvailabilityPart {
 
   var html: HTML {
     guard let share = report.availability else { return "" }
-    return "<div class=\"share\"><p>answered for \(percentText(share)) of \(span)\(budget)</p>\(strip)</div>"
+    return "<div class=\"share\"><p>\(percentText(share)) available over \(span)\(budget)</p>\(strip)</div>"
   }
 
   /// The month, or what is known of it where much is missing.
   private var span: String {
     let known = report.servedSeconds + report.unservedSeconds
     guard known < report.unknownSeconds * 10 else { return "the last month" }
-    return "the \(Duration.seconds(known.rounded(.up)).readable) that are known of the last month"
+    return "\(Duration.seconds(known.rounded(.up)).readable) (no data for the rest of the month)"
   }
 
   private var budget: String {
     guard let target = report.target, let budget = report.budgetSeconds else { return "" }
     let rest = Duration.seconds(budget.magnitude.rounded()).readable
-    return budget < 0 ? ", \(rest) more than \(percentText(target)) allows" : ", \(rest) left of \(percentText(target))"
+    return "; target \(percentText(target)): "
+      + (budget < 0 ? "error budget exceeded by \(rest)" : "\(rest) of error budget left")
   }
 
   private var strip: HTML {
     let start = report.until + .seconds(-Self.day)
-    let gaps = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, "nothing is known") }
+    let gaps = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, "no data") }
     let outages = report.outages.filter { $0.until ?? report.until > start }
     let bars = outages.map { outage in
       bar(

@@ -24,7 +24,7 @@ struct GroupsPart {
     let well = judged.filter { $0.1.isEmpty }.map(item)
     let rest: HTML =
       well.count > Self.unfolded
-      ? "<details id=\"well\"><summary>\(well.count) groups are well</summary><ul class=\"groups\">\(well)</ul></details>"
+      ? "<details id=\"well\"><summary>\(well.count) healthy groups</summary><ul class=\"groups\">\(well)</ul></details>"
       : "<ul class=\"groups\">\(well)</ul>"
     return """
       <section id="groups" aria-labelledby="groups-title"><h2 id="groups-title">Groups</h2>\
@@ -36,15 +36,14 @@ struct GroupsPart {
     let gravity = findings.map(\.gravity).max()
     let addresses = group.virtualAddresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: ", ")
     let next = group.standbys.map(\.node).joined(separator: ", ")
-    let time = status.takeoverTime(of: group).map { " within \($0.readable)" } ?? ""
+    let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
     let notes = findings.map { "<li class=\"\($0.gravity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
     return """
       <li id="group-\(group.name)" class="\(gravity == nil ? "good" : gravity == .bad ? "bad" : "warning")">\
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
-      <p class="holder">\(group.master.map { "held by <b>\($0)</b>" as HTML } ?? "<b>held by nobody</b>")\
-      \(next.isEmpty ? "" : ", next is \(next)\(time)")</p>\
-      <p class="reason">\(status.node) has been \(group.state.rawValue) for \(Self.coarse(status.time - group.since))\
-      \(group.reason.isEmpty ? "" : ": \(group.reason)")</p>\
+      <p class="holder">\(group.master.map { "master <b>\($0)</b>" as HTML } ?? "<b>no master</b>")\
+      \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
+      <p class="reason">\(status.localState(in: group, for: Self.coarse(status.time - group.since)))</p>\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>
       """
@@ -56,7 +55,7 @@ struct GroupsPart {
       let priority = node.effectivePriority.map { $0 == node.priority ? "\($0)" : "\($0) of \(node.priority)" }
       let failing = node.probes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
       return """
-        <tr><th scope="row">\(node.node)</th><td>\(node.state?.rawValue ?? "not heard")</td>\
+        <tr><th scope="row">\(node.node)</th><td>\(node.state?.rawValue ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\
         <td>\(node.probes.isEmpty ? "none" : failing.isEmpty ? "all passed" : failing.joined(separator: ", "))</td></tr>
         """

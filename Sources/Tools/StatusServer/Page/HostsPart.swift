@@ -32,12 +32,12 @@ struct HostsPart {
   }
 
   private func host(_ node: NodeReport) -> HTML {
-    let state = node.isHere ? "this host" : node.state == .unknown ? "not heard yet" : node.state.rawValue
+    let state = node.isHere ? "this host" : node.state == .unknown ? "never seen" : node.state.rawValue
     let isWell = node.state == .alive && !node.maintenance
     return """
       <div class="host \(isWell ? "good" : node.state == .dead ? "bad" : "warning")"><h3>\(node.name)</h3>\
       <p class="state">\(state)\(node.maintenance ? ", in maintenance" : "")</p>\
-      \(list("holds", held[node.name]))\(list("next for", next[node.name]))</div>
+      \(list("master of", held[node.name]))\(list("standby for", next[node.name]))</div>
       """
   }
 
@@ -51,12 +51,12 @@ struct HostsPart {
     let loss = max(path.lossInPercent ?? 0, path.lossOutPercent ?? 0)
     var facts: [String] = []
     switch path.state {
-    case .unknown: facts.append("nothing heard yet")
+    case .unknown: facts.append("no heartbeats yet")
     case .down: facts.append("down")
     case .up, .suspect:
-      if path.state == .suspect { facts.append("a heartbeat is missing") }
+      if path.state == .suspect { facts.append("heartbeat overdue") }
       if let time = path.roundTripMicroseconds { facts.append(Duration.microseconds(time).readable) }
-      if path.lossInPercent != nil { facts.append(loss < 0.05 ? "no loss" : "\(Int(loss.rounded(.up))) % lost") }
+      if path.lossInPercent != nil { facts.append(loss < 0.05 ? "no loss" : "\(Int(loss.rounded(.up))) % loss") }
     }
     let isWell = path.state == .up && loss < 5 && path.problem == nil
     return """

@@ -24,7 +24,7 @@ struct Page: Sendable {
   init(_ view: AgentView, at now: ContinuousClock.Instant = .now) {
     let problem = view.problem(at: now)
     guard let status = view.status else {
-      title = "no answer"
+      title = "no response"
       parts = [Part(name: "verdict", html: Self.verdict(problem, asked: view.path, title))]
       return
     }
@@ -32,7 +32,7 @@ struct Page: Sendable {
     let all = status.findings + (view.services?.findings ?? [])
     let findings = all.filter { $0.gravity == .bad } + all.filter { $0.gravity == .warning }
     let (tone, verdict) = Self.judge(findings)
-    let title = "\(stale == nil ? verdict : "no answer"): \(status.cluster)"
+    let title = "\(stale == nil ? verdict : "no response"): \(status.cluster)"
     self.title = title
     parts = [
       Part(
@@ -57,8 +57,8 @@ struct Page: Sendable {
 
   private static func verdict(_ problem: ControlError?, asked path: String, _ title: String) -> HTML {
     """
-    <header id="verdict" class="stale" data-title="\(title)"><h1>No answer</h1>\
-    <p role="status">\(problem?.description ?? "batond has not answered yet on \(path)")</p>\
+    <header id="verdict" class="stale" data-title="\(title)"><h1>No response</h1>\
+    <p role="status">\(problem?.description ?? "batond has not responded yet on \(path)")</p>\
     <p class="faint">\(problem?.hint ?? "")</p></header>
     """
   }
@@ -66,9 +66,9 @@ struct Page: Sendable {
   /// The tone and the words of a state.
   private static func judge(_ findings: [Finding]) -> (tone: String, verdict: String) {
     switch findings.first?.gravity {
-    case nil: ("good", "All is well")
-    case .warning: ("warning", "It works, but look at this")
-    case .bad: ("bad", "Something is broken")
+    case nil: ("good", "Healthy")
+    case .warning: ("warning", "Degraded")
+    case .bad: ("bad", "Critical")
     }
   }
 
@@ -76,7 +76,7 @@ struct Page: Sendable {
     """
     <header id="verdict" class="\(tone)" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
     <div role="status"><h1>\(verdict)</h1>\(tone == "good" ? "<p>\(summary(status.groups))</p>" : "" as HTML)</div>\
-    <p class="faint">as \(status.node) sees it at <time datetime="\(status.time)">\(clock(status)) UTC</time></p></header>
+    <p class="faint">as seen from \(status.node) at <time datetime="\(status.time)">\(clock(status)) UTC</time></p></header>
     """
   }
 
@@ -84,8 +84,8 @@ struct Page: Sendable {
     let age = Duration.seconds(stale.age.components.seconds).readable
     return """
       <header id="verdict" class="stale" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
-      <h1>No answer from \(status.node) for \(age)</h1>\
-      <p role="status">What stands below is how it was at \(clock(status)) UTC. It may be different now.</p>\
+      <h1>No response from \(status.node) for \(age)</h1>\
+      <p role="status">The data below is from \(clock(status)) UTC and may be out of date.</p>\
       <p>\(stale.problem.description). \(stale.problem.hint ?? "")</p></header>
       """
   }
@@ -93,9 +93,9 @@ struct Page: Sendable {
   /// What it means that all is well.
   private static func summary(_ groups: [GroupReport]) -> String {
     guard groups.count == 1, let group = groups.first, let standby = group.standbys.first else {
-      return "All \(groups.count) groups are held, and each has a standby."
+      return "All \(groups.count) groups have a master and a standby."
     }
-    return "\(group.master ?? "nobody") holds \(group.name), and \(standby.node) is ready to take it."
+    return "\(group.master ?? "No node") is master of \(group.name), and \(standby.node) is ready to take over."
   }
 
   private static func clock(_ status: StatusReport) -> Substring { "\(status.time)".dropFirst(11).prefix(8) }
@@ -110,7 +110,7 @@ struct Page: Sendable {
         """
     }
     guard !items.isEmpty else { return "<ul id=\"findings\" hidden></ul>" }
-    return "<ul id=\"findings\" aria-label=\"What needs a look\">\(items)</ul>"
+    return "<ul id=\"findings\" aria-label=\"Problems\">\(items)</ul>"
   }
 
   /// How many events are shown.
@@ -126,9 +126,9 @@ struct Page: Sendable {
         """
     }
     return """
-      <section id="events" aria-labelledby="events-title"><h2 id="events-title">What happened</h2>\
-      \(items.isEmpty ? "<p class=\"faint\">Nothing since the agent began.</p>" : "<ol>\(Array(items))</ol>" as HTML)\
-      <p class="faint">Times are UTC, the last event first. <code>baton events</code> shows more.</p></section>
+      <section id="events" aria-labelledby="events-title"><h2 id="events-title">Events</h2>\
+      \(items.isEmpty ? "<p class=\"faint\">No events since the agent started.</p>" : "<ol>\(Array(items))</ol>" as HTML)\
+      <p class="faint">Newest first, in UTC. <code>baton events</code> shows more.</p></section>
       """
   }
 }

@@ -1,6 +1,7 @@
 // The virtual services, each with its servers, in the words of `baton services`. Those that need a look come first. Where there are
 // many, the others are folded.
 
+import Base
 import Control
 
 /// Lists virtual services.
@@ -27,7 +28,7 @@ struct ServicesPart {
     let well = services.filter { $0.tone == .good }.map(\.html)
     let rest: HTML =
       well.count > Self.unfolded
-      ? "<details id=\"well-services\"><summary>\(well.count) services are well</summary><ul class=\"groups\">\(well)</ul></details>"
+      ? "<details id=\"well-services\"><summary>\(well.count) healthy services</summary><ul class=\"groups\">\(well)</ul></details>"
       : "<ul class=\"groups\">\(well)</ul>"
     return """
       <section id="services" aria-labelledby="services-title"><h2 id="services-title">Services</h2>\
@@ -51,9 +52,9 @@ struct ServicesPart {
       <li id="service-\(name)" class="\(tone(service, in: group, report).rawValue)">\
       <h3>\(name)</h3><p class="addresses">\(service.traffic.joined(separator: ", "))</p>\
       <p class="holder"><b>\(service.state.words)</b>, \(group.note(on: service, by: report.node).text)</p>\
-      <p class="reason">\(service.connections) open\(rate)</p>\
-      <table class="servers"><thead><tr><th scope="col">server</th><th scope="col">state</th><th scope="col">share</th>\
-      <th scope="col">open</th><th scope="col">new/s</th><th scope="col"><span class="unseen">note</span></th></tr></thead>\
+      <p class="reason">\(counted(service.connections, "connection"))\(rate)</p>\
+      <table class="servers"><thead><tr><th scope="col">server</th><th scope="col">state</th><th scope="col">weight</th>\
+      <th scope="col">connections</th><th scope="col">new/s</th><th scope="col"><span class="unseen">note</span></th></tr></thead>\
       <tbody>\(service.servers.map { server($0, at: report.time) })</tbody></table></li>
       """
   }

@@ -51,7 +51,7 @@ function follow() {
 setInterval(() => {
   const isLost = new Date() - heard > 6000;
   if (isLost && lost.hidden) {
-    lost.textContent = `No connection to baton-web since ${heard.toLocaleTimeString()}. What you see is old.`;
+    lost.textContent = `No connection to baton-web since ${heard.toLocaleTimeString()}. This page is out of date.`;
     document.title = "no connection";
   }
   lost.hidden = !isLost;

@@ -66,7 +66,7 @@ package struct HostCheck {
         position: .wholeFile,
         severity: .error,
         message: "there is no group \(quoted(group)) in \(GroupDatabase.systemPath), which `control` names",
-        suggestion: "run `groupadd --system \(group)`, or name another one"
+        suggestion: "run `groupadd --system \(group)`, or choose another group"
       )
     ]
   }
@@ -81,8 +81,8 @@ package struct HostCheck {
       if let daemon, owner == nil || [0, owner?.id].contains(daemon) { return nil }
       return warning(
         at: address,
-        "\(owner.map { "\($0)" } ?? "another program") has UDP port \(settings.port) on this host, which heartbeats need",
-        "stop it, or give `heartbeat` another `port` on all nodes"
+        "\(owner.map { "\($0)" } ?? "another program") is using UDP port \(settings.port), the heartbeat port",
+        "stop it, or change `heartbeat.port` on all nodes"
       )
     }
   }
@@ -93,8 +93,8 @@ package struct HostCheck {
       let process = processes.filter { $0.name == name }.min { $0.id < $1.id }
       guard let process, process.sharesNetwork else { return nil }
       return warning(
-        "\(process) runs on this host, and moves addresses, too",
-        "see that it leaves those of this file alone, or stop it"
+        "\(process) runs on this host and also manages VIPs",
+        "make sure that it does not manage the VIPs in this file, or stop it"
       )
     }
   }
@@ -125,7 +125,7 @@ package struct HostCheck {
       return warning(
         "`/proc` is mounted with `hidepid`, so batond does not see the processes of other users, and probe \(quoted(probe.name)) "
           + "fails unless it runs as root",
-        "mount it without that, or with `hidepid=2,gid=` and a group that batond.service has as `SupplementaryGroups=`; or watch a pid "
+        "mount it without `hidepid`, or with `hidepid=2,gid=` and a group that batond.service has as `SupplementaryGroups=`; or watch a pid "
           + "file alone"
       )
     }
@@ -156,8 +156,8 @@ package struct HostCheck {
         }
         return warning(
           at: virtual.address,
-          "this host has \(quoted("\(virtual.address)")) by itself, on \(quoted(own.interface)), and does not serve it for "
-            + "group \(quoted(group.name)) until it is gone",
+          "this host has \(quoted("\(virtual.address)")) configured by itself, on \(quoted(own.interface)), and cannot use it as a VIP of "
+            + "group \(quoted(group.name)) until it is removed",
           "remove it from the host's own configuration, or stop the program that adds it; "
             + "`ip address del \(own.address)/\(own.prefixLength) dev \(own.interface)` removes it for now"
         )

@@ -23,8 +23,8 @@ extension HostCheck {
 
   private func withoutGate(_ error: LeaseGateError) -> Diagnostic {
     warning(
-      "this host can have no gate: \(error)",
-      "run `modprobe -a \(LeaseGateError.modules)`, or write `gate: off` if a host may answer a little longer than its agent lives"
+      "the gate (self-fencing in nf_tables) is unavailable on this host: \(error)",
+      "run `modprobe -a \(LeaseGateError.modules)`, or set `gate: off` if a VIP may briefly outlive a dead agent"
     )
   }
 
@@ -40,7 +40,7 @@ extension HostCheck {
         guard let obstacle = filter.obstacle(to: heartbeat), known.insert(obstacle).inserted else { return nil }
         return warning(
           at: peer.address,
-          "this host's packet filter drops heartbeats \(heartbeat.isArriving ? "from" : "to") \(quoted(peer.name)): chain "
+          "this host's firewall drops heartbeats \(heartbeat.isArriving ? "from" : "to") \(quoted(peer.name)): chain "
             + "\(quoted(obstacle.chain)) of table \(quoted(obstacle.table))",
           opening(in: obstacle)
         )
@@ -60,7 +60,7 @@ extension HostCheck {
     }
     return
       "run `nft insert rule \(obstacle.table) \(obstacle.chain) udp dport \(settings.port) accept`, and add the rule to "
-      + "the filter's own configuration"
+      + "the firewall's persistent configuration"
   }
 
   /// This host's and another one's address on each path.
@@ -83,9 +83,9 @@ extension HostCheck {
       else { return nil }
       return warning(
         at: own,
-        "heartbeats from \(quoted(peer.name)) to \(own) are dropped: they come in by \(quoted(interface)), the way back is "
-          + "another one, and `rp_filter` is 1",
-        "run `sysctl \(setting.name)=2`, or give each path a network of its own"
+        "heartbeats from \(quoted(peer.name)) to \(own) are dropped: they arrive on \(quoted(interface)), the return route uses "
+          + "another interface, and `rp_filter` is 1",
+        "run `sysctl \(setting.name)=2`, or put each path in its own subnet"
       )
     }
   }
@@ -100,7 +100,7 @@ extension HostCheck {
         {
           return warning(
             at: virtual.address,
-            "no neighbour on \(quoted(virtual.interface)) gets an answer for \(virtual.address): `arp_ignore` is "
+            "ARP requests for \(virtual.address) on \(quoted(virtual.interface)) get no reply: `arp_ignore` is "
               + "\(ignore.value)",
             "run `sysctl \(ignore.name)=1`"
           )
@@ -110,7 +110,7 @@ extension HostCheck {
         }
         return warning(
           at: virtual.address,
-          "as a real server, this host would ask for its router's MAC address in the name of \(virtual.address): "
+          "as a real server, this host would send ARP requests with the VIP \(virtual.address) as their source: "
             + "`arp_announce` is \(announce.value)",
           "run `sysctl \(announce.name)=2`"
         )

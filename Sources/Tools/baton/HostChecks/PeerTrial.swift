@@ -49,12 +49,12 @@ package enum PeerTrial: Hashable, Sendable {
   /// What to think of it.
   package var explanation: String {
     switch self {
-    case .closed: "the host answers, but no batond listens on the port"
+    case .closed: "the host is up, but batond is not listening on the heartbeat port"
     case .failed(let cause) where cause.code == EHOSTUNREACH:
-      "no host answers for the address: look for its power, the cable and the switch"
-    case .failed(let cause) where cause.code == EPERM: "this host's packet filter forbids it"
+      "host unreachable: check its power, the cable and the switch"
+    case .failed(let cause) where cause.code == EPERM: "blocked by this host's firewall"
     case .failed(let cause): "\(cause)"
-    case .silent: "nothing comes back: a packet filter drops it, or batond there does not accept this host's heartbeats"
+    case .silent: "no reply: the host is down, a firewall drops the heartbeats, or batond there rejects them"
     }
   }
 }

@@ -17,21 +17,21 @@ extension HostCheck {
       if link.hardwareAddress == nil || !link.hasNeighbours {
         return warning(
           at: virtual.address,
-          "\(quoted(name)) has no MAC address, and so can have no other one for \(virtual.address)",
+          "\(quoted(name)) has no MAC address, so it cannot carry a virtual MAC for \(virtual.address)",
           "name an Ethernet interface, or remove `virtual-mac`"
         )
       }
       if let master = ["brport": "bridge", "bonding_slave": "bond"].first(where: { has($0.key, link.name) })?.value {
         return warning(
           at: virtual.address,
-          "\(quoted(name)) is a port of a \(master), and gives all that arrives to that",
-          "name the \(master) in its place"
+          "\(quoted(name)) is a port of a \(master), which receives all its traffic",
+          "use the \(master) instead"
         )
       }
       if has("phy80211", link.name) {
         return warning(
           at: virtual.address,
-          "\(quoted(name)) is a wireless interface, whose network takes frames from its own MAC address only",
+          "\(quoted(name)) is a wireless interface, which can only send from its own MAC address",
           "remove `virtual-mac`"
         )
       }
@@ -39,8 +39,8 @@ extension HostCheck {
       else { return nil }
       return warning(
         at: virtual.address,
-        "no neighbour finds \(virtual.address) at its virtual MAC address: `arp_filter` is \(filter.value) for all interfaces",
-        "run `sysctl \(filter.name)=0`, and set it for single interfaces"
+        "ARP does not resolve \(virtual.address) to its virtual MAC: `arp_filter` is \(filter.value) for all interfaces",
+        "run `sysctl \(filter.name)=0`, and set it per interface"
       )
     }
   }

@@ -11,15 +11,15 @@ import System
 struct ImportFiles: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "import",
-    abstract: "Make the first configuration from the files of keepalived.",
+    abstract: "Convert a keepalived configuration.",
     discussion: """
-      Name the files of all hosts at once. They rarely say where the other hosts are, so add what is missing:
+      Pass the files of all hosts at once. They rarely contain the hosts' own addresses, so add those with --node:
 
         baton import keepalived lb1/keepalived.conf lb2/keepalived.conf --node lb1=192.0.2.11 --node lb2=192.0.2.12
 
-      The report says what has become of every word: what was translated, what was left out and why, and what you must \
-      decide. Nothing that the files name is run or changed, and existing files are never overwritten. What cannot be read is \
-      named with its line. Then the status is 5, and nothing is written.
+      The report accounts for every keyword: translated, omitted (with the reason), or left for you to decide. Nothing \
+      that the files refer to is run or changed, and existing files are never overwritten. Parse errors are reported \
+      with their line; the exit status is then 5 and nothing is written.
       """
   )
 
@@ -28,7 +28,7 @@ struct ImportFiles: ParsableCommand {
     case keepalived
   }
 
-  @Argument(help: "Whose files they are.")
+  @Argument(help: "The source format.")
   var origin: Origin
 
   @Argument(help: "The keepalived.conf of each host.", completion: .file())
@@ -36,7 +36,7 @@ struct ImportFiles: ParsableCommand {
 
   @Option(
     name: .customLong("node"),
-    help: ArgumentHelp("A host and its address; once for each, in the order of the files.", valueName: "name=address")
+    help: ArgumentHelp("A node and its address. Repeatable, in the order of the files.", valueName: "name=address")
   )
   var nodes: [String] = []
 
@@ -48,13 +48,16 @@ struct ImportFiles: ParsableCommand {
     case baton, vrrp
   }
 
-  @Option(name: .customLong("protocol"), help: "Who elects masters: with vrrp, hosts can be exchanged one by one.")
+  @Option(name: .customLong("protocol"), help: "The election protocol. With vrrp, hosts can be migrated one at a time.")
   var electionProtocol = ElectionProtocol.baton
 
-  @Option(name: .shortAndLong, help: "The file to write, or - for standard output. The key is written beside it.")
+  @Option(
+    name: .shortAndLong,
+    help: "The file to write, or - for standard output. The key goes into the same directory."
+  )
   var output = FirstFiles.usualPath
 
-  @Flag(help: "Write the file also if something could not be read, and leave that out.")
+  @Flag(help: "Write the file despite parse errors, omitting what could not be read.")
   var force = false
 
   func run() throws {

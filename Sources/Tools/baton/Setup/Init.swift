@@ -10,11 +10,11 @@ import System
 struct Init: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "init",
-    abstract: "Write the first configuration of a cluster, and its key.",
+    abstract: "Create the configuration and key of a new cluster.",
     discussion: """
-      Run it on one of the hosts. It asks for what no option says, finds out what it can, and prints the commands for the \
-      other hosts. Without a terminal it does not ask: what is missing is an error then. Existing files are never overwritten; a \
-      key that is there already is used.
+      Run it on one of the hosts. It detects what it can, prompts for the rest, and prints the commands for the other \
+      hosts. Without a terminal, a missing value is an error. Existing files are never overwritten; an existing key is \
+      reused.
 
         baton init --node alpha=192.0.2.11 --node beta=192.0.2.12 --address 192.0.2.10/24
       """
@@ -22,13 +22,16 @@ struct Init: ParsableCommand {
 
   @Option(
     name: .customLong("node"),
-    help: ArgumentHelp("A host and its address; once for each. The first is preferred.", valueName: "name=address")
+    help: ArgumentHelp(
+      "A node and its address. Repeatable; the first has the highest priority.",
+      valueName: "name=address"
+    )
   )
   var nodes: [String] = []
 
   @Option(
     help: ArgumentHelp(
-      "A third host that serves nothing and only votes, so that a split network never has two masters.",
+      "A third host that only votes, to prevent split brain.",
       valueName: "name=address"
     )
   )
@@ -36,23 +39,25 @@ struct Init: ParsableCommand {
 
   @Option(
     name: .customLong("address"),
-    help: ArgumentHelp("A virtual address; once for each.", valueName: "address[/prefix]")
+    help: ArgumentHelp("A VIP. Repeatable.", valueName: "address[/prefix]")
   )
   var addresses: [String] = []
 
-  @Option(help: "The interface of the virtual addresses. It is found by their network.")
+  @Option(help: "The interface of the VIPs. Default: the one in their subnet.")
   var interface: String?
 
-  @Option(help: ArgumentHelp("What to watch on each host: a port, ADDRESS:PORT, a URL, or none.", valueName: "service"))
+  @Option(
+    help: ArgumentHelp("The health check on each host: a port, ADDRESS:PORT, a URL, or none.", valueName: "service")
+  )
   var probe: String?
 
   @Option(help: "The name of the cluster and its group, web by default.")
   var name: String?
 
-  @Option(name: .shortAndLong, help: "The file to write. The key is written beside it.", completion: .file())
+  @Option(name: .shortAndLong, help: "The file to write. The key goes into the same directory.", completion: .file())
   var output = FirstFiles.usualPath
 
-  @Flag(name: .shortAndLong, help: "Do not ask: take what was found out.")
+  @Flag(name: .shortAndLong, help: "Do not prompt; accept the detected values.")
   var yes = false
 
   func run() throws {

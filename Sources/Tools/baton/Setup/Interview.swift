@@ -85,7 +85,7 @@ struct Interview {
       }
       guard let node else { break }
       nodes.append(node)
-      name = answer(isOwn ? "Name of the other host" : "Name of one more host, or nothing") {
+      name = answer(isOwn ? "Name of the other host" : "Name of another host (empty to finish)") {
         text throws(UnreadableText) in
         try FirstConfiguration.Node.checkedName(text)
       }
@@ -112,7 +112,7 @@ struct Interview {
       addresses.append(try read("--address", text) { text throws(UnreadableText) in try .init(text) })
     }
     if addresses.isEmpty {
-      let address = answer("Virtual address, which is to move") { text throws(UnreadableText) in try WantedAddress(text)
+      let address = answer("Virtual IP address (VIP)") { text throws(UnreadableText) in try WantedAddress(text)
       }
       addresses = address.map { [$0] } ?? []
     }
@@ -137,8 +137,8 @@ struct Interview {
       }
       guard let prefixLength = address.prefixLength ?? found?.own.prefixLength else {
         throw AnswerError(
-          message: "the size of the network of \(address.address) is unknown",
-          hint: "write it behind the address: --address \(address.address)/24"
+          message: "the prefix length of \(address.address) is unknown",
+          hint: "append it: --address \(address.address)/24"
         )
       }
       placed.append(VirtualAddress(address: address.address, prefixLength: prefixLength, interface: interface))
@@ -158,7 +158,7 @@ struct Interview {
     }
     guard services.count <= 1 else {
       throw AnswerError(
-        message: "several services listen here, and one is to be watched: \(list)",
+        message: "several services listen here; choose one to probe: \(list)",
         hint: "name its port: --probe \(services[0].port), or --probe none"
       )
     }

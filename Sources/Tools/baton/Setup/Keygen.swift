@@ -7,23 +7,24 @@ import Glibc
 /// `baton keygen [FILE]`
 struct Keygen: ParsableCommand {
   static let configuration = CommandConfiguration(
-    abstract: "Make a key file that only its owner can read.",
+    abstract: "Generate a key file, readable only by its owner.",
     discussion: """
-      Copy it to every node of the cluster. An existing file is never overwritten, because a lost key parts a running \
-      cluster. To replace a key, make one with another --id and have both in the file until every node has it.
+      Copy it to every node. An existing file is never overwritten, because losing the key would split a running \
+      cluster. To rotate a key, generate one with another --id and keep both in the file until every node has the new \
+      one.
       """
   )
 
-  @Argument(help: "The file to make.", completion: .file())
+  @Argument(help: "The file to create.", completion: .file())
   var file = "/etc/baton/key"
 
-  @Option(help: ArgumentHelp("The key's number, 0 to 255.", valueName: "number"))
+  @Option(help: ArgumentHelp("The key ID, 0 to 255.", valueName: "number"))
   var id: UInt8 = 1
 
   func run() throws {
     do throws(KeyGenerationError) {
       _ = try KeyFile.generate(path: file, id: id)
-      Terminal.write("\(file) holds a new key with the number \(id); copy it to every node, readable by root alone\n")
+      Terminal.write("Wrote \(file) with key ID \(id); copy it to every node, readable only by root\n")
     } catch {
       Terminal.complain(error.description)
       throw error.code == EACCES || error.code == EPERM ? Exit.notPermitted : Exit.failed

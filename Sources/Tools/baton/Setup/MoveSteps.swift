@@ -25,11 +25,11 @@ struct MoveSteps {
 
   private var stepsByVRRP: [String] {
     [
-      "  on one host after the other, the master last",
+      "  on one host at a time, the master last",
       "      systemctl disable --now keepalived; systemctl enable --now batond",
       "",
-      "Clients go without an answer when the master changes over, for less than a second. The guide \"From keepalived\" says how",
-      "to do without that, and how to leave VRRP in the end.",
+      "Migrating the master causes an outage of less than a second. The guide \"From keepalived\" explains how",
+      "to avoid it, and how to switch from VRRP to the native protocol afterwards.",
     ]
   }
 
@@ -39,7 +39,7 @@ struct MoveSteps {
       "  2. on the master                 systemctl disable --now keepalived; systemctl enable --now batond",
       "  3. on all others                 systemctl enable --now batond",
       "",
-      "Clients go without an answer in step 2 alone, for a second or two.",
+      "Only step 2 causes an outage, of one or two seconds.",
     ]
   }
 }

@@ -17,7 +17,7 @@ struct NextSteps {
 
   var text: String {
     let addresses = first.virtualAddresses.map { "\($0.address)/\($0.prefixLength) on \($0.interface)" }
-    let probe = first.probe?.summary ?? "none: only a host that dies is noticed"
+    let probe = first.probe?.summary ?? "none: only host failures are detected"
     return """
       \(files.configuration) and \(files.key) are written.
 

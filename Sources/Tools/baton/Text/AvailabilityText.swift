@@ -6,21 +6,18 @@ import Control
 /// The text of a report on one group.
 func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String {
   guard let availability = report.availability else {
-    return "\(canvas.paint(report.group, .title)): nothing is known since \(report.from)\n"
+    return "\(canvas.paint(report.group, .title)): no data since \(report.from)\n"
   }
   let isMissed = report.budgetSeconds.map { $0 < 0 } ?? false
   let share = canvas.paint(percentText(availability), isMissed ? .bad : .good)
   let known = Duration.seconds(report.servedSeconds + report.unservedSeconds).readable
-  var lines = ["\(canvas.paint(report.group, .title)) was answered for \(share) of \(known)"]
-  if report.unknownSeconds >= 1 {
-    let gap = Duration.seconds(report.unknownSeconds).readable
-    lines.append(canvas.paint("  of \(gap) more nothing is known here", .faint))
-  }
+  var lines = ["\(canvas.paint(report.group, .title)): \(share) available over \(known)"]
+  lines += gapLines(report).map { canvas.paint("  \($0)", .faint) }
   if let target = report.target, let budget = report.budgetSeconds {
     let rest = Duration.seconds(budget.magnitude).readable
     let text =
-      isMissed ? "\(rest) more than \(percentText(target)) allows" : "\(rest) are left of \(percentText(target))"
-    lines.append("  \(canvas.paint(text, isMissed ? .bad : .plain))")
+      isMissed ? "error budget exceeded by \(rest)" : "\(rest) of error budget left"
+    lines.append("  \(canvas.paint("target \(percentText(target)): \(text)", isMissed ? .bad : .plain))")
   }
   guard !report.outages.isEmpty else { return (lines + ["  no outages", ""]).joined(separator: "\n") }
   let lengths = report.outages.map(\.seconds).sorted()
@@ -29,17 +26,27 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
   let median = Duration.seconds(lengths[lengths.count / 2]).readable
   lines.append(
     lengths.count == 1
-      ? "  one outage of \(total)" : "  \(lengths.count) outages, \(total): median \(median), longest \(most)"
+      ? "  1 outage of \(total)" : "  \(lengths.count) outages, \(total) in total, median \(median), longest \(most)"
   )
-  var table = Table("FROM", ">LASTED", "", "ORIGIN", "CAUSE")
+  var table = Table("START", ">DURATION", "", "ORIGIN", "CAUSE")
   for outage in report.outages {
     table.add(
       Cell("\(outage.from)"),
       Cell(Duration.seconds(outage.seconds).readable, outage.planned ? .plain : .warning),
-      outage.until == nil ? Cell("and lasts", .bad) : Cell(outage.planned ? "planned" : ""),
-      Cell(outage.origin, outage.origin == "unknown" ? .faint : .plain),
+      outage.until == nil ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : ""),
+      Cell(outage.origin == "people" ? "operator" : outage.origin, outage.origin == "unknown" ? .faint : .plain),
       Cell(outage.cause)
     )
   }
   return (lines + [""] + table.lines(on: canvas).map { "  \($0)" } + [""]).joined(separator: "\n")
+}
+
+/// The periods that the journals do not cover: the time before they begin, and the sum of the others.
+private func gapLines(_ report: AvailabilityReport) -> [String] {
+  guard report.unknownSeconds >= 1 else { return [] }
+  guard let first = report.gaps.first, first.from <= report.from else {
+    return ["no data for \(Duration.seconds(report.unknownSeconds).readable)"]
+  }
+  let rest: Double = report.unknownSeconds - (first.until - first.from).inSeconds
+  return ["no data before \(first.until)" + (rest >= 1 ? ", and for \(Duration.seconds(rest).readable) since" : "")]
 }

@@ -4,42 +4,42 @@ import Base
 import Control
 
 /// The text of one group.
-func groupText(_ group: GroupReport, in report: StatusReport, on canvas: Canvas) -> String {
-  var blocks = [groupHeadline(group, in: report, canvas)]
+func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
+  var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
   blocks.append(addressTable(group).lines(on: canvas))
-  blocks.append(standingTable(group).lines(on: canvas))
+  blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
-  let probes = probeTable([group], at: report.time, namesGroup: false)
+  let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
   if let hooks = group.hooks { blocks.append(hookTable(hooks, at: report.time).lines(on: canvas)) }
   return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
 }
 
-private func groupHeadline(_ group: GroupReport, in report: StatusReport, _ canvas: Canvas) -> [String] {
+private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
   let name = canvas.paint(group.name, .title)
   let holder =
     switch group.master {
-    case nil: canvas.paint("held by nobody", .bad)
-    case report.node?: "held by \(canvas.paint(report.node, .good)) (here)"
-    case let master?: "held by \(canvas.paint(master, .good))"
+    case nil: canvas.paint("no master", .bad)
+    case report.node?: "master \(canvas.paint(report.node, .good)) (local)"
+    case let master?: "master \(canvas.paint(master, .good))"
     }
   let age = (report.time - group.since).readable
-  let state = canvas.paint("\(group.state.rawValue)", stateCell(group.state).style)
-  var lines = ["\(name) is \(holder), term \(group.term)"]
-  lines.append("\(report.node) has been \(state) for \(age)\(group.reason.isEmpty ? "" : ": \(group.reason)")")
+  let state: String = report.localState(in: group, for: age)
+  var lines = ["\(name): \(holder), term \(group.term)", canvas.paint(state, group.state == .fault ? .bad : .plain)]
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
-  let preempt = group.preempt ? "a higher-ranked node takes it back" : "stays where it is when a higher rank returns"
+  guard verbose else { return lines }
+  let preempt: String = group.preempt ? "on (fails back to a higher-ranked node)" : "off (no automatic failback)"
   let safety =
     group.safety == "quorum"
-    ? "quorum (only where a majority of the nodes is)" : "\(group.safety) (a partition can leave two masters)"
+    ? "quorum (a master needs a majority)" : "\(group.safety) (a partition can cause split brain)"
   lines.append(canvas.paint("safety: \(safety); preempt: \(preempt)", .faint))
   return lines
 }
 
 private func addressTable(_ group: GroupReport) -> Table {
-  var table = Table("ADDRESS", "INTERFACE", "HERE")
+  var table = Table("VIP", "INTERFACE", "LOCAL")
   for address in group.virtualAddresses {
     let here =
       switch group.presence(of: address) {
@@ -53,8 +53,12 @@ private func addressTable(_ group: GroupReport) -> Table {
   return table
 }
 
-private func standingTable(_ group: GroupReport) -> Table {
+private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
   var table = Table("NODE", "STATE", "PRIORITY", "ELIGIBLE", ">TERM", "PROBES")
+  if !verbose {
+    if group.nodes.allSatisfy({ $0.term ?? group.term == group.term }) { table.hide("TERM") }
+    if group.nodes.allSatisfy(\.probes.isEmpty) { table.hide("PROBES") }
+  }
   for node in group.nodes {
     let failing = node.probes.filter { $0.outcome != "passed" }
     let probes =
@@ -65,7 +69,7 @@ private func standingTable(_ group: GroupReport) -> Table {
         : Cell(outcomesText(failing), .warning)
     table.add(
       Cell(node.node, .title),
-      node.state.map(stateCell) ?? Cell("not heard", .faint),
+      node.state.map(stateCell) ?? Cell("unreachable", .faint),
       priorityCell(node.effectivePriority, of: node.priority),
       node.eligible.map { eligibilityCell($0, lacking: node.lacking ?? 0) } ?? .none,
       node.term.map { Cell("\($0)") } ?? .none,
@@ -78,15 +82,15 @@ private func standingTable(_ group: GroupReport) -> Table {
 
 /// Who lets the reporting node have a group.
 private func voteTable(_ votes: VoteReport, in report: StatusReport) -> Table {
-  var table = Table("VOTER", "VOTE", "LASTS")
-  table.add(Cell(report.node, .title), Cell(votes.promisedTo.map { "for \($0)" } ?? "for nobody"), Cell.none)
+  var table = Table("VOTER", "VOTE", "EXPIRES IN")
+  table.add(Cell(report.node, .title), Cell(votes.promisedTo.map { "for \($0)" } ?? "none"), Cell.none)
   for voter in votes.others {
     let vote =
       switch voter.answer {
       case .granted: Cell("for \(report.node)", .good)
       case .withheld: Cell("not for \(report.node)")
-      case .unaware: Cell("does not know that it votes", .warning)
-      case .silent: Cell("not heard", .bad)
+      case .unaware: Cell("not configured as a voter", .warning)
+      case .silent: Cell("unreachable", .bad)
       }
     let rest = voter.remainingMilliseconds.map { Duration.microseconds(Int64($0 * 1000)).readable }
     table.add(Cell(voter.node, .title), vote, rest.map { Cell($0) } ?? .none)
@@ -94,17 +98,17 @@ private func voteTable(_ votes: VoteReport, in report: StatusReport) -> Table {
   if let arbiter = votes.arbiter {
     let vote =
       switch arbiter.answer {
-      case _ where arbiter.problem != nil: Cell("does not answer", .bad)
+      case _ where arbiter.problem != nil: Cell("unreachable", .bad)
       case .notAsked: Cell("not needed")
-      case .awaited: Cell("is being asked", .warning)
+      case .awaited: Cell("requested", .warning)
       case .withheld: Cell("for \(arbiter.holder ?? "another node")")
       case .granted: Cell("for \(report.node)", .good)
       }
     let rest = arbiter.remainingMilliseconds.map { Duration.microseconds(Int64($0 * 1000)).readable }
     table.add(Cell("etcd", .title), vote, rest.map { Cell($0) } ?? .none)
     if let endpoint = arbiter.endpoint {
-      let latency = arbiter.latencyMicroseconds.map { ", in \(Duration.microseconds($0).readable)" } ?? ""
-      table.note("↳ \(endpoint): \(arbiter.problem ?? "answers\(latency)")", arbiter.problem == nil ? .faint : .bad)
+      let latency = arbiter.latencyMicroseconds.map { " in \(Duration.microseconds($0).readable)" } ?? ""
+      table.note("↳ \(endpoint): \(arbiter.problem ?? "responded\(latency)")", arbiter.problem == nil ? .faint : .bad)
     }
   }
   return table
@@ -112,7 +116,7 @@ private func voteTable(_ votes: VoteReport, in report: StatusReport) -> Table {
 
 private func eligibilityCell(_ isEligible: Bool, lacking: Int) -> Cell {
   guard isEligible else { return Cell("no", .bad) }
-  return lacking == 0 ? Cell("yes", .good) : Cell("but for \(lacking) address\(lacking == 1 ? "" : "es")", .warning)
+  return lacking == 0 ? Cell("yes", .good) : Cell("yes, \(counted(lacking, "VIP")) unavailable", .warning)
 }
 
 private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
@@ -136,7 +140,7 @@ private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
 func whyText(_ report: WhyReport, on canvas: Canvas) -> String {
   let lines = [canvas.paint(report.headline, .title)]
   guard !report.transitions.isEmpty else { return lines.joined(separator: "\n") + "\n" }
-  var table = Table("WHEN", ">LASTED", "WHAT HAPPENED")
+  var table = Table("TIME", ">DURATION", "EVENT")
   for (index, event) in report.transitions.enumerated() {
     let isLast = index == report.transitions.count - 1
     let end = isLast ? report.time : report.transitions[index + 1].time
@@ -161,7 +165,7 @@ func eventText(_ event: EventRecord, on canvas: Canvas) -> String {
 /// A handover that is done.
 func handoverText(_ report: HandoverReport) -> String {
   let took = Duration.microseconds(report.tookMicroseconds).readable
-  guard report.from != report.to else { return "\(report.group) is held by \(report.to), term \(report.term)\n" }
+  guard report.from != report.to else { return "\(report.to) is master of \(report.group), term \(report.term)\n" }
   let source = report.from.map { " from \($0)" } ?? ""
   return "\(report.group) moved\(source) to \(report.to) in \(took), term \(report.term)\n"
 }
@@ -169,12 +173,12 @@ func handoverText(_ report: HandoverReport) -> String {
 /// Maintenance that was switched.
 func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String {
   let end =
-    outcome.maintenance.until.map { "until \($0), \(($0 - now).readable) from now" } ?? "until told otherwise"
+    outcome.maintenance.until.map { "until \($0), \(($0 - now).readable) from now" } ?? "until `baton maintenance off`"
   var lines = ["\(outcome.node) is \(outcome.maintenance.on ? "in maintenance \(end)" : "no longer in maintenance")"]
   if outcome.maintenance.on, !outcome.stillHeld.isEmpty {
-    lines.append("still held here, because no other node can take it: \(outcome.stillHeld.joined(separator: ", "))")
+    lines.append("still master, because no other node can take over: \(outcome.stillHeld.joined(separator: ", "))")
   }
-  if let problem = outcome.stateProblem { lines.append("the next start may not know of that: \(problem)") }
+  if let problem = outcome.stateProblem { lines.append("warning: this may not survive a restart: \(problem)") }
   return lines.joined(separator: "\n") + "\n"
 }
 

@@ -22,13 +22,14 @@ struct PastStanding: Equatable {
   /// The answer in one sentence.
   var headline: String {
     if let aliveUntil {
-      return "Nothing is known of \(group) at \(time): the agent's last sign of life before that is of \(aliveUntil)."
+      return "No data for \(group) at \(time): the agent was last known to be running at \(aliveUntil)."
     }
     guard let last = events.last(where: { $0.kind == "transition" }), let state = last.fields["to"] else {
-      return "Nothing is known of \(group) at \(time): the journal does not reach back so far."
+      return "No data for \(group) at \(time): the journal does not reach back that far."
     }
     let reason = last.fields["reason"].map { ": \($0)" } ?? ""
-    return "At \(time), this node had been \(state) of \(group) for \((time - last.time).readable)\(reason)."
+    return
+      "At \(time), this node had been \(state == "master" || state == "backup" ? "\(state) of" : "in \(state) state in") \(group) for \((time - last.time).readable)\(reason)."
   }
 }
 

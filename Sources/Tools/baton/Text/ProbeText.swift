@@ -6,7 +6,7 @@ import Control
 /// The text of all probes.
 func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
   guard !report.groups.isEmpty else { return "no probes are configured\n" }
-  var table = Table("PROBE", "GROUP", "KIND", "VERDICT", ">TOOK", ">FAILED", "LATEST 60", "LAST")
+  var table = Table("PROBE", "GROUP", "KIND", "STATE", ">LATENCY", ">FAILED", "LAST 60", "RESULT")
   for group in report.groups {
     for (probe, history) in zip(group.probes, group.histories) {
       table.add(
@@ -32,7 +32,7 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
 func addFindings(_ found: [PeerProbeReport]?, to table: inout Table) {
   guard let found else { return }
   let isWell = found.allSatisfy { $0.outcome == "passed" }
-  table.note("↳ asked from here: \(outcomesText(found))", isWell ? .faint : .warning)
+  table.note("↳ probed from here: \(outcomesText(found))", isWell ? .faint : .warning)
 }
 
 /// Several probes' outcomes in one line.
@@ -42,7 +42,7 @@ func outcomesText(_ outcomes: some Sequence<PeerProbeReport>) -> String {
 
 /// What the other nodes say of their probes.
 private func nodesTable(_ report: ProbesReport) -> Table {
-  var table = Table("NODE", "GROUP", "PROBES THERE")
+  var table = Table("NODE", "GROUP", "PROBES")
   for group in report.groups {
     for node in group.nodes where node.node != report.node {
       let words = outcomesText(node.probes)
@@ -50,7 +50,7 @@ private func nodesTable(_ report: ProbesReport) -> Table {
       table.add(
         Cell(node.node, .title),
         Cell(group.name),
-        words.isEmpty ? Cell("not heard", .faint) : Cell(words, isWell ? .plain : .warning)
+        words.isEmpty ? Cell("unreachable", .faint) : Cell(words, isWell ? .plain : .warning)
       )
       addFindings(node.found, to: &table)
     }

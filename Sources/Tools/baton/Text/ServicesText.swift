@@ -8,7 +8,7 @@ func servicesText(_ report: ServicesReport, on canvas: Canvas) -> String {
   guard report.groups.contains(where: { !$0.services.isEmpty }) else {
     return "no virtual services are configured on \(report.node)\n"
   }
-  var table = Table("SERVICE", "SERVER", "STATE", ">SHARE", ">OPEN", ">NEW/S", ">IN/S", "NOTE")
+  var table = Table("SERVICE", "SERVER", "STATE", ">WEIGHT", ">CONNS", ">NEW/S", ">IN/S", "NOTE")
   for group in report.groups {
     for service in group.services {
       table.add(
@@ -67,13 +67,13 @@ private func bytesCell(_ bytes: UInt64?) -> Cell {
 func drainText(_ report: DrainReport, at now: Timestamp) -> String {
   let place = "\(report.server.name) of \(report.group)/\(report.service.name)"
   guard let drain = report.server.drain else { return "\(place) gets new connections from \(report.node) again\n" }
-  let end = drain.until.map { " until \($0), \(($0 - now).readable) from now" } ?? " until told otherwise"
+  let end = drain.until.map { " until \($0), \(($0 - now).readable) from now" } ?? " until `baton drain --end`"
   var text = "\(place) gets no new connections from \(report.node)\(end)\n\(leftText(report.server))\n"
   switch report.service.state {
   case .serving: break
   case .sorry:
-    text += "too little weight is left: the sorry server \(report.service.sorryServer ?? "") has all new ones\n"
-  case .desperate: text += "no other server is fit\n"
+    text += "below the minimum weight: new connections go to the sorry server \(report.service.sorryServer ?? "")\n"
+  case .desperate: text += "no other server is healthy\n"
   }
   return text
 }
@@ -81,8 +81,8 @@ func drainText(_ report: DrainReport, at now: Timestamp) -> String {
 /// How many connections are left.
 func leftText(_ server: ServerReport) -> String {
   switch server.connections {
-  case nil: "it has no connections from here"
-  case 0?: "all its connections have ended"
+  case nil: "it has no connections through this node"
+  case 0?: "all its connections have closed"
   case let count?: "\(counted(count, "connection")) \(count == 1 ? "is" : "are") open"
   }
 }

@@ -4,35 +4,47 @@
 import Base
 import Control
 
-/// The text of a whole status.
-func statusText(_ report: StatusReport, on canvas: Canvas) -> String {
-  var blocks = [headline(report, canvas), nodeTable(report).lines(on: canvas)]
-  if !report.groups.isEmpty { blocks.append(groupTable(report).lines(on: canvas)) }
+/// The text of a whole status. Without `verbose`, details appear only where they are unusual.
+func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
+  var blocks = [headline(report, verbose: verbose, canvas), nodeTable(report, verbose: verbose).lines(on: canvas)]
+  if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
   let warnings = report.groups.flatMap { group in group.warnings.map { "\(group.name): \($0)" } }
   if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
-  let probes = probeTable(report.groups, at: report.time, namesGroup: true)
+  let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
-  let rejected = report.rejectedDatagrams.filter { $0.value > 0 }.sorted { $0.key < $1.key }
+  // Every restart of a peer causes a few of these.
+  let routine: Set<String> = ["replayed", "unknownLife"]
+  let rejected = report.rejectedDatagrams.filter { $0.value > 0 && (verbose || !routine.contains($0.key)) }.sorted {
+    $0.key < $1.key
+  }
   if !rejected.isEmpty {
-    let list = rejected.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
-    blocks.append([canvas.paint("rejected datagrams: \(list)", .warning)])
+    let list = rejected.map { "\($0.value) \(rejectionNames[$0.key] ?? $0.key)" }.joined(separator: ", ")
+    blocks.append([
+      canvas.paint("rejected datagrams: \(list)", rejected.allSatisfy { routine.contains($0.key) } ? .faint : .warning)
+    ])
   }
   return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
 }
 
-private func headline(_ report: StatusReport, _ canvas: Canvas) -> [String] {
+/// The causes whose JSON keys do not read as words.
+private let rejectionNames: [String: String] = [
+  "badMAC": "failed authentication", "unknownKey": "unknown key ID", "unknownLife": "unknown incarnation",
+  "version": "unsupported version", "foreign": "not Baton's", "dropped": "dropped by the kernel",
+]
+
+private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
   let interval = Duration.nanoseconds(Int64(report.intervalMilliseconds * 1_000_000)).readable
   let uptime = Duration.milliseconds(report.uptimeMilliseconds).readable
-  let facts = "Baton \(report.version), up \(uptime), heartbeats every \(interval)"
+  let details: String = verbose ? ", heartbeat interval \(interval)\(report.realtime ? ", real-time" : "")" : ""
   var lines = [
     "\(canvas.paint(report.cluster, .title)) as seen from \(canvas.paint(report.node, .title))"
-      + canvas.paint(" (\(facts)\(report.realtime ? ", real-time" : ""))", .faint)
+      + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
   if let note = report.maintenanceNote { lines.append(canvas.paint(note, .warning)) }
   if report.isOfWitness {
-    lines.append(canvas.paint("a witness: it votes, and serves nothing", .faint))
+    lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
   } else if let lease = report.lease {
-    lines.append(leaseLine(lease, canvas))
+    lines += leaseLines(lease, verbose: verbose, canvas)
   }
   if let note = report.disagreementNote { lines.append(canvas.paint(note, .warning)) }
   if let versions = mixedVersions(of: report.nodes) { lines.append(canvas.paint(versions, .warning)) }
@@ -49,28 +61,43 @@ private func mixedVersions(of nodes: [NodeReport]) -> String? {
   return "mixed versions: " + parts.joined(separator: "; ")
 }
 
-/// What holds the lease, and what is missing of it.
-private func leaseLine(_ lease: LeaseReport, _ canvas: Canvas) -> String {
-  let rest = lease.remainingMilliseconds.map { Duration.nanoseconds(Int64($0 * 1_000_000)).readable + " left" }
-  var parts = [canvas.paint("lease: \(rest ?? "nothing held")", .faint)]
+/// A line for each problem with the fencing, after the lease itself if `verbose`.
+private func leaseLines(_ lease: LeaseReport, verbose: Bool, _ canvas: Canvas) -> [String] {
+  var lines: [Cell] = []
+  if verbose {
+    let rest = lease.remainingMilliseconds.map { Duration.nanoseconds(Int64($0 * 1_000_000)).readable + " left" }
+    let facts: [String?] = [
+      rest ?? "none", lease.gate == .on ? "gate on" : nil, lease.guardian.map { "guardian pid \($0)" },
+      "VIP lifetime \(lease.addressLifetimeSeconds) s",
+    ]
+    lines.append(Cell("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
+  }
   switch lease.gate {
-  case .on: parts.append(canvas.paint("gate on", .faint))
-  case .off: parts.append(canvas.paint("gate: off", .warning))
-  case .unavailable: parts.append(canvas.paint("no gate: \(lease.gateProblem ?? "unavailable")", .bad))
+  case .on: break
+  case .off: lines.append(Cell("gate (self-fencing) is off", .warning))
+  case .unavailable:
+    lines.append(Cell("gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")", .bad))
   }
-  if let cause = lease.renewalProblem { parts.append(canvas.paint("renewed by transactions: \(cause)", .warning)) }
-  parts.append(
-    lease.guardian.map { canvas.paint("guardian alive (pid \($0))", .faint) } ?? canvas.paint("no guardian", .bad)
-  )
-  parts.append(canvas.paint("addresses live \(lease.addressLifetimeSeconds) s", .faint))
+  if let cause = lease.renewalProblem {
+    lines.append(Cell("lease is renewed by transactions in nf_tables: \(cause)", .warning))
+  }
+  if lease.guardian == nil { lines.append(Cell("guardian (watchdog process) is not running", .bad)) }
   if lease.timesLate > 0 {
-    parts.append(canvas.paint("late \(lease.timesLate == 1 ? "once" : "\(lease.timesLate) times")", .warning))
+    lines.append(Cell("agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time"))", .warning))
   }
-  return parts.joined(separator: canvas.paint(", ", .faint))
+  return lines.map { canvas.paint($0.text, $0.style) }
 }
 
-private func nodeTable(_ report: StatusReport) -> Table {
-  var table = Table("NODE", "STATE", "PATH", "", ">RTT", ">LOSS IN", ">LOSS OUT", "HEARD", "VERSION")
+private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
+  var table = Table("NODE", "STATE", "PATH", "", ">RTT", ">LOSS IN", ">LOSS OUT", "LAST SEEN", "VERSION")
+  if !verbose {
+    let paths: [PathReport] = report.nodes.flatMap(\.paths)
+    table.hide("VERSION")
+    if paths.allSatisfy({ $0.state == .up }) { table.hide("LAST SEEN") }
+    if paths.allSatisfy({ max($0.lossInPercent ?? 0, $0.lossOutPercent ?? 0) < 0.05 }) {
+      table.hide("LOSS IN", "LOSS OUT")
+    }
+  }
   for node in report.nodes {
     let version = node.version.map { Cell($0) } ?? .none
     if node.paths.isEmpty {
@@ -96,13 +123,13 @@ private func nodeTable(_ report: StatusReport) -> Table {
 }
 
 private func stateCell(_ node: NodeReport) -> Cell {
-  if node.maintenance { return Cell(node.isHere ? "here, maintenance" : "\(node.state), maintenance", .warning) }
-  if node.isHere { return Cell("here", .good) }
+  if node.maintenance { return Cell(node.isHere ? "local, maintenance" : "\(node.state), maintenance", .warning) }
+  if node.isHere { return Cell("local", .good) }
   return switch node.state {
   case .alive: Cell("alive", .good)
   case .suspect, .leaving: Cell("\(node.state)", .warning)
   case .dead: Cell("dead", .bad)
-  case .unknown: Cell("not heard yet", .faint)
+  case .unknown: Cell("never seen", .faint)
   }
 }
 
@@ -122,8 +149,12 @@ private func lossCell(_ percent: Double?) -> Cell {
   return Cell(text, tenths == 0 ? .plain : tenths < 200 ? .warning : .bad)
 }
 
-private func groupTable(_ report: StatusReport) -> Table {
-  var table = Table("GROUP", "MASTER", "STANDBY", "ADDRESS", ">TERM", "HERE", "PRIORITY", "FOR", "SAFETY")
+private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
+  var table = Table("GROUP", "MASTER", "STANDBY", "VIP", ">TERM", "LOCAL", "PRIORITY", "FOR", "SAFETY")
+  if !verbose {
+    table.hide("TERM", "SAFETY")
+    if report.groups.allSatisfy({ $0.effectivePriority == $0.priority }) { table.hide("PRIORITY") }
+  }
   for group in report.groups {
     let addresses = group.virtualAddresses.map { "\($0.address)/\($0.prefixLength)" }
     table.add(
@@ -132,7 +163,7 @@ private func groupTable(_ report: StatusReport) -> Table {
       standbyCell(group),
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
-      group.isOnlyVotedFor ? Cell("votes") : stateCell(group.state),
+      group.isOnlyVotedFor ? Cell("voter") : stateCell(group.state),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
       Cell(group.safety)
@@ -149,13 +180,13 @@ private func groupTable(_ report: StatusReport) -> Table {
 
 /// Who holds a group.
 func masterCell(_ group: GroupReport) -> Cell {
-  group.master.map { Cell($0, .good) } ?? Cell("nobody", .bad)
+  group.master.map { Cell($0, .good) } ?? Cell("none", .bad)
 }
 
 /// Who would take the group over, best first.
 private func standbyCell(_ group: GroupReport) -> Cell {
   let ready = group.standbys
-  return ready.isEmpty ? Cell("nobody", .warning) : Cell(ready.map(\.node).joined(separator: ", "))
+  return ready.isEmpty ? Cell("none", .warning) : Cell(ready.map(\.node).joined(separator: ", "))
 }
 
 /// A state in its colour.
@@ -175,8 +206,20 @@ func priorityCell(_ effective: Int?, of configured: Int) -> Cell {
 }
 
 /// The probes of the reporting node.
-func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool) -> Table {
-  var table = Table("PROBE", namesGroup ? "GROUP" : "KIND", "VERDICT", "LAST", ">TOOK", "IF FAILING", "FOR", "TARGET")
+func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool, verbose: Bool) -> Table {
+  var table = Table(
+    "PROBE",
+    namesGroup ? "GROUP" : "KIND",
+    "STATE",
+    "RESULT",
+    ">LATENCY",
+    "ON FAILURE",
+    "FOR",
+    "TARGET"
+  )
+  if !verbose, groups.allSatisfy({ $0.probes.allSatisfy { $0.verdict == .passing && $0.lastOutcome == "passed" } }) {
+    table.hide("RESULT", "LATENCY", "ON FAILURE")
+  }
   for group in groups {
     for probe in group.probes {
       table.add(
@@ -199,7 +242,7 @@ func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool) -
 func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) {
   for note in notes(on: probe, at: time) { table.note("↳ \(note)", .warning) }
   guard let peers = probe.peers else { return }
-  let found = peers.found.map { "asked from \($0.node): \($0.outcome)" }
+  let found = peers.found.map { "probed from \($0.node): \($0.outcome)" }
   let counts = "so it counts as \(peers.verdict.rawValue) (peers: \(peers.rule))"
   let belief = peers.verdict == probe.verdict ? [] : [counts]
   let isWell = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
@@ -208,7 +251,7 @@ func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) 
 
 /// What is held back, and what will be wrong.
 private func notes(on probe: ProbeReport, at time: Timestamp) -> [String] {
-  let heldDown = probe.heldDownUntil.map { "held down until \($0), \(($0 - time).readable) from now: it has flapped" }
+  let heldDown = probe.heldDownUntil.map { "flapping: held down until \($0), \(($0 - time).readable) from now" }
   return [heldDown, probe.warning].compactMap(\.self)
 }
 

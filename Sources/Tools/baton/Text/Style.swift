@@ -98,6 +98,7 @@ struct Table {
   private let titles: [String]
   private let alignments: [Alignment]
   private var rows: [Row] = []
+  private var hidden: Set<String> = []
 
   /// A table with these columns; titles that begin with `>` are right-aligned.
   init(_ titles: String...) {
@@ -113,6 +114,9 @@ struct Table {
     rows.append(.cells(cells))
   }
 
+  /// Leaves out the columns with these titles.
+  mutating func hide(_ titles: String...) { hidden.formUnion(titles) }
+
   /// Adds a remark about the row above, on a line of its own that no column is widened for.
   mutating func note(_ text: String, _ style: Style = .faint) {
     rows.append(.note(Cell(text, style)))
@@ -125,6 +129,8 @@ struct Table {
     for case .cells(let cells) in rows {
       for (column, cell) in cells.enumerated() { widths[column] = max(widths[column], cell.text.count) }
     }
+    for (column, title) in titles.enumerated() where hidden.contains(title) { widths[column] = 0 }
+    while widths.last == 0 { widths.removeLast() }
     if let width = canvas.width {
       while let last = widths.last, widths.count > 1, width - Self.offset(of: widths.count - 1, widths) < min(last, 8) {
         widths.removeLast()
@@ -140,15 +146,15 @@ struct Table {
       }
   }
 
-  /// Where a column begins: two blanks stand between columns.
+  /// Where a column begins: two blanks stand between columns, and one of width 0 is not shown.
   private static func offset(of column: Int, _ widths: [Int]) -> Int {
-    widths[..<column].reduce(0) { $0 + $1 + 2 }
+    widths[..<column].reduce(0) { $1 == 0 ? $0 : $0 + $1 + 2 }
   }
 
   private func line(_ cells: [Cell], _ widths: [Int], _ canvas: Canvas) -> String {
     var line = ""
     var column = 0
-    for (index, cell) in zip(widths.indices, cells) where !cell.text.isEmpty {
+    for (index, cell) in zip(widths.indices, cells) where !cell.text.isEmpty && widths[index] > 0 {
       var text = cell.text
       let start = Self.offset(of: index, widths)
       if index == widths.count - 1, let width = canvas.width { text = Canvas.cut(text, to: width - start) }
