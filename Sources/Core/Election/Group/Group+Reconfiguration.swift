@@ -95,7 +95,7 @@ extension Group {
   /// Follows a configuration with another protocol, or other settings of it.
   private mutating func changeProtocol(_ host: HostFaults, _ context: Context, _ outbox: inout Outbox) {
     let former: ElectionProtocol = election
-    election = ElectionProtocol(settings)
+    election = ElectionProtocol(settings, observed: former.observed)
     election.updateVRRP { [id, needsLease] in
       $0.fault = host.routerFaults[id]
       if needsLease { $0.router.becomeMaster(at: context.now) }

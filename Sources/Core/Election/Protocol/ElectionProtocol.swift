@@ -10,8 +10,17 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   case native(NativeElection)
   case vrrp(VRRPElection)
 
-  init(_ settings: GroupSettings) {
-    self = settings.vrrp.map { .vrrp(VRRPElection($0)) } ?? .native(NativeElection())
+  /// - Parameter observed: What the journal was told before a reload, which is not told again.
+  init(_ settings: GroupSettings, observed: ObservedMaster = .unknown) {
+    self =
+      settings.vrrp.map { .vrrp(VRRPElection($0, observed: observed)) } ?? .native(NativeElection(observed: observed))
+  }
+
+  var observed: ObservedMaster {
+    switch self {
+    case .native(let native): native.observed
+    case .vrrp(let vrrp): vrrp.observed
+    }
   }
 
   /// Changes a VRRP election; nil for another kind.
@@ -44,10 +53,11 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
 
 /// Who holds a group, as the journal was told last. It decides nothing. Every node notes it, whatever its state: one that may not take
 /// the group itself is the one that can tell for how long nobody did.
-enum ObservedMaster<Holder: Hashable & Codable & Sendable>: Hashable, Codable, Sendable {
+enum ObservedMaster: Hashable, Codable, Sendable {
   /// Nothing was noted: this node listens, or holds the group itself.
   case unknown
-  case held(by: Holder)
+  case held(by: Int)
+  case heldByRouter(IPAddress)
   /// Nobody, since then.
   case vacant(since: Instant, isNoted: Bool)
 }

@@ -8,7 +8,9 @@ import Settings
 struct NativeElection: Hashable, Codable, Sendable {
   /// Nil while the master is heard.
   private(set) var ping: VIPPing?
-  private var observed: ObservedMaster<Int> = .unknown
+  private(set) var observed: ObservedMaster
+
+  init(observed: ObservedMaster) { self.observed = observed }
 
   // MARK: Pings
 

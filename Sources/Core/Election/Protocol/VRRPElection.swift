@@ -10,9 +10,11 @@ struct VRRPElection: Hashable, Codable, Sendable {
   /// Why this host cannot send or receive advertisements; nil when it can. VRRP concludes from silence, so such a host would be a
   /// second master.
   var fault: String?
-  private var observed: ObservedMaster<IPAddress> = .unknown
+  private(set) var observed: ObservedMaster
 
-  init(_ settings: RouterSettings) { router = VirtualRouter(settings) }
+  init(_ settings: RouterSettings, observed: ObservedMaster) {
+    (router, self.observed) = (VirtualRouter(settings), observed)
+  }
 
   var isMaster: Bool { if case .master = router.state { true } else { false } }
 
@@ -87,8 +89,8 @@ struct VRRPElection: Hashable, Codable, Sendable {
       observed = .vacant(since: end, isNoted: true)
       return outbox.journal(.vacant(group: group, for: Timing.vacancy))
     }
-    guard let master = router.master(at: context.now), observed != .held(by: master) else { return }
-    observed = .held(by: master)
+    guard let master = router.master(at: context.now), observed != .heldByRouter(master) else { return }
+    observed = .heldByRouter(master)
     outbox.journal(.masterSeen(group: group, node: context.members.name(ofRouter: master), term: term))
   }
 }
