@@ -11,23 +11,21 @@ import Settings
 
 /// What nf_tables does for a host.
 struct Gate {
-  /// When the lease and the mandate end, in the world's time; nil when none was begun.
-  private(set) var ends: Int64?
-  private(set) var mandateEnds: Int64?
+  /// When each lease ends, in the world's time; nil when none was begun.
+  private var ends: PerLease<Int64?> = PerLease(nil)
   private(set) var open: [VirtualAddress] = []
-  /// The addresses that need a mandate.
+  /// The addresses that need a quorum lease.
   var elected: Set<VirtualAddress> = []
 
-  func isAlive(at now: Int64) -> Bool { ends.map { now < $0 } ?? false }
+  private func isAlive(_ kind: LeaseKind, at now: Int64) -> Bool { ends[kind].map { now < $0 } ?? false }
 
   /// Whether what is sent to an address, or asked about it, gets through.
   func lets(_ address: VirtualAddress, at now: Int64) -> Bool {
-    isAlive(at: now) && open.contains(address)
-      && (!elected.contains(address) || mandateEnds.map { now < $0 } ?? false)
+    isAlive(.node, at: now) && open.contains(address) && (!elected.contains(address) || isAlive(.quorum, at: now))
   }
 
   /// When something may close by itself next; nil when nothing will.
-  func nextEnd(after now: Int64) -> Int64? { [ends, mandateEnds].compactMap { $0 }.filter { $0 > now }.min() }
+  func nextEnd(after now: Int64) -> Int64? { [ends.node, ends.quorum].compactMap { $0 }.filter { $0 > now }.min() }
 
   /// The moment of the world's time at which the kernel ends a lease that is to end then.
   private static func end(_ until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil)
@@ -42,31 +40,22 @@ struct Gate {
     return clock.moment(of: Instant(nanoseconds: time.nanoseconds / tick * tick + span / tick * tick))
   }
 
-  mutating func begin(until: Instant, _ clock: Clock, at now: Int64) -> Bool {
-    open = []
-    ends = Self.end(until, clock, at: now)
-    return ends != nil
+  mutating func begin(_ kind: LeaseKind, until: Instant, _ clock: Clock, at now: Int64) -> Bool {
+    if kind == .node { open = [] }
+    ends[kind] = Self.end(until, clock, at: now)
+    return ends[kind] != nil
   }
 
   /// Whether the lease was still alive, and is for longer now.
-  mutating func renew(until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil) -> Bool {
-    guard isAlive(at: now), let end = Self.end(until, clock, at: now, by: timeouts) else { return false }
-    ends = end
-    return true
-  }
-
-  mutating func beginMandate(until: Instant, _ clock: Clock, at now: Int64) -> Bool {
-    mandateEnds = Self.end(until, clock, at: now)
-    return mandateEnds != nil
-  }
-
-  /// Whether the mandate was still alive, and is for longer now.
-  mutating func renewMandate(until: Instant, _ clock: Clock, at now: Int64, by timeouts: RenewalTimeouts? = nil) -> Bool
-  {
-    guard let mandateEnds, now < mandateEnds, let end = Self.end(until, clock, at: now, by: timeouts) else {
-      return false
-    }
-    self.mandateEnds = end
+  mutating func renew(
+    _ kind: LeaseKind,
+    until: Instant,
+    _ clock: Clock,
+    at now: Int64,
+    by timeouts: RenewalTimeouts? = nil
+  ) -> Bool {
+    guard isAlive(kind, at: now), let end = Self.end(until, clock, at: now, by: timeouts) else { return false }
+    ends[kind] = end
     return true
   }
 
@@ -77,8 +66,10 @@ struct Gate {
   mutating func close(_ addresses: [VirtualAddress]) { open.removeAll { addresses.contains($0) } }
 
   /// Closes everything.
-  mutating func end() { (ends, mandateEnds, open) = (nil, nil, []) }
+  mutating func end() { (ends, open) = (PerLease(nil), []) }
 
   /// Nothing was counted for a while.
-  mutating func sleep(for span: Int64) { (ends, mandateEnds) = (ends.map { $0 + span }, mandateEnds.map { $0 + span }) }
+  mutating func sleep(for span: Int64) {
+    for kind in LeaseKind.allCases { ends[kind] = ends[kind].map { $0 + span } }
+  }
 }

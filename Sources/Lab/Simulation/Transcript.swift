@@ -129,7 +129,7 @@ package func text(of event: Event) -> String {
   case .peerLeft(let node): "\(node) left"
   case .peerObituary(let node): "the guardian of \(node) says that its agent is gone"
   case .leaseLost(.expired): "the lease had run out"
-  case .leaseLost(.mandateExpired): "the mandate had run out"
+  case .leaseLost(.quorumExpired): "the quorum lease had run out"
   case .leaseLost(.refused(let cause)): "the kernel refuses the lease: \(cause)"
   case .probeChanged(let group, let probe, let node, let isPassing, let detail):
     "\(group): probe \(probe)\(node.map { " of \($0)" } ?? "") \(isPassing ? "passes" : "fails"): \(detail)"

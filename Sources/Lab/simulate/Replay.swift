@@ -69,7 +69,7 @@ extension Input {
 extension Effect {
   fileprivate var isRoutine: Bool {
     switch self {
-    case .send, .limit, .allowAddresses, .beat, .renewLease, .renewMandate, .obituary, .refreshAddresses, .keepTerm,
+    case .send, .limit, .allowAddresses, .beat, .renewLease, .obituary, .refreshAddresses, .keepTerm,
       .keepInterval, .keepVoters:
       true
     default: false

@@ -95,8 +95,8 @@ struct HostEffectsTests {
 
   @Test func `a lease that is over is lost, whoever needs it`() {
     let (past, future) = (BootClock.now - .seconds(1), BootClock.now + .seconds(60))
-    #expect(host.carryOut(.beginLease(until: future), for: stage.driver) == nil)
+    #expect(host.carryOut(.beginLease(.node, until: future), for: stage.driver) == nil)
     #expect(host.carryOut(.openGate([DriverStage.address], until: past), for: stage.driver) == .expired)
-    #expect(host.carryOut(.renewLease(until: future), for: stage.driver) == .expired)
+    #expect(host.carryOut(.renewLease(.node, until: future), for: stage.driver) == .expired)
   }
 }

@@ -25,12 +25,12 @@ struct LeaseRenewerTests {
     let renewer: LeaseRenewer = LeaseRenewer(journal)
     #expect(try renewer.install(gate, around: addresses) == addresses)
     try gate.begin(for: long / 2)
-    for _ in 0..<3 { try renewer.renew(gate, isMandate: false, for: long) }
+    for _ in 0..<3 { try renewer.renew(.node, of: gate, for: long) }
     #expect(renewer.problem == nil, "single misses are no fault")
-    try renewer.renew(gate, isMandate: false, for: long)
+    try renewer.renew(.node, of: gate, for: long)
     #expect(renewer.problem?.contains("ENETDOWN") == true)
     #expect(try #require(try gate.remainingTime()) > long / 2)
     try gate.end()
-    #expect(throws: LeaseGateError.expired(.renew)) { try renewer.renew(gate, isMandate: false, for: long) }
+    #expect(throws: LeaseGateError.expired(.renew)) { try renewer.renew(.node, of: gate, for: long) }
   }
 }

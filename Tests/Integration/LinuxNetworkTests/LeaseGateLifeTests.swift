@@ -174,7 +174,8 @@ extension KernelTests {
     @Test func lessThanATickIsRefused() throws {
       try stage.gate.install(both)
       let short = LeaseGate.tick - .milliseconds(1)
-      for call in [stage.gate.begin, stage.gate.renew] {
+      let calls: [(Duration) throws -> Void] = [{ try stage.gate.begin(for: $0) }, { try stage.gate.renew(for: $0) }]
+      for call in calls {
         let error = #expect(throws: LeaseGateError.self) { try call(short) }
         guard case .refused(_, let cause) = error else {
           Issue.record("not refused: \(String(describing: error))")

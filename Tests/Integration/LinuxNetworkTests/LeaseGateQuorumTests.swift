@@ -1,4 +1,4 @@
-// Addresses that need a majority's mandate beside the lease: they close with either, and the others with the lease alone.
+// Addresses that need a majority's quorum lease beside the lease: they close with either, and the others with the lease alone.
 
 import Base
 import System
@@ -7,10 +7,10 @@ import Testing
 @testable import LinuxNetwork
 
 extension KernelTests {
-  @Suite struct LeaseGateMandateTests {
+  @Suite struct LeaseGateQuorumTests {
     let stage: GateStage
     let both = GateStage.virtualAddresses
-    /// One needs a mandate, and the other one does not.
+    /// One needs a quorum lease, and the other one does not.
     let addresses = GuardedAddresses(GateStage.virtualAddresses, elected: [GateStage.v4])
 
     init() throws {
@@ -26,26 +26,26 @@ extension KernelTests {
         .passes(within: .milliseconds(200))
     }
 
-    @Test func whatNeedsAMandateClosesWithIt() throws {
+    @Test func whatNeedsAQuorumLeaseClosesWithIt() throws {
       try stage.gate.open(both, for: GateStage.long)
       #expect(try !passes(GateStage.v4) && passes(GateStage.v6), "there is none yet")
-      try stage.gate.beginMandate(holding: both, for: GateStage.long)
+      try stage.gate.begin(.quorum, holding: both, for: GateStage.long)
       #expect(try passes(GateStage.v4) && passes(GateStage.v6))
-      try stage.gate.renewMandate(for: .milliseconds(40))
-      try waitUntil("the time of the mandate is up") { try stage.gate.remainingMandate() == nil }
-      #expect(throws: LeaseGateError.expired(.renew)) { try stage.gate.renewMandate(for: GateStage.long) }
+      try stage.gate.renew(.quorum, for: .milliseconds(40))
+      try waitUntil("the time of the quorum lease is up") { try stage.gate.remainingTime(of: .quorum) == nil }
+      #expect(throws: LeaseGateError.expired(.renew)) { try stage.gate.renew(.quorum, for: GateStage.long) }
       #expect(try !passes(GateStage.v4) && passes(GateStage.v6), "the lease lives")
       try stage.gate.renew(for: GateStage.long)
-      try stage.gate.beginMandate(holding: [], for: GateStage.long)
-      #expect(try !passes(GateStage.v4), "a new mandate is for what is held then")
+      try stage.gate.begin(.quorum, holding: [], for: GateStage.long)
+      #expect(try !passes(GateStage.v4), "a new quorum lease is for what is held then")
     }
 
-    @Test func aMandateOpensNothingWithoutTheLease() throws {
-      try stage.gate.beginMandate(holding: [], for: GateStage.long)
+    @Test func aQuorumLeaseOpensNothingWithoutTheLease() throws {
+      try stage.gate.begin(.quorum, holding: [], for: GateStage.long)
       try stage.gate.open(both, for: GateStage.long)
       #expect(try passes(GateStage.v4))
       try stage.gate.end()
-      try stage.gate.renewMandate(for: GateStage.long)
+      try stage.gate.renew(.quorum, for: GateStage.long)
       #expect(try !passes(GateStage.v4) && !passes(GateStage.v6))
     }
 
@@ -54,7 +54,7 @@ extension KernelTests {
       #expect(try passes(GateStage.v4))
       try stage.gate.update(addresses, holding: both, for: GateStage.long)
       #expect(try !passes(GateStage.v4))
-      try stage.gate.beginMandate(holding: both, for: GateStage.long)
+      try stage.gate.begin(.quorum, holding: both, for: GateStage.long)
       #expect(try passes(GateStage.v4) && stage.gate.held() == Set(both.map(\.address)))
       #expect(try stage.gate.isIntact(addresses, holding: both))
     }

@@ -206,7 +206,7 @@ enum TestSocket {
   }
 }
 
-/// What most tests guard needs no mandate.
+/// What most tests guard needs no quorum lease.
 extension LeaseGate {
   func install(_ addresses: [VirtualAddress], direct: [VirtualAddress] = []) throws(LeaseGateError) {
     try install(GuardedAddresses(addresses, direct: direct))

@@ -41,7 +41,7 @@ extension KernelTests {
         { try stage.gate.open([GateStage.v4], for: GateStage.long) }, { try stage.gate.close([GateStage.v6]) },
         { try stage.gate.close([stranger]) },
         { try #require(try stage.gate.amend(GuardedAddresses(both)) { $0 == GateStage.v4 }) },
-        { try stage.gate.beginMandate(holding: [], for: GateStage.long) },
+        { try stage.gate.begin(.quorum, holding: [], for: GateStage.long) },
         {
           try stage.gate.begin(for: GateStage.long)
           try stage.gate.open([GateStage.v4], for: GateStage.long)

@@ -1,4 +1,4 @@
-// Renewal of lease and mandate by packets: what it keeps open, and what must not renew anything.
+// Renewal of both leases by packets: what it keeps open, and what must not renew anything.
 
 import Base
 import CLinux
@@ -25,33 +25,33 @@ extension KernelTests {
       addresses.timeouts = RenewalTimeouts(longest: long, tick: LeaseGate.tick)
       try gate.install(addresses)
       try gate.begin(for: long)
-      if elected { try gate.beginMandate(holding: [], for: long) }
+      if elected { try gate.begin(.quorum, holding: [], for: long) }
       try gate.open(all, for: long)
       #expect(try renew(for: long) == .notSent)
       try gate.renew(for: long)
-      if elected { try gate.renewMandate(for: long) }
+      if elected { try gate.renew(.quorum, for: long) }
     }
 
-    private func renew(for time: Duration, isMandate: Bool = false) throws -> PacketRenewal {
-      try gate.renewByPackets(isMandate: isMandate, within: time)
+    private func renew(_ kind: LeaseKind = .node, for time: Duration) throws -> PacketRenewal {
+      try gate.renewByPackets(kind, within: time)
     }
 
-    private func isMissed(isMandate: Bool = false) throws -> Bool {
-      if case .missed = try renew(for: long, isMandate: isMandate) { return true }
+    private func isMissed(_ kind: LeaseKind = .node) throws -> Bool {
+      if case .missed = try renew(kind, for: long) { return true }
       return false
     }
 
-    @Test(arguments: [false, true]) func packetsSetTheTimeWithoutATransaction(isMandate: Bool) throws {
+    @Test(arguments: LeaseKind.allCases) func packetsSetTheTimeWithoutATransaction(kind: LeaseKind) throws {
       try open(elected: true)
       let notices = try stage.pair.host.run { try Notices() }
       let shorter: Duration = long * 0.9
-      #expect(try renew(for: shorter, isMandate: isMandate) == .renewed)
-      let (lease, mandate) = (try #require(try gate.remainingTime()), try #require(try gate.remainingMandate()))
-      #expect((isMandate ? mandate : lease) <= shorter)
-      #expect((isMandate ? lease : mandate) > shorter, "the other one stays as it is")
-      #expect(try renew(for: long, isMandate: isMandate) == .renewed)
-      #expect(try #require(try isMandate ? gate.remainingMandate() : gate.remainingTime()) > shorter)
-      #expect(try renew(for: long / 2, isMandate: isMandate) == .notSent, "no timeout fits")
+      #expect(try renew(kind, for: shorter) == .renewed)
+      #expect(try #require(try gate.remainingTime(of: kind)) <= shorter)
+      let other: LeaseKind = kind == .node ? .quorum : .node
+      #expect(try #require(try gate.remainingTime(of: other)) > shorter, "the other one stays as it is")
+      #expect(try renew(kind, for: long) == .renewed)
+      #expect(try #require(try gate.remainingTime(of: kind)) > shorter)
+      #expect(try renew(kind, for: long / 2) == .notSent, "no timeout fits")
       #expect(notices.count() == 0)
       for virtual in GateStage.virtualAddresses { #expect(try stage.resolves(virtual.address)) }
     }
@@ -75,7 +75,7 @@ extension KernelTests {
 
     @Test func aPacketNeedsBothTheTicketAndItsContent() throws {
       try open()
-      let frame: [UInt8] = RenewalPacket(table: .arp, set: .lease, position: 0).frame
+      let frame: [UInt8] = RenewalPacket(table: .arp, kind: .node, position: 0).frame
       var request: [UInt8] = frame
       request[21] = 1
       let first: UInt32 = try ticket()

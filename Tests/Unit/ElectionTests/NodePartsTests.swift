@@ -64,10 +64,10 @@ struct LeaseTests {
   @Test("begins with what the last heartbeat gave, and not with the first group")
   func beginning() {
     var lease = Lease()
-    lease.renew(at: start, timing)
+    lease.renew(.node, until: start + timing.heldLease)
     lease.begin(at: start + .milliseconds(90), timing)
     #expect(lease.isRunning && lease.ends == start + timing.heldLease)
-    lease.end()
+    lease.end(.node)
     #expect(!lease.isRunning && lease.ends == start + timing.heldLease)
   }
 

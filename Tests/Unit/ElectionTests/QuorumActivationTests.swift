@@ -61,7 +61,7 @@ struct QuorumActivationTests {
     var voter = record
     (voter.votes, voter.grants) = (true, true)
     for _ in 0..<50 { node.hear([voter]) }
-    let effects = isAlone ? node.run(for: .seconds(1)) : node.handle(.leaseLost(.mandateExpired))
+    let effects = isAlone ? node.run(for: .seconds(1)) : node.handle(.leaseLost(.quorumExpired))
     let reasons = effects.compactMap { effect -> Reason? in
       if case .journal(.transition(_, .master, _, _, let reason)) = effect { reason } else { nil }
     }

@@ -109,7 +109,7 @@ extension Group {
 
   private var traitsOfQuorum: GroupCounters.Traits {
     var traits: GroupCounters.Traits = nextActivation == nil ? [] : .isUnsettled
-    if needsLease { traits.formUnion(needsMajority ? [.needsMandate, .needsGrants] : .needsMandate) }
+    if needsLease { traits.formUnion(needsMajority ? [.needsQuorumLease, .needsGrants] : .needsQuorumLease) }
     return traits
   }
 

@@ -1,20 +1,17 @@
 // A virtual address is a lease, not a setting: this node may answer for what it holds only while it keeps saying so, and
 // the kernel enforces it (Docs/Design/Fencing.md).
 //
-// The lease is one for the whole node. It begins when the node takes its first group and is renewed with each heartbeat,
+// The node lease is one for all groups. It begins when the node takes its first group and is renewed with each heartbeat,
 // as soon as that has been sent. Its end is counted from the moment at which the node decided, never from the one at
-// which the kernel got to hear of it: whatever comes in between only makes it shorter.
+// which the kernel got to hear of it: whatever comes in between only makes it shorter. Groups that need a majority
+// are under a quorum lease as well (Node+Majority.swift).
 
 import Base
 import Settings
 
 /// This node's right to answer for the addresses that it holds.
 package struct Lease: Hashable, Codable, Sendable {
-  /// Until when the node may answer, by its own clock; nil before it first spoke. Goes on while nothing is held: a node
-  /// that reaches it was late, whatever it holds.
-  package private(set) var ends: Instant?
-  /// The mandate: until when a majority lets the node answer for the groups that need one. Nil while it has none of those.
-  package private(set) var mandate: Instant?
+  private var deadlines: PerLease<Instant?> = PerLease(nil)
   /// Whether the kernel knows of it, because something is held or about to be.
   package private(set) var isRunning = false
   /// Since when the addresses have had their lifetimes.
@@ -22,6 +19,11 @@ package struct Lease: Hashable, Codable, Sendable {
   /// How many of them have got a new one since then; nil when all have.
   private var refreshed: Int?
 
+  /// Until when the node may answer, by its own clock; nil before it first spoke. Goes on while nothing is held: a node
+  /// that reaches it was late, whatever it holds.
+  package var ends: Instant? { deadlines.node }
+  /// Until when a majority lets the node answer for the groups that need one; nil while it has none of those.
+  package var quorumEnds: Instant? { deadlines.quorum }
   /// When it ends while something is held; nil otherwise.
   var runningEnd: Instant? { isRunning ? ends : nil }
 
@@ -30,28 +32,17 @@ package struct Lease: Hashable, Codable, Sendable {
   mutating func begin(at now: Instant, _ timing: Timing) {
     isRunning = true
     refreshedAt = now
-    if ends == nil { renew(at: now, timing) }
+    if ends == nil { renew(.node, until: now + timing.heldLease) }
   }
 
-  /// The node is about to speak, and may answer for as long again from now.
-  mutating func renew(at now: Instant, _ timing: Timing) {
-    ends = now + timing.heldLease
-  }
+  mutating func renew(_ kind: LeaseKind, until end: Instant) { deadlines[kind] = end }
 
-  /// A majority lets the node answer until then. Whether that is longer than before.
-  mutating func grant(until end: Instant) -> Bool {
-    guard mandate.map({ $0 < end }) ?? true else { return false }
-    mandate = end
-    return true
-  }
-
-  /// Nothing is held any more that needs a majority.
-  mutating func endMandate() { mandate = nil }
-
-  /// Nothing is held any more.
-  mutating func end() {
-    isRunning = false
-    (refreshedAt, refreshed) = (nil, nil)
+  /// Nothing is held under a lease any more.
+  mutating func end(_ kind: LeaseKind) {
+    switch kind {
+    case .node: (isRunning, refreshedAt, refreshed) = (false, nil, nil)
+    case .quorum: deadlines.quorum = nil
+    }
   }
 
   /// Whether addresses' lifetimes are to be made longer now.
@@ -76,8 +67,11 @@ package struct Lease: Hashable, Codable, Sendable {
 package enum LeaseLoss: Hashable, Codable, Sendable {
   /// It had run out when the kernel was asked to make it longer.
   case expired
-  /// What had run out is the mandate alone.
-  case mandateExpired
+  /// Only the quorum lease had run out.
+  case quorumExpired
   /// The kernel refused, for this cause.
   case refused(String)
+
+  /// This loss, met while changing a lease of that kind. Should the node lease be over as well, its own renewal says so.
+  package func of(_ kind: LeaseKind) -> LeaseLoss { self == .expired && kind == .quorum ? .quorumExpired : self }
 }

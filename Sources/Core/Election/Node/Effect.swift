@@ -20,16 +20,12 @@ package enum Effect: Hashable, Sendable {
   case allowAddresses(until: Instant?)
   /// Tell the guardian that the agent lives, with all obituaries: it counts as hung if it does not say so again until then.
   case beat(until: Instant, isHolding: Bool)
-  /// Begin a lease that ends then: nothing is open yet, and from now on only renewals keep it alive. A failure of this
-  /// or any of the next two is answered by `Input.leaseLost` at once, before any other input.
-  case beginLease(until: Instant)
-  /// Let what is open stay open until then, if it still is.
-  case renewLease(until: Instant)
-  /// Begin a mandate that ends then: what is open and needs a majority is closed after that, though the lease may live. A failure
-  /// of this or the next one is answered in the same way.
-  case beginMandate(until: Instant)
-  /// Let the mandate live until then, if it still does.
-  case renewMandate(until: Instant)
+  /// Begin a lease that ends then; from now on only renewals keep it alive. A node lease begins with nothing open, a quorum lease
+  /// with what is open already. A failure of this or any of the next two is answered by `Input.leaseLost` at once, before any
+  /// other input.
+  case beginLease(LeaseKind, until: Instant)
+  /// Let a lease live until then, if it still does.
+  case renewLease(LeaseKind, until: Instant)
   /// Open the gate for these addresses, up to the end of the lease.
   case openGate([VirtualAddress], until: Instant)
   /// Close the gate for these addresses. Without effect where it is closed; failing it only leaves work to the kernel.
@@ -77,13 +73,11 @@ extension Effect {
   /// what is answered for here either.
   package var isUnderLease: Bool {
     switch self {
-    case .send, .renewLease, .renewMandate, .openGate: true
+    case .send, .renewLease, .openGate: true
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
-    case .limit, .allowAddresses, .beat, .beginLease, .beginMandate, .closeGate, .refreshAddresses, .obituary,
-      .addAddresses,
+    case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
-      .keepTerm,
-      .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left:
+      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left:
       false
     }
   }

@@ -24,7 +24,7 @@ extension Effect {
   /// Whether it has the gate changed. What begins or renews a lease parts what comes before from what comes after.
   fileprivate var isGateChange: Bool {
     switch self {
-    case .openGate, .closeGate, .beginLease, .renewLease, .beginMandate, .renewMandate: true
+    case .openGate, .closeGate, .beginLease, .renewLease: true
     default: false
     }
   }

@@ -14,8 +14,8 @@ struct GroupCounters: Hashable, Codable, Sendable {
     static let isMoving = Traits(rawValue: 8)
     /// Held here, or promised to a successor.
     static let isOwed = Traits(rawValue: 16)
-    /// Held under a mandate, and whether voters are asked for that.
-    static let needsMandate = Traits(rawValue: 32)
+    /// Held under a quorum lease, and whether voters are asked for that.
+    static let needsQuorumLease = Traits(rawValue: 32)
     static let needsGrants = Traits(rawValue: 64)
     /// There is news of whether its voters know that they are asked.
     static let isUnsettled = Traits(rawValue: 128)

@@ -11,9 +11,9 @@ extension Node {
     guard isNeeded != lease.isRunning else { return }
     if isNeeded {
       lease.begin(at: turn.now, timing)
-      turn.outbox.effects.append(.beginLease(until: lease.ends ?? turn.now))
+      turn.outbox.effects.append(.beginLease(.node, until: lease.ends ?? turn.now))
     } else {
-      lease.end()
+      lease.end(.node)
     }
   }
 
@@ -33,9 +33,9 @@ extension Node {
   /// from the heartbeat before, and so does its kernel then.
   mutating func renewLease(_ turn: inout Turn) {
     // What was just taken begins a lease of its own.
-    lease.renew(at: turn.now, Timing(interval: rhythm))
+    lease.renew(.node, until: turn.now + Timing(interval: rhythm).heldLease)
     guard lease.isRunning else { return }
-    turn.outbox.effects.append(.renewLease(until: lease.ends ?? turn.now))
+    turn.outbox.effects.append(.renewLease(.node, until: lease.ends ?? turn.now))
     guard lease.isRefreshDue(at: turn.now, every: addressLifetime.refresh) else { return }
     let held = groups.indices.flatMap { groups.ask($0) { $0.isHolding ? $0.servable : [] } }
     let next = lease.takeRefresh(of: held.count, atOnce: addressLifetime.atOnce, at: turn.now)
@@ -54,10 +54,10 @@ extension Node {
   mutating func leaseLost(_ loss: LeaseLoss, _ turn: inout Turn) {
     guard lease.isRunning else { return }
     // The kernel had closed the gate when the answers came.
-    if loss == .mandateExpired { return stepDownWithoutMajority(&turn) }
+    if loss == .quorumExpired { return stepDownWithoutMajority(&turn) }
     turn.outbox.journal(.leaseLost(loss))
     switch loss {
-    case .mandateExpired: break
+    case .quorumExpired: break
     case .expired:
       // It may have been noticed already.
       if !health.isNoted { holdDown(at: turn.now) }

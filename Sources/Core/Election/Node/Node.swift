@@ -105,7 +105,7 @@ package struct Node: Hashable, Codable, Sendable {
     earliest = min(earliest, maintenance.until ?? earliest, health.holdDownUntil ?? earliest)
     earliest = min(earliest, reconciliation.reviewAt ?? earliest, links.nextDeadline ?? earliest)
     if case .under(let deadline) = shutdown { earliest = min(earliest, deadline) }
-    if lease.isRunning { earliest = min(earliest, lease.mandate ?? earliest, quorumState.askAt ?? earliest) }
+    if lease.isRunning { earliest = min(earliest, lease.quorumEnds ?? earliest, quorumState.askAt ?? earliest) }
     return earliest
   }
 
@@ -132,7 +132,7 @@ package struct Node: Hashable, Codable, Sendable {
     (turn.outbox.pacer, turn.outbox.pings) = (budgets.moves, budgets.pings)
     defer { budgets = Budgets(moves: turn.outbox.pacer, pings: turn.outbox.pings) }
     noticeLateness(&turn)
-    noticeLossOfMandate(&turn)
+    noticeLossOfQuorumLease(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
     // What the host is like is told before the start. Until then nothing is done, and the last incarnation's memory stays as it is.
     guard schedule.next != nil else { return turn.outbox.effects }
@@ -144,7 +144,7 @@ package struct Node: Hashable, Codable, Sendable {
     reportChanges(&turn)
     settleLease(&turn)
     agreeOnVoters(&turn)
-    settleMandate(&turn)
+    settleQuorumLease(&turn)
     settleClaims(&turn)
     concludeShutdown(&turn)
     keepInterval(&turn)
@@ -161,7 +161,7 @@ package struct Node: Hashable, Codable, Sendable {
       return "a group is held without a lease"
     }
     if lease.isRunning, lease.ends == nil { return "the lease has no end" }
-    if counters.contains(.needsMandate), lease.mandate == nil, lease.isRunning, !counters.contains(.isMoving) {
+    if counters.contains(.needsQuorumLease), lease.quorumEnds == nil, lease.isRunning, !counters.contains(.isMoving) {
       return "a group that needs a majority is held without a quorum lease"
     }
     return nil

@@ -40,7 +40,7 @@ extension Node {
     }
   }
 
-  /// Lets go of a group that the arbiter has given to another node, unless the nodes are a majority: it would cost the others their mandate.
+  /// Lets go of a group that the arbiter has given to another node, unless the nodes are a majority: it would cost the others their quorum lease.
   private mutating func yieldToArbiter(_ index: Int, _ turn: inout Turn) {
     guard groups[index].needsLease, groups[index].needsMajority,
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true
@@ -51,7 +51,7 @@ extension Node {
 
   /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.
   mutating func callArbiter(_ turn: inout Turn) {
-    guard settings.arbiter != nil, let end = lease.mandate,
+    guard settings.arbiter != nil, let end = lease.quorumEnds,
       (turn.now - quorumState.sentAt) * 3 >= end - quorumState.sentAt
     else { return }
     for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
@@ -71,7 +71,7 @@ extension Node {
   mutating func spareArbiter(_ turn: inout Turn) {
     guard settings.arbiter?.onLoss == .keep else { return }
     for index in groups.indices where groups[index].voting.arbiterVote != nil && groups[index].isMaster {
-      let isSpare = grantedByNodes(groups[index]).map { end in lease.mandate.map { $0 <= end } ?? true } ?? false
+      let isSpare = grantedByNodes(groups[index]).map { end in lease.quorumEnds.map { $0 <= end } ?? true } ?? false
       if groups[index].voting.releaseArbiter(ifSpare: isSpare, at: turn.now) { recount(index, &turn) }
     }
   }

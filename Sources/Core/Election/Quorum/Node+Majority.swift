@@ -1,6 +1,6 @@
-// The mandate: what a majority lets a node answer for ends with it, though the lease lives. Sending renews the lease, and answers renew
-// the mandate. Every heartbeat of a master is answered at once, and what a majority has not answered is asked again, so that a lost
-// datagram does not cost the mandate.
+// The quorum lease: what needs a majority is closed when it ends, though the node lease lives. Sending renews the node lease, and
+// answers renew the quorum lease. Every heartbeat of a master is answered at once, and what a majority has not answered is asked
+// again, so that a lost datagram does not cost the lease.
 
 import Base
 
@@ -20,7 +20,7 @@ extension Node {
       muteUntil: quorumState.muteUntil,
       answered: answered,
       leaseEnds: leaseEnds,
-      mandate: counters.contains(.needsGrants) ? lease.mandate.map { min($0, lease.ends ?? $0) } : nil,
+      quorumLeaseEnds: counters.contains(.needsGrants) ? lease.quorumEnds.map { min($0, lease.ends ?? $0) } : nil,
       arbiterVotes: arbiterVotes,
       arbiterLease: quorumState.arbiter.lease,
       hasArbiter: settings.arbiter != nil
@@ -34,18 +34,19 @@ extension Node {
     updateAll(&turn)
   }
 
-  // MARK: The mandate
+  // MARK: The quorum lease
 
-  /// Begins, renews or ends the mandate, by what has been answered.
-  mutating func settleMandate(_ turn: inout Turn) {
+  /// Begins, renews or ends the quorum lease, by what has been answered.
+  mutating func settleQuorumLease(_ turn: inout Turn) {
     settleActivations(&turn)
-    guard counters.contains(.needsMandate) else { return lease.endMandate() }
-    let isNew = lease.mandate == nil
-    // Until all voters know that they are asked, it lasts as long as the lease.
+    guard counters.contains(.needsQuorumLease) else { return lease.end(.quorum) }
+    let isNew = lease.quorumEnds == nil
+    // Until all voters know that they are asked, it lasts as long as the node lease.
     let end = counters.contains(.needsGrants) ? grantedUntil.map { min($0, lease.ends ?? $0) } : lease.ends
-    guard let end = end ?? (isNew ? turn.now : nil), lease.grant(until: end) else { return }
+    guard let end = end ?? (isNew ? turn.now : nil), lease.quorumEnds.map({ $0 < end }) ?? true else { return }
+    lease.renew(.quorum, until: end)
     if isNew || end >= quorumState.sentAt + timing.heldLease { quorumState.askAt = nil }
-    turn.outbox.effects.append(isNew ? .beginMandate(until: end) : .renewMandate(until: end))
+    turn.outbox.effects.append(isNew ? .beginLease(.quorum, until: end) : .renewLease(.quorum, until: end))
   }
 
   /// Until when a majority lets this node have all that it holds and needs one for; nil when none does.
@@ -113,8 +114,8 @@ extension Node {
   }
 
   /// Lets go of what needs a majority once none lets this node have it.
-  mutating func noticeLossOfMandate(_ turn: inout Turn) {
-    guard counters.contains(.needsMandate), let end = lease.mandate, turn.now >= end else { return }
+  mutating func noticeLossOfQuorumLease(_ turn: inout Turn) {
+    guard counters.contains(.needsQuorumLease), let end = lease.quorumEnds, turn.now >= end else { return }
     stepDownWithoutMajority(&turn)
   }
 
@@ -125,10 +126,10 @@ extension Node {
     }
   }
 
-  /// Lets go of the groups that no majority grants any longer, just before they cost the others their mandate. The voters' files may
+  /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The voters' files may
   /// not have them.
   private mutating func dropUnsupported(_ turn: inout Turn) {
-    guard let end = lease.mandate, end - turn.now <= max(askingPause * 2, timing.heldLease / 8) else { return }
+    guard let end = lease.quorumEnds, end - turn.now <= max(askingPause * 2, timing.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)
     let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
     guard ending.count < supports.count else { return }

@@ -15,7 +15,7 @@ package struct QuorumContext: Hashable, Sendable {
   /// Until when each other one may be answering for what it held when it was last heard, by its position; nil before it was heard.
   package let leaseEnds: [Instant?]
   /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
-  let mandate: Instant?
+  let quorumLeaseEnds: Instant?
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?

@@ -1,4 +1,4 @@
-// The votes of all groups, counted. Each answer of a voter renews the mandate, and each heartbeat says whether a vote is withheld. Nearly
+// The votes of all groups, counted. Each answer of a voter renews the quorum lease, and each heartbeat says whether a vote is withheld. Nearly
 // always all groups have the same voters on their side, so both cost the same for a thousand groups as for one.
 
 import Base

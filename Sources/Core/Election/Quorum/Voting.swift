@@ -180,7 +180,7 @@ struct Voting: Hashable, Codable, Sendable {
   func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
     // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
     let lease: Duration = context.timing.heldLease
-    let latest: Instant = max(start, context.now - lease / 2, quorum.mandate.map { $0 - lease } ?? start)
+    let latest: Instant = max(start, context.now - lease / 2, quorum.quorumLeaseEnds.map { $0 - lease } ?? start)
     let heard: [Int] = peers.indices.filter { context.peers[$0].isTwoWay }
     let answered: [Int] = heard.filter { node in
       peers[node].answered.map { $0 >= latest } ?? false && quorum.answered[node].map { $0 >= latest } ?? false
@@ -188,7 +188,7 @@ struct Voting: Hashable, Codable, Sendable {
     let votes: Int = answered.count { peers[$0].record?.grants == true } + (vote == nil ? 0 : 1)
     let soon: Instant = context.now + min(lease / 2, QuorumContext.arbiterMargin)
     let isArbitrated: Bool? = support(of: context.here, peers).arbitratedUntil(quorum.arbiterLease).map {
-      $0 > soon && $0 >= quorum.mandate ?? soon
+      $0 > soon && $0 >= quorum.quorumLeaseEnds ?? soon
     }
     let open: Int = heard.count - answered.count
     return Count(

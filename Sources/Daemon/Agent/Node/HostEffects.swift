@@ -67,10 +67,8 @@ final class HostEffects: EffectHandler {
       // The first with a new end follows a heartbeat.
       defer { beatUntil = until }
       return until == beatUntil ? nil : lease.look(due: until)
-    case .beginLease(let until): return lease.begin(until: until)
-    case .renewLease(let until): return lease.renew(until: until)
-    case .beginMandate(let until): return lease.beginMandate(until: until)
-    case .renewMandate(let until): return lease.renewMandate(until: until)
+    case .beginLease(let kind, let until): return lease.begin(kind, until: until)
+    case .renewLease(let kind, let until): return lease.renew(kind, until: until)
     case .openGate(let addresses, let until): return lease.open(addresses, until: until)
     case .closeGate(let addresses): lease.close(addresses)
     case .send(let heartbeat, let peer):

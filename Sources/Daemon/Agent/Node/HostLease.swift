@@ -27,10 +27,8 @@ final class HostLease {
   private var spared: Set<VirtualAddress> = []
   /// What is open while the lease lives.
   private var held: Set<VirtualAddress> = []
-  /// When the lease ends, as it was last begun or renewed; nil before that.
-  private var ends: Instant?
-  /// When the mandate ends; nil while nothing has needed one.
-  private var mandateEnds: Instant?
+  /// When each lease ends, as it was last begun or renewed; nil before that.
+  private var ends: PerLease<Instant?> = PerLease(nil)
   /// When the gate may be compared again with what it should be.
   private var nextComparison = Instant(nanoseconds: .min)
 
@@ -68,32 +66,18 @@ final class HostLease {
 
   // MARK: What the node asks for
 
-  /// Begins a lease with nothing held; nil when that was done in time.
-  func begin(until: Instant) -> LeaseLoss? {
-    (held, ends) = ([], nil)
-    return attempt(until: until) { (gate, time) throws(LeaseGateError) in try gate.begin(for: time) }
-  }
-
-  /// Renews the lease; nil when it was still alive.
-  func renew(until: Instant) -> LeaseLoss? {
-    attempt(until: until) { (gate, time) throws(LeaseGateError) in
-      try renewer.renew(gate, isMandate: false, for: time)
+  /// Begins a node lease with nothing held, or a quorum lease for what is held; nil when that was done in time.
+  func begin(_ kind: LeaseKind = .node, until: Instant) -> LeaseLoss? {
+    ends[kind] = nil
+    if kind == .node { held = [] }
+    return attempt(kind, until: until) { [held] (gate, time) throws(LeaseGateError) in
+      try gate.begin(kind, holding: Array(held), for: time)
     }
   }
 
-  /// Begins a mandate: what is open and needs one stays open for as long. Nil when that was done in time.
-  func beginMandate(until: Instant) -> LeaseLoss? {
-    mandateEnds = nil
-    return attemptMandate(until: until) { [held] (gate, time) throws(LeaseGateError) in
-      try gate.beginMandate(holding: Array(held), for: time)
-    }
-  }
-
-  /// Renews the mandate; nil when it was still alive.
-  func renewMandate(until: Instant) -> LeaseLoss? {
-    attemptMandate(until: until) { (gate, time) throws(LeaseGateError) in
-      try renewer.renew(gate, isMandate: true, for: time)
-    }
+  /// Renews a lease; nil when it was still alive.
+  func renew(_ kind: LeaseKind = .node, until: Instant) -> LeaseLoss? {
+    attempt(kind, until: until) { (gate, time) throws(LeaseGateError) in try renewer.renew(kind, of: gate, for: time) }
   }
 
   /// Opens the gate; nil when the lease was still alive.
@@ -204,9 +188,9 @@ final class HostLease {
     nextComparison = BootClock.now + (BootClock.now - begun) * 50
     others?.removeStale(around: guarded.all, journal)
     guard !isIntact else { return nil }
-    guard let ends, BootClock.now < ends else { return putBackClosed(gate, due: due) }
+    guard let end = ends.node, BootClock.now < end else { return putBackClosed(gate, due: due) }
     journal.note(.gateRestored)
-    return attemptOnce(until: ends) { [self] (gate, time) throws(LeaseGateError) in
+    return attemptOnce(until: end) { [self] (gate, time) throws(LeaseGateError) in
       try restore(gate, for: time, due: due)
     }
   }
@@ -223,8 +207,8 @@ final class HostLease {
 
   /// Puts the gate up again as it stood.
   private func restore(_ gate: LeaseGate, for time: Duration, due: Instant) throws(LeaseGateError) {
-    let mandate = mandateEnds.map { Self.time($0 - BootClock.now) }
-    try gate.restore(guarded, holding: Array(held), for: time, mandate: mandate, most: portion(until: due))
+    let quorum: Duration? = ends.quorum.map { Self.time($0 - BootClock.now) }
+    try gate.restore(guarded, holding: Array(held), for: time, quorum: quorum, most: portion(until: due))
   }
 
   /// Whether a change failed only because somebody else had removed or replaced the gate. The lease must have been alive, and
@@ -246,14 +230,21 @@ final class HostLease {
 
   // MARK: The kernel's answers
 
+  /// Moves the end of a lease.
   private func attempt(
+    _ kind: LeaseKind,
     until: Instant,
     _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
   ) -> LeaseLoss? {
-    let loss = move(\.ends, to: until, operation)
+    // The guardian has taken the addresses away when the former end came, with a gate or without.
+    let former: Instant? = ends[kind]
+    ends[kind] = until
+    let loss = gate.map { change($0, until: until, former, operation) } ?? expired(by: min(until, former ?? until))
+    guard let loss else { return nil }
+    ends[kind] = min(until, BootClock.now)
     // Nothing of it may be put back.
-    if loss != nil { held = [] }
-    return loss
+    if kind == .node { held = [] }
+    return loss.of(kind)
   }
 
   /// The same for a change that takes its time. Where the kernel has to be asked again, a renewal will do.
@@ -261,34 +252,10 @@ final class HostLease {
     -> LeaseLoss?
   {
     var isDone = false
-    return attempt(until: until) { (gate, time) throws(LeaseGateError) in
+    return attempt(.node, until: until) { (gate, time) throws(LeaseGateError) in
       if isDone { try gate.renew(for: time) } else { try operation(gate, time) }
       isDone = true
     }
-  }
-
-  /// The same for the mandate. Should the lease be over as well, its own renewal says so.
-  private func attemptMandate(
-    until: Instant,
-    _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
-  ) -> LeaseLoss? {
-    let loss = move(\.mandateEnds, to: until, operation)
-    return loss == .expired ? .mandateExpired : loss
-  }
-
-  /// Moves the end of the lease or of the mandate. Inlined, so that the key path is not interpreted with each heartbeat.
-  @inline(__always)
-  private func move(
-    _ end: ReferenceWritableKeyPath<HostLease, Instant?>,
-    to until: Instant,
-    _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
-  ) -> LeaseLoss? {
-    // The guardian has taken the addresses away when the former one came, with a gate or without.
-    let former = self[keyPath: end]
-    self[keyPath: end] = until
-    let loss = gate.map { change($0, until: until, former, operation) } ?? expired(by: min(until, former ?? until))
-    if loss != nil { self[keyPath: end] = min(until, BootClock.now) }
-    return loss
   }
 
   private func change(
@@ -328,7 +295,11 @@ final class HostLease {
       } catch {
         guard isUndone(error, gate, former) else { throw error }
         // It stands again as it was before what is wanted of it.
-        try restore(gate, for: ends.map { Self.time($0 - BootClock.now) } ?? time, due: former ?? BootClock.now + time)
+        try restore(
+          gate,
+          for: ends.node.map { Self.time($0 - BootClock.now) } ?? time,
+          due: former ?? BootClock.now + time
+        )
         journal.note(.gateRestored)
       }
     }

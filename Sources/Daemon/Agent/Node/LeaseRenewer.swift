@@ -44,16 +44,16 @@ final class LeaseRenewer {
     return plain
   }
 
-  /// Lets the lease or the mandate live for this time at most.
+  /// Lets a lease live for this time at most.
   ///
   /// - Throws: As `LeaseGate.renew`.
-  func renew(_ gate: LeaseGate, isMandate: Bool, for time: Duration) throws(LeaseGateError) {
+  func renew(_ kind: LeaseKind, of gate: LeaseGate, for time: Duration) throws(LeaseGateError) {
     var outcome: PacketRenewal = .notSent
     if problem == nil || BootClock.now >= nextAttempt {
-      outcome = try gate.renewByPackets(isMandate: isMandate, within: time)
+      outcome = try gate.renewByPackets(kind, within: time)
     }
     guard outcome != .renewed else { return noteSuccess() }
-    if isMandate { try gate.renewMandate(for: time) } else { try gate.renew(for: time) }
+    try gate.renew(kind, for: time)
     // The lease was alive, so it was the packets that failed.
     guard case .missed(let cause) = outcome else { return }
     misses += 1

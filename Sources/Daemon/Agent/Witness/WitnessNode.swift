@@ -78,9 +78,8 @@ final class WitnessEffects: EffectHandler {
       events.flush()
       didLeave()
     // For who holds a group.
-    case .advertise, .limit, .answer, .allowAddresses, .beat, .obituary, .beginLease, .renewLease, .beginMandate,
-      .renewMandate,
-      .openGate, .closeGate, .addAddresses, .refreshAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook,
+    case .advertise, .limit, .answer, .allowAddresses, .beat, .obituary, .beginLease, .renewLease, .openGate,
+      .closeGate, .addAddresses, .refreshAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook,
       .runHook,
       .cancelHook, .claimVotes:
       break

@@ -109,7 +109,7 @@ extension Snapshot {
 
   private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
 
-  /// That the arbiter is about to fail, or too slow: a master whose peer has died must have its word before its mandate is over.
+  /// That the arbiter is about to fail, or too slow: a master whose peer has died must have its word before its quorum lease is over.
   private var slowArbiter: [String] {
     let timing = Timing(interval: settings.interval)
     let time = (timing.heldLease - timing.interval) * 2 / 3

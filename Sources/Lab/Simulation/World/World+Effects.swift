@@ -62,22 +62,18 @@ extension World {
     case .beat(let until, _): hosts[host].agent.map { beat($0, host, until: until) }
     case .send(let heartbeat, let peer): send(heartbeat, to: peer, host)
     case .advertise: violate("Effect", "\(Plan.names[host]) speaks VRRP, which no group of a plan does")
-    case .beginLease(let until):
-      return changeGate(host, until) { gate, until, clock, now in gate.begin(until: until, clock, at: now) }
-    case .renewLease(let until):
+    case .beginLease(let kind, let until):
+      return changeGate(host, until) { gate, until, clock, now in gate.begin(kind, until: until, clock, at: now) }?.of(
+        kind
+      )
+    case .renewLease(let kind, let until):
       let timeouts: RenewalTimeouts? = renewalTimeouts(of: host)
-      return changeGate(host, until) { gate, until, clock, now in gate.renew(until: until, clock, at: now, by: timeouts)
-      }
-    case .beginMandate(let until):
-      return changeMandate(host, until) { gate, until, clock, now in gate.beginMandate(until: until, clock, at: now) }
-    case .renewMandate(let until):
-      let timeouts: RenewalTimeouts? = renewalTimeouts(of: host)
-      return changeMandate(host, until) { gate, until, clock, now in
-        gate.renewMandate(until: until, clock, at: now, by: timeouts)
-      }
+      return changeGate(host, until) { gate, until, clock, now in
+        gate.renew(kind, until: until, clock, at: now, by: timeouts)
+      }?.of(kind)
     case .openGate(let addresses, let until):
       let loss = changeGate(host, until) { gate, until, clock, now in
-        guard gate.renew(until: until, clock, at: now) else { return false }
+        guard gate.renew(.node, until: until, clock, at: now) else { return false }
         gate.open(addresses)
         return true
       }
@@ -187,7 +183,6 @@ extension World {
     plan.groupNames.first { WireID(name: $0) == group } ?? "a former group"
   }
 
-  /// A hook runs in a process of its own: its answer comes some time later, to the incarnation that asked, if at all.
   // MARK: The kernel
 
   /// Whether the agent first waits for a kernel that takes its time over a change of the gate.
@@ -206,15 +201,6 @@ extension World {
   private func renewalTimeouts(of host: Int) -> RenewalTimeouts? {
     guard let interval = hosts[host].agent?.node.settings.interval else { return nil }
     return RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: Timing.kernelTick)
-  }
-
-  private func changeMandate(
-    _ host: Int,
-    _ until: Instant,
-    _ change: (inout Gate, Instant, Clock, Int64) -> Bool
-  ) -> LeaseLoss? {
-    let loss = changeGate(host, until, change)
-    return loss == .expired ? .mandateExpired : loss
   }
 
   /// Changes the gate as `HostLease` does, with the real `GateChange`, which stays with the agent while the kernel must be asked again.
@@ -329,8 +315,8 @@ extension Command.EffectKind {
     self =
       switch effect {
       case .send, .advertise: .send
-      case .beginLease, .beginMandate: .begin
-      case .renewLease, .renewMandate: .renew
+      case .beginLease: .begin
+      case .renewLease: .renew
       case .openGate: .open
       case .closeGate: .close
       case .refreshAddresses: .refresh
@@ -357,9 +343,7 @@ extension Effect {
   /// The end of the lease that is sent to the kernel.
   fileprivate var leaseEnd: Instant? {
     switch self {
-    case .beginLease(let until), .renewLease(let until), .beginMandate(let until), .renewMandate(let until),
-      .openGate(_, let until):
-      until
+    case .beginLease(_, let until), .renewLease(_, let until), .openGate(_, let until): until
     default: nil
     }
   }

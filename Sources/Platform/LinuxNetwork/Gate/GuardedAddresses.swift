@@ -8,7 +8,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   package let all: [VirtualAddress]
   /// Those of them that also take packets for a real server, see `LeaseGateTable`.
   package private(set) var direct: [VirtualAddress]
-  /// Those of them that need a mandate.
+  /// Those of them that need a quorum lease.
   package let elected: Set<VirtualAddress>
   /// Those of them that have a virtual MAC address; nil when none has.
   package var virtual: Virtual?
@@ -98,7 +98,7 @@ package struct GuardedAddresses: Hashable, Sendable {
     case .elected, .electedLink: elected.isEmpty ? [] : held.filter(elected.contains)
     case .direct: direct
     case .virtual: virtual?.addresses ?? []
-    case .lease, .mandate, .ticket: []
+    case .lease, .quorumLease, .ticket: []
     }
   }
 

@@ -9,7 +9,7 @@
 // can open nothing when it goes on, because whatever it is about to say belongs to a chain that has ended. (The chain has
 // no name: two agents would share it, so each cluster has a gate of its own.)
 //
-// Where a majority of the nodes decides, what is held needs a mandate besides. It is a second chain of the same kind, so a node that
+// Where a majority of the nodes decides, what is held needs a quorum lease besides. It is a second chain of the same kind, so a node that
 // no majority lets answer closes just those addresses, whatever its agent does.
 //
 // The kernel counts in whole milliseconds and whole ticks, both rounded down, from some moment during the call on: a
@@ -41,8 +41,8 @@ package final class LeaseGate: Sendable {
   struct State: ~Copyable, Sendable {
     var socket: NetfilterSocket
     var sender: RenewalSender?
-    /// The last renewals of lease and mandate: the next one differs in its time alone.
-    var renewals: [LeaseGateSet: NetfilterBatch] = [:]
+    /// The last renewals of each lease: the next one differs in its time alone.
+    var renewals: [LeaseKind: NetfilterBatch] = [:]
     /// What is guarded, as far as this value knows.
     var addresses = GuardedAddresses([])
     /// How many addresses the sets take.
@@ -103,43 +103,25 @@ package final class LeaseGate: Sendable {
 // MARK: - The lease
 
 extension LeaseGate {
-  /// Starts a lease of this time, with nothing held: whatever was open is closed.
+  /// Starts a lease of this time. Of the addresses that need it, only those in `holding` are open then.
   ///
   /// - Throws: `notInstalled`, `refused`.
-  package func begin(for time: Duration) throws(LeaseGateError) {
-    var batch = changes.begin(milliseconds: try Self.milliseconds(time, .begin))
+  package func begin(_ kind: LeaseKind = .node, holding: [VirtualAddress] = [], for time: Duration)
+    throws(LeaseGateError)
+  {
+    var batch = changes.begin(kind, addresses, holding: holding, milliseconds: try Self.milliseconds(time, .begin))
     try commit(&batch, .begin, isCounted: true)
   }
 
-  /// Lets the lease live for this time from now, longer or shorter than it would have.
-  ///
-  /// - Throws: `expired` when the lease does not live when the kernel comes to it, however long that takes;
-  ///   `notInstalled`, `refused`.
-  package func renew(for time: Duration) throws(LeaseGateError) { try renew(.lease, for: time) }
-
-  /// Starts a mandate of this time. Of the addresses that need one, only these are held then.
+  /// Lets a lease live for this time at most, without a transaction, if that can be done. After anything but
+  /// `renewed` no packet can change the gate any more, and the caller goes on with `renew`.
   ///
   /// - Throws: `notInstalled`, `refused`.
-  package func beginMandate(holding: [VirtualAddress], for time: Duration) throws(LeaseGateError) {
-    let milliseconds = try Self.milliseconds(time, .begin)
-    var batch = changes.beginMandate(addresses, holding: holding, milliseconds: milliseconds)
-    try commit(&batch, .begin, isCounted: true)
-  }
-
-  /// Lets the mandate live for this time from now, longer or shorter than it would have.
-  ///
-  /// - Throws: As `renew`, but for the mandate.
-  package func renewMandate(for time: Duration) throws(LeaseGateError) { try renew(.mandate, for: time) }
-
-  /// Lets the lease or the mandate live for this time at most, without a transaction, if that can be done. After anything but
-  /// `renewed` no packet can change the gate any more, and the caller goes on with `renew` or `renewMandate`.
-  ///
-  /// - Throws: `notInstalled`, `refused`.
-  package func renewByPackets(isMandate: Bool, within time: Duration) throws(LeaseGateError) -> PacketRenewal {
+  package func renewByPackets(_ kind: LeaseKind, within time: Duration) throws(LeaseGateError) -> PacketRenewal {
     do throws(NetfilterRefusal) {
       return try state.withLock { state throws(NetfilterRefusal) -> PacketRenewal in
         guard let sender = state.sender else { return .notSent }
-        let outcome: PacketRenewal = sender.renew(isMandate ? .mandate : .lease, within: time, &state.socket)
+        let outcome: PacketRenewal = sender.renew(kind, within: time, &state.socket)
         // The counters come with the generation, which saves the question.
         let known: UInt32? = state.generation
         state.isConfirmed = outcome == .renewed && known.map { UInt16(truncatingIfNeeded: $0) } == sender.generation
@@ -154,12 +136,16 @@ extension LeaseGate {
     }
   }
 
-  private func renew(_ set: LeaseGateSet, for time: Duration) throws(LeaseGateError) {
+  /// Lets a lease live for this time from now, longer or shorter than it would have.
+  ///
+  /// - Throws: `expired` when the lease does not live when the kernel comes to it, however long that takes;
+  ///   `notInstalled`, `refused`.
+  package func renew(_ kind: LeaseKind = .node, for time: Duration) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .renew)
     let refusal = state.withLock { state -> NetfilterRefusal? in
       // Taken out while it is used, so that its bytes have one owner and are not copied.
-      var batch = state.renewals.removeValue(forKey: set) ?? changes.renew(set, milliseconds: milliseconds)
-      defer { state.renewals[set] = batch }
+      var batch = state.renewals.removeValue(forKey: kind) ?? changes.renew(kind, milliseconds: milliseconds)
+      defer { state.renewals[kind] = batch }
       batch.setTime(milliseconds)
       while true {
         // The kernel says whether others have changed anything, which saves the question.
@@ -168,7 +154,7 @@ extension LeaseGate {
         do throws(NetfilterRefusal) {
           try state.socket.commit(&batch)
           (state.generation, state.isConfirmed) = (known.map { $0 &+ 1 }, known != nil)
-          state.sender?.noteRenewal(of: set, for: .milliseconds(milliseconds))
+          state.sender?.noteRenewal(of: kind, for: .milliseconds(milliseconds))
           return nil
         } catch {
           // Then once more, for any generation.
@@ -235,20 +221,13 @@ extension LeaseGate {
 // MARK: - Questions
 
 extension LeaseGate {
-  /// How long the lease still lives; nil when there is none.
+  /// How long a lease still lives; nil when there is none.
   ///
   /// - Throws: `notInstalled`, `refused`.
-  package func remainingTime() throws(LeaseGateError) -> Duration? { try remainingTime(of: .lease) }
-
-  /// How long the mandate still lives; nil when there is none.
-  ///
-  /// - Throws: `notInstalled`, `refused`.
-  package func remainingMandate() throws(LeaseGateError) -> Duration? { try remainingTime(of: .mandate) }
-
-  private func remainingTime(of set: LeaseGateSet) throws(LeaseGateError) -> Duration? {
+  package func remainingTime(of kind: LeaseKind = .node) throws(LeaseGateError) -> Duration? {
     var shortest: Duration?
     for table in addresses.tablesInUse {
-      guard let remaining = try list(set, in: table).first?.remaining else { return nil }
+      guard let remaining = try list(LeaseGateSet(kind), in: table).first?.remaining else { return nil }
       shortest = min(shortest ?? remaining, remaining)
     }
     return shortest

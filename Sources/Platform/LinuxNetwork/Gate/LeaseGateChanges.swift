@@ -24,13 +24,13 @@ struct LeaseGateChanges {
     first: GuardedAddresses,
     holding: [VirtualAddress],
     milliseconds: UInt64?,
-    mandate: UInt64?
+    quorum: UInt64?
   ) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
         delete(table, &batch)
         create(table, &batch)
-        for (number, (set, time)) in [(LeaseGateSet.lease, milliseconds), (.mandate, mandate)].enumerated() {
+        for (number, (set, time)) in [(LeaseGateSet.lease, milliseconds), (.quorumLease, quorum)].enumerated() {
           create(set, size: nil, number: UInt32(number), in: table, &batch)
           if let time { add(set, table, time, &batch) }
         }
@@ -81,35 +81,26 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Takes everything out of what is held and starts a lease.
-  func begin(milliseconds: UInt64) -> NetfilterBatch {
+  /// Starts a lease. Of the addresses that need it, only those in `holding` are held then.
+  func begin(_ kind: LeaseKind, _ addresses: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64)
+    -> NetfilterBatch
+  {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
-        clearHeld(in: table, &batch)
-        clear(.lease, in: table, &batch)
-        add(.lease, table, milliseconds, &batch)
-      }
-    }
-  }
-
-  /// Starts a mandate. Of what needs one only this is held then.
-  func beginMandate(_ addresses: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64) -> NetfilterBatch {
-    .transaction { batch in
-      for table in LeaseGateTable.allCases {
-        for set in table.addressSets where set.isElected {
+        for set in table.addressSets where kind == .node ? set.isHeld : set.isElected {
           clear(set, in: table, &batch)
           add(addresses.content(of: set, holding: holding), to: set, in: table, &batch)
         }
-        clear(.mandate, in: table, &batch)
-        add(.mandate, table, milliseconds, &batch)
+        clear(LeaseGateSet(kind), in: table, &batch)
+        add(LeaseGateSet(kind), table, milliseconds, &batch)
       }
     }
   }
 
-  /// Gives the lease or the mandate new time, if it lives.
-  func renew(_ set: LeaseGateSet, milliseconds: UInt64) -> NetfilterBatch {
+  /// Gives a lease new time, if it lives.
+  func renew(_ kind: LeaseKind, milliseconds: UInt64) -> NetfilterBatch {
     .transaction { batch in
-      for table in LeaseGateTable.allCases { renew(set, table, milliseconds, &batch) }
+      for table in LeaseGateTable.allCases { renew(LeaseGateSet(kind), table, milliseconds, &batch) }
     }
   }
 
@@ -140,7 +131,9 @@ struct LeaseGateChanges {
   /// Holds nothing any more.
   func closeAll() -> NetfilterBatch {
     .transaction { batch in
-      for table in LeaseGateTable.allCases { clearHeld(in: table, &batch) }
+      for table in LeaseGateTable.allCases {
+        for set in table.addressSets where set.isHeld { clear(set, in: table, &batch) }
+      }
     }
   }
 
@@ -246,7 +239,7 @@ extension LeaseGateChanges {
   ) {
     for (number, set) in table.addressSets.enumerated() {
       let size = max(addresses.counts.room.size(of: set, in: table), 1)
-      // After lease and mandate.
+      // After the two leases.
       create(set, size: size, number: UInt32(number + 2), in: table, &batch)
     }
     enter(first, held, in: table, &batch)
@@ -299,7 +292,7 @@ extension LeaseGateChanges {
 // MARK: - Elements
 
 extension LeaseGateChanges {
-  /// Fails when the lease, or the mandate, does not live. The other two tables vouch for that of IPv6, which packets renew only
+  /// Fails when the lease does not live. The other two tables vouch for that of IPv6, which packets renew only
   /// where it is in use.
   private func renew(
     _ set: LeaseGateSet,
@@ -354,10 +347,6 @@ extension LeaseGateChanges {
   /// Takes all elements out of a set, if there are any.
   private func clear(_ set: LeaseGateSet, in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
     batch.add(NFT_MSG_DELSETELEM, family: table.family) { put(set, into: &$0) }
-  }
-
-  private func clearHeld(in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    for set in table.addressSets where set.isHeld { clear(set, in: table, &batch) }
   }
 
   /// - Parameter milliseconds: The time of elements that are added; nil for ever.

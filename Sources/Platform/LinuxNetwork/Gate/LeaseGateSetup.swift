@@ -14,7 +14,7 @@ extension LeaseGate {
   /// - Throws: `refused`.
   package func install(_ addresses: GuardedAddresses, most: Int = .max) throws(LeaseGateError) {
     let first = addresses.first(most)
-    var batch = changes.install(addresses, first: first, holding: [], milliseconds: nil, mandate: nil)
+    var batch = changes.install(addresses, first: first, holding: [], milliseconds: nil, quorum: nil)
     try commit(&batch, .install)
     note(addresses, backlog: addresses.all.dropFirst(most))
   }
@@ -28,14 +28,14 @@ extension LeaseGate {
       _ = try remainingTime()
     } catch {
       let (all, none) = (GuardedAddresses(addresses), GuardedAddresses([]))
-      var batch = changes.install(all, first: none, holding: [], milliseconds: nil, mandate: nil)
+      var batch = changes.install(all, first: none, holding: [], milliseconds: nil, quorum: nil)
       batch.omitCommit()
       try commit(&batch, .install)
     }
   }
 
   /// Puts the gate up again that somebody has removed or changed, open for the addresses in `holding`, with a lease of this time and,
-  /// where there is one, a mandate of that.
+  /// where there is one, a quorum lease of that.
   ///
   /// Unlike all else this opens with no chain to protect it, because the chain went with the tables. So the caller must ask
   /// its own clock whether its lease lives, before the call and again after it, and `end` what came too late.
@@ -46,15 +46,15 @@ extension LeaseGate {
     _ addresses: GuardedAddresses,
     holding: [VirtualAddress],
     for time: Duration,
-    mandate: Duration? = nil,
+    quorum: Duration? = nil,
     most: Int = .max
   ) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .restore)
     // One that is as good as over stays over.
-    let rest = mandate.flatMap { try? Self.milliseconds($0, .restore) }
+    let rest = quorum.flatMap { try? Self.milliseconds($0, .restore) }
     let first = addresses.first(most)
     let held = holding.filter(first.contains)
-    var batch = changes.install(addresses, first: first, holding: held, milliseconds: milliseconds, mandate: rest)
+    var batch = changes.install(addresses, first: first, holding: held, milliseconds: milliseconds, quorum: rest)
     try commit(&batch, .restore)
     note(addresses, backlog: addresses.all.dropFirst(most))
   }

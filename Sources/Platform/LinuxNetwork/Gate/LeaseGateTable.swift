@@ -18,7 +18,7 @@
 //       }
 //     }
 //
-// What is held under a mandate as well, so that a majority of the nodes has to let this host answer, stands in a set of its own:
+// What is held under a quorum lease as well, so that a majority of the nodes has to let this host answer, stands in a set of its own:
 //
 //         ip daddr @elected meta protocol @lease meta protocol @mandate accept
 //
@@ -84,7 +84,7 @@ enum LeaseGateTable: CaseIterable {
     }
   }
 
-  /// The sets of addresses. Lease and mandate are two more.
+  /// The sets of addresses. The leases are two more.
   var addressSets: [LeaseGateSet] {
     switch self {
     case .ip: [.guarded, .held, .elected, .direct]
@@ -133,7 +133,7 @@ enum LeaseGateSet: String {
   case guarded
   /// Those that are open while the lease lives.
   case held
-  /// Those that are open while the mandate lives as well.
+  /// Those that are open while the quorum lease lives as well.
   case elected
   /// The same for link-local addresses, which may be used on several interfaces and count together with one.
   case guardedLink = "guardedlink"
@@ -143,17 +143,19 @@ enum LeaseGateSet: String {
   case direct
   /// Those that have a virtual MAC address.
   case virtual
-  /// The lease and the mandate: one timed element each, or none.
+  /// The leases: one timed element each, or none.
   case lease
-  case mandate
+  case quorumLease = "mandate"
   /// The mark that a packet needs to renew them.
   case ticket
+
+  init(_ kind: LeaseKind) { self = kind == .node ? .lease : .quorumLease }
 
   /// Whether its elements are addresses that are open.
   var isHeld: Bool { self == .held || self == .heldLink || isElected }
   /// Whether they count together with an interface.
   var isOnLink: Bool { self == .guardedLink || self == .heldLink || self == .electedLink }
-  /// Whether these need a mandate.
+  /// Whether these need a quorum lease.
   var isElected: Bool { self == .elected || self == .electedLink }
 
   /// The type of the set's keys in a table, in nft's numbering of types, which the kernel only keeps, and their length in
@@ -163,7 +165,7 @@ enum LeaseGateSet: String {
     switch self {
     case .guarded, .held, .elected, .direct, .virtual: table == .ip6 ? (8, 16) : (7, 4)
     case .guardedLink, .heldLink, .electedLink: (41 << 6 | 8, 32)
-    case .lease, .mandate: (10, 2)
+    case .lease, .quorumLease: (10, 2)
     case .ticket: (19, 4)
     }
   }
@@ -178,7 +180,7 @@ enum LeaseGateSet: String {
       // IFNAMSIZ with its closing zero.
       let name = Array(virtual.interface.utf8.prefix(15))
       return name + repeatElement(0, count: 16 - name.count) + virtual.address.bytes
-    case .lease, .mandate, .ticket: return nil
+    case .lease, .quorumLease, .ticket: return nil
     }
   }
 }
@@ -307,14 +309,14 @@ enum LeaseGateChain {
     .network(offset, count: table == .ip ? 4 : 16)
   }
 
-  /// Lets the packet pass if what was loaded is held, and the lease lives, and the mandate where one is needed.
+  /// Lets the packet pass if what was loaded is held, and the lease lives, and the quorum lease where one is needed.
   private static func isOpen(_ held: LeaseGateSet) -> [NetfilterExpression] {
-    [.lookup(held, isMember: true)] + isAlive(.lease) + (held.isElected ? isAlive(.mandate) : []) + [.accept]
+    [.lookup(held, isMember: true)] + isAlive(.node) + (held.isElected ? isAlive(.quorum) : []) + [.accept]
   }
 
-  /// Goes on while the lease or the mandate lives.
-  private static func isAlive(_ lease: LeaseGateSet) -> [NetfilterExpression] {
-    [.meta(NFT_META_PROTOCOL), .lookup(lease, isMember: true)]
+  /// Goes on while a lease lives.
+  private static func isAlive(_ kind: LeaseKind) -> [NetfilterExpression] {
+    [.meta(NFT_META_PROTOCOL), .lookup(LeaseGateSet(kind), isMember: true)]
   }
 
   /// fe80::/10

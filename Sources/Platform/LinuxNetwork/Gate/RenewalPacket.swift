@@ -26,8 +26,7 @@ import Glibc
 /// What asks one table of the gate for a renewal.
 struct RenewalPacket {
   let table: LeaseGateTable
-  /// The lease or the mandate.
-  let set: LeaseGateSet
+  let kind: LeaseKind
   /// Which of the timeouts it asks for.
   let position: Int
 
@@ -41,7 +40,7 @@ struct RenewalPacket {
   private static let nextHeader: UInt8 = 59
 
   /// Selects the rule. It stands in the TTL, the hop limit or the ARP operation, where no real operation is that high.
-  private var code: UInt8 { UInt8(truncatingIfNeeded: (set == .mandate ? 200 : 100) + position) }
+  private var code: UInt8 { UInt8(truncatingIfNeeded: (kind == .quorum ? 200 : 100) + position) }
 
   /// The Ethernet frame.
   var frame: [UInt8] {
@@ -79,11 +78,11 @@ struct RenewalPacket {
 
   /// The rules of that chain.
   static func rules(in table: LeaseGateTable, around addresses: GuardedAddresses) -> [[NetfilterExpression]] {
-    let sets: [LeaseGateSet] = addresses.elected.isEmpty ? [.lease] : [.lease, .mandate]
+    let kinds: [LeaseKind] = addresses.elected.isEmpty ? [.node] : [.node, .quorum]
     var rules: [[NetfilterExpression]] = []
-    for set in sets {
+    for kind in kinds {
       for (position, timeout) in (addresses.timeouts?.all ?? []).enumerated() {
-        rules.append(RenewalPacket(table: table, set: set, position: position).rule(timeout: timeout))
+        rules.append(RenewalPacket(table: table, kind: kind, position: position).rule(timeout: timeout))
       }
     }
     rules.append([.drop])
@@ -97,6 +96,7 @@ struct RenewalPacket {
     case .ip6: rule = [.network(7, count: 1), .compare(NFT_CMP_EQ, [code])]
     case .arp: rule = [.network(6, count: 2), .compare(NFT_CMP_EQ, [0, code])]
     }
+    let set: LeaseGateSet = LeaseGateSet(kind)
     let milliseconds: UInt64 = UInt64(clamping: timeout.nanoseconds / 1_000_000)
     rule += [.meta(NFT_META_PROTOCOL), .lookup(set.rawValue, isMember: true)]
     // Loaded again, since nft(8) can list a value only where it is used once.

@@ -30,11 +30,11 @@ final class RenewalSender: @unchecked Sendable {
   private var question: NetfilterBatch = NetfilterBatch()
   /// The counters of these tables; nil while there is no valid ticket.
   private var counts: [UInt64]?
-  /// The frames for each set and timeout that has been used.
+  /// The frames for each lease and timeout that has been used.
   private var frames: [Int: [UInt8]] = [:]
-  /// The timeouts that the last transactions gave lease and mandate. No packet may ask for more: nft(8) would list an element
+  /// The timeouts that the last transactions gave the leases. No packet may ask for more: nft(8) would list an element
   /// that expires later than its timeout, and newer kernels refuse to load a ruleset that was saved like that.
-  private var limits: (lease: Duration, mandate: Duration) = (.zero, .zero)
+  private var limits: PerLease<Duration> = PerLease(.zero)
   /// The low bits of the generation of nf_tables when the counters were last read.
   private(set) var generation: UInt16?
 
@@ -63,13 +63,11 @@ final class RenewalSender: @unchecked Sendable {
     (counts, frames) = (nil, [:])
   }
 
-  /// A transaction has renewed the lease or the mandate for this time.
-  func noteRenewal(of set: LeaseGateSet, for time: Duration) {
-    if set == .mandate { limits.mandate = time } else { limits.lease = time }
-  }
+  /// A transaction has renewed a lease for this time.
+  func noteRenewal(of kind: LeaseKind, for time: Duration) { limits[kind] = time }
 
   /// Some other transaction may have set any timeout.
-  func noteChange() { limits = (.zero, .zero) }
+  func noteChange() { limits = PerLease(.zero) }
 
   /// Whether packets need a new ticket first.
   var needsTicket: Bool { timeouts != nil && counts == nil }
@@ -86,13 +84,12 @@ final class RenewalSender: @unchecked Sendable {
   }
 
   /// Sends the packets for the longest timeout within this time. After a miss the ticket must be replaced.
-  func renew(_ set: LeaseGateSet, within time: Duration, _ netfilter: inout NetfilterSocket) -> PacketRenewal {
-    guard let before = counts, let choice = timeouts?.longest(within: time),
-      choice.timeout <= (set == .mandate ? limits.mandate : limits.lease)
+  func renew(_ kind: LeaseKind, within time: Duration, _ netfilter: inout NetfilterSocket) -> PacketRenewal {
+    guard let before = counts, let choice = timeouts?.longest(within: time), choice.timeout <= limits[kind]
     else { return .notSent }
-    let key: Int = choice.position * 2 + (set == .mandate ? 1 : 0)
+    let key: Int = choice.position * 2 + (kind == .quorum ? 1 : 0)
     if frames[key] == nil {
-      frames[key] = tables.flatMap { RenewalPacket(table: $0, set: set, position: choice.position).frame }
+      frames[key] = tables.flatMap { RenewalPacket(table: $0, kind: kind, position: choice.position).frame }
     }
     counts = nil
     guard send_datagrams(socket.number, frames[key] ?? [], RenewalPacket.frameSize, Int32(tables.count)) >= 0 else {

@@ -12,11 +12,11 @@ struct EffectRunnerTests {
   private static let late = end + .nanoseconds(1)
 
   private static let limit = Effect.limit(until: end)
-  private static let renew = Effect.renewLease(until: end)
+  private static let renew = Effect.renewLease(.node, until: end)
   private static let open = Effect.openGate([], until: end)
   private static let close = Effect.closeGate([])
   private static let beat = Effect.beat(until: end, isHolding: true)
-  private static let begin = Effect.beginLease(until: end)
+  private static let begin = Effect.beginLease(.node, until: end)
   private static let send = Effect.send(
     Heartbeat(
       cluster: 0,
