@@ -1,7 +1,5 @@
 // What bars a host from an address: facts of the host, known before its kernel is asked for anything.
 
-import Base
-
 /// Why a host cannot have a virtual address.
 package enum AddressFault: Hashable, Codable, Sendable {
   /// The host has the same address by itself. It is not Baton's to take away.

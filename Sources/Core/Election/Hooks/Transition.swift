@@ -1,6 +1,5 @@
 // What a hook is told.
 
-import Base
 import Settings
 
 /// A change of a group on this node, made or about to be, as hooks are notified of it.

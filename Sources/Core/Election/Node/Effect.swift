@@ -3,7 +3,6 @@
 
 import Etcd
 import Base
-import Health
 import Settings
 import VRRP
 
