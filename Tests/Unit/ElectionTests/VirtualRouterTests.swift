@@ -337,4 +337,19 @@ struct VirtualRouterTests {
     #expect(deeds(node.handle(.reconfigure(Self.settings()))) == ["say 100"])
     #expect(state(node) == .master)
   }
+
+  @Test("A reload of the VRRP settings does not report the same master again")
+  func sameMasterAfterReload() {
+    let addresses: [IPAddress] = [IPAddress(v4: 0x0a00_0064)]
+    let word = Advertisement(version: .v3, router: 51, priority: 200, interval: .seconds(1), addresses: addresses)
+    let input: Input = .advertisement(group: Self.group, word, from: Self.other, to: IPAddress(v4: 0x0a00_0001))
+    func sightings(_ effects: [Effect]) -> Int {
+      effects.count { if case .journal(.masterSeen) = $0 { true } else { false } }
+    }
+    var node: LoneNode = started()
+    _ = node.run(for: .seconds(1))
+    #expect(sightings(node.handle(input)) == 1)
+    _ = node.handle(.reconfigure(Self.settings { $0.vrrp?.interval = .seconds(2) }))
+    #expect(sightings(node.handle(input)) == 0)
+  }
 }
