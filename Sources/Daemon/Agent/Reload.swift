@@ -3,9 +3,6 @@
 import Base
 import Configuration
 import Election
-import Journal
-import NIOCore
-import Probes
 import Settings
 import System
 import Wire
@@ -206,78 +203,5 @@ extension ClusterSettings {
   fileprivate var owners: [VirtualAddress.Identity: GroupSettings] {
     let pairs = groups.flatMap { group in group.virtualAddresses.map { ($0.identity, group) } }
     return Dictionary(pairs, uniquingKeysWith: { first, _ in first })
-  }
-}
-
-/// Brings a new configuration into force.
-struct Reload {
-  /// The path of the configuration file.
-  let path: String
-  let services: Services
-  let guardian: GuardianLink
-  let running: RunningNode
-  let probes: ProbeRunner
-
-  /// Reads the files again.
-  ///
-  /// - Returns: The configuration that is in force now: the old one if the new one is refused.
-  func perform(from old: NodeConfiguration) -> NodeConfiguration {
-    let journal = services.journal
-    let new: LoadedConfiguration
-    do throws(ConfigurationErrors) {
-      new = try load()
-    } catch {
-      for diagnostic in error.diagnostics { journal.warn("\(diagnostic)") }
-      journal.warn("the new configuration is refused; the old one goes on")
-      return old
-    }
-    if let obstacle = new.obstacle(inPlaceOf: old, running.node.heardNodes) {
-      journal.warn("the new configuration is refused, the old one goes on: \(obstacle)")
-      return old
-    }
-    for warning in new.configuration.warnings { journal.warn("\(warning)") }
-    apply(new)
-    return new.configuration
-  }
-
-  /// Reads on a thread of its own: a disk that does not answer must not keep the daemon from being stopped.
-  private func load() throws(ConfigurationErrors) -> LoadedConfiguration {
-    typealias Outcome = Result<LoadedConfiguration, ConfigurationErrors>
-    let message = "it could not be read within \(Self.patience.readable)"
-    let overdue = Outcome.failure(
-      ConfigurationErrors([
-        Diagnostic(
-          file: path,
-          position: .wholeFile,
-          severity: .error,
-          message: message,
-          suggestion: "does the disk answer?"
-        )
-      ])
-    )
-    let outcome = services.eventLoop.makePromise(of: Outcome.self)
-    let timer = services.eventLoop.scheduleTask(in: TimeAmount(Self.patience)) { outcome.succeed(overdue) }
-    defer { timer.cancel() }
-    SideThread.start { [path] in
-      // Of two outcomes the first one counts.
-      outcome.succeed(
-        Outcome { () throws(ConfigurationErrors) in try LoadedConfiguration.load(path: path, hostName: HostName.current)
-        }
-      )
-    }
-    return try ((try? outcome.futureResult.wait()) ?? overdue).get()
-  }
-
-  /// The longest that reading may take.
-  private static let patience: Duration = .seconds(10)
-
-  private func apply(_ new: LoadedConfiguration) {
-    let settings = new.configuration.settings
-    services.configure(settings)
-    services.arbiter.configure(new.configuration)
-    // Before the node adds an address, its guardian must know of that.
-    guardian.setDuties(running.duties(settings))
-    running.node.reconfigure(settings, keys: new.keys)
-    probes.update(settings.probeSpecifications, atOnce: new.configuration.probesAtOnce)
   }
 }

@@ -36,7 +36,7 @@ struct ServiceThreads {
     (control, hooks, disk) = (loop, loop, .single())
   }
 
-  private static func loop() -> any EventLoop { MultiThreadedEventLoopGroup(numberOfThreads: 1).next() }
+  static func loop() -> any EventLoop { MultiThreadedEventLoopGroup(numberOfThreads: 1).next() }
 }
 
 /// The parts, connected. Any thread may use it.

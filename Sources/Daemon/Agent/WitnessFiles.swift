@@ -6,22 +6,22 @@ import Configuration
 import Glibc
 import System
 
+/// The clusters that were read. A mistake in one cluster's file is no reason to leave the others without a vote.
+struct ConfigurationSet: Sendable {
+  var clusters: [LoadedConfiguration]
+  /// What is wrong with files that are left out.
+  var complaints: [Diagnostic] = []
+}
+
 /// Where a witness finds its clusters.
 struct WitnessFiles {
   /// A file, or a directory of files that end in `.yaml`.
   let path: String
 
-  /// What was found. A mistake in one cluster's file is no reason to leave the others without a vote.
-  struct Contents {
-    var clusters: [LoadedConfiguration]
-    /// What is wrong with files that are left out.
-    var complaints: [Diagnostic] = []
-  }
-
   /// Reads all of them, with their keys.
   ///
   /// - Throws: Every mistake in the files when none can be used, or that this host is a witness in none.
-  func load(hostName: String) throws(ConfigurationErrors) -> Contents {
+  func load(hostName: String) throws(ConfigurationErrors) -> ConfigurationSet {
     let entries: [String] = self.entries
     let names: [String] = entries.filter { $0.hasSuffix(".yaml") }
     let misnamed: [Diagnostic] = entries.compactMap(misnaming)
@@ -34,9 +34,9 @@ struct WitnessFiles {
           "run `batond --config \(path)`, or remove the priority"
         )
       }
-      return Contents(clusters: [loaded])
+      return ConfigurationSet(clusters: [loaded])
     }
-    var found = Contents(clusters: [])
+    var found = ConfigurationSet(clusters: [])
     for name in names {
       do throws(ConfigurationErrors) {
         let loaded = try LoadedConfiguration.load(path: "\(path)/\(name)", hostName: hostName) { key in

@@ -13,7 +13,7 @@ import System
 
 /// A witness is one process without any rights.
 func vote(_ options: AgentOptions) throws -> Int32 {
-  try WitnessProcess.run(options) {
+  try Daemon.run(options, guardian: nil) {
     guard geteuid() == 0, let user = options.user else { return }
     try Separation.become(user, owning: [options.runtimeDirectory, options.stateDirectory], keeping: [])
     hide_memory()

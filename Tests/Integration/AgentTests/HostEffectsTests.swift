@@ -34,8 +34,7 @@ struct HostEffectsTests {
       kernel: kernel,
       lease: HostLease(settings, services.journal),
       guardian: GuardianLink(channel: own, program: Program(name: "/nowhere/batond", arguments: [])),
-      services: services,
-      didLeave: {}
+      services: services
     )
   }
 

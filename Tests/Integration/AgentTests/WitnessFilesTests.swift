@@ -86,7 +86,7 @@ final class WitnessFilesTests {
         == true
     )
     try write(["wiki.yaml": cluster("wiki"), "docs.yaml.txt": cluster("docs")])
-    let found: WitnessFiles.Contents = try WitnessFiles(path: directory).load(hostName: "gamma")
+    let found: ConfigurationSet = try WitnessFiles(path: directory).load(hostName: "gamma")
     let warned: [String] = found.clusters.flatMap(\.configuration.warnings).map(\.file)
     #expect(warned.suffix(2) == [directory + "/docs.yaml.txt", directory + "/shop.yml"])
     #expect(found.clusters.count == 1 && found.complaints.isEmpty)

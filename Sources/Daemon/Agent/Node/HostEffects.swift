@@ -7,10 +7,9 @@ import Journal
 import NIOCore
 import Settings
 import System
-import Wire
 
-/// Carries out what the node wants done. Used on the heartbeat loop only.
-final class HostEffects: EffectHandler {
+/// Carries out what a serving node wants done to its host. Used on the heartbeat loop only.
+final class HostEffects {
   let transport: HeartbeatTransport
   let network: HostNetwork
   let neighbours: Neighbours
@@ -20,32 +19,24 @@ final class HostEffects: EffectHandler {
   let guardian: GuardianLink
   private let kernel: Kernel
   private let services: Services
-  private let didLeave: @Sendable () -> Void
   private var obituaries = Obituaries()
-  /// Heartbeats that this host does not let go.
-  private(set) var sending = SendingFaults()
   /// How long groups took to come here.
   private(set) var arrivals = FailoverLatency()
   /// The end of the lease that the guardian knows of.
   private var beatUntil: Instant?
-  private let events: EventBatch
 
-  /// - Parameter didLeave: Called when the agent may end.
   init(
     transport: HeartbeatTransport,
     kernel: Kernel,
     lease: HostLease,
     guardian: GuardianLink,
-    services: Services,
-    didLeave: @escaping @Sendable () -> Void
+    services: Services
   ) {
     self.transport = transport
     self.kernel = kernel
     self.lease = lease
     self.guardian = guardian
     self.services = services
-    self.didLeave = didLeave
-    events = EventBatch { services.journal.note($0) }
     neighbours = Neighbours(kernel, services.journal)
     pinger = VIPPinger(kernel, services.journal)
     routers = VirtualRouters(kernel, services.journal)
@@ -56,6 +47,8 @@ final class HostEffects: EffectHandler {
     switch effect {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break
+    // `NodeEffects` does these, for a witness too.
+    case .send, .keepTerm, .keepInterval, .keepVoters, .keepMaintenance: break
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding):
       // By then the kernel has closed the gate, too.
@@ -71,11 +64,6 @@ final class HostEffects: EffectHandler {
     case .renewLease(let kind, let until): return lease.renew(kind, until: until)
     case .openGate(let addresses, let until): return lease.open(addresses, until: until)
     case .closeGate(let addresses): lease.close(addresses)
-    case .send(let heartbeat, let peer):
-      // A challenge goes to a suspect, of whom nothing is known just now.
-      let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
-      let cause = transport.send(heartbeat, to: peer, isConfirmed: isConfirmed)
-      noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       obituaries.keep(transport.encode(heartbeat), for: heartbeat, to: peer, driver.settings)
@@ -95,33 +83,15 @@ final class HostEffects: EffectHandler {
     case .runHook(let group, let operation, let hook, let transition):
       runHook(hook, group, operation, transition, for: driver)
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
-    case .journal(let event):
-      arrivals.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
-      events.add(event, on: driver.eventLoop)
-    case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
-    case .keepInterval(let interval): services.store.keepInterval(interval)
-    case .keepVoters(let names): services.store.keepVoters(names)
-    case .keepMaintenance(let on, let until):
-      services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
-    case .left:
-      events.flush()
-      lease.leave(isClean: network.present.isEmpty)
-      didLeave()
+    case .journal(let event): arrivals.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
+    case .left: lease.leave(isClean: network.present.isEmpty)
     }
     return nil
   }
 
   func drain(into driver: NodeDriver) {
-    transport.drain(into: driver)
     routers.drain()
     pinger.drain(into: driver)
-  }
-
-  private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {
-    // That an address of the node is missing has been said, and explains it.
-    if cause != nil, network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
-    guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }
-    services.journal.note(route.event(news, driver.settings))
   }
 
   /// Has the node told of the ends of hooks that may have moved something to this host.
@@ -143,15 +113,13 @@ final class HostEffects: EffectHandler {
     }
   }
 
-  /// Takes a configuration that is about to come into force, and the keys that belong to it.
-  func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
-    transport.reconfigure(settings, keys)
+  /// Takes a configuration that is about to come into force.
+  func reconfigure(_ settings: ClusterSettings) {
     neighbours.configure(settings)
     pinger.configure(settings)
     routers.configure(settings)
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()
-    sending.removeAll()
   }
 }
 

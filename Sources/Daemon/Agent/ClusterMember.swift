@@ -1,0 +1,136 @@
+// This host's part in one cluster: a node, its files and its control socket. A serving node has a host as well; a witness has none.
+
+import Base
+import Configuration
+import ControlServer
+import Election
+import Journal
+import NIOCore
+import Settings
+import System
+
+/// A node that runs, with its services. Used on the main thread.
+final class ClusterMember {
+  let services: Services
+  private var configuration: NodeConfiguration
+  private let lock: InstanceLock
+  private let server: SocketServer
+  private let node: NIOLoopBound<LocalNode>
+  /// Nil for a witness.
+  private let host: RunningHost?
+
+  /// Joins the cluster.
+  ///
+  /// - Parameter didLeave: Called on some thread when the node has left.
+  /// - Throws: Why it could not start.
+  init(_ loaded: LoadedConfiguration, _ process: ProcessContext, didLeave: @escaping @Sendable () -> Void) throws {
+    let (configuration, settings, options) = (loaded.configuration, loaded.configuration.settings, process.options)
+    self.configuration = configuration
+    // A witness has a subdirectory for each of its clusters.
+    let parents: [String] = [options.runtimeDirectory, options.stateDirectory]
+    let own: [String] = options.isWitness ? parents.map { "\($0)/\(settings.cluster)" } : parents
+    let (runtime, state) = (own[0], own[1])
+    lock = try InstanceLock(settings, directories: options.isWitness ? parents + own : own, process.logger)
+    let memory: StateFile = StateFile.remembered(in: state, process.logger)
+    // A witness's disk may be a memory card that fifty clusters share.
+    let signOfLife: TimeAmount = options.isWitness ? .minutes(1) : JournalService.signOfLife
+    let services: Services = Services(
+      memory,
+      stateDirectory: state,
+      logger: process.logger,
+      threads: process.threads,
+      signOfLife: signOfLife
+    )
+    self.services = services
+    server = try Self.serve(runtime, to: configuration.controlGroup, services)
+    let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
+    services.configure(settings)
+    let bootID: UInt64 = UInt64.random(in: 1...UInt64.max)
+    let (node, isGated) = try process.heartbeats.submit { [loop = process.heartbeats, sockets = process.sockets] in
+      let transport: HeartbeatTransport = try HeartbeatTransport(
+        settings,
+        loaded.keys,
+        on: loop,
+        sharing: sockets?.value
+      )
+      let host: HostEffects? = opened.map { opened in
+        // An earlier incarnation may have left its addresses, and an open gate.
+        let lease: HostLease = HostLease(settings, services.journal)
+        return HostEffects(
+          transport: transport,
+          kernel: opened.kernel,
+          lease: lease,
+          guardian: opened.guardian,
+          services: services
+        )
+      }
+      let effects: NodeEffects = NodeEffects(transport, host: host, services, didLeave: didLeave)
+      let now: Instant = BootClock.now
+      let node: LocalNode = LocalNode(
+        Node(settings: effects.gated(settings), bootID: bootID, memory: memory.memory(at: now), at: now),
+        effects,
+        on: loop
+      )
+      node.start(on: opened)
+      return (node.bound, node.driver.settings.isGated)
+    }.wait()
+    self.node = node
+    host = opened.map { RunningHost($0, node, settings, isGated: isGated, services) }
+    if let host {
+      host.probe(configuration)
+      services.store.keepAgent(bootID)
+      services.arbiter.connect(host.probes, configuration, incarnation: bootID, after: memory.predecessor) { news in
+        node.execute { $0.driver.handle([.arbiter(news)]) }
+      }
+    }
+    services.connect(NodeHandle(node: node), host?.probes, host == nil ? nil : process.manager)
+    services.journal.inform(
+      options.isWitness
+        ? "\(settings.node.name) votes in cluster \(settings.cluster)"
+        : "\(settings.node.name) takes part in cluster \(settings.cluster)"
+    )
+  }
+
+  /// Whoever has the socket has the directory: a second daemon fails here, unless the first is just ending.
+  private static func serve(_ directory: String, to group: String?, _ services: Services) throws -> SocketServer {
+    let isServed = { (error: any Error) in if case ControlServerError.alreadyServed = error { true } else { false } }
+    return try InstanceLock.retry(until: BootClock.now + InstanceLock.patience, while: isServed) {
+      try SocketServer.start(
+        runtimeDirectory: directory,
+        group: group,
+        handler: services.router,
+        on: services.eventLoop
+      ).wait()
+    }
+  }
+
+  /// Whether the heartbeat loop got real-time scheduling.
+  var isRealtime: Bool { host?.isRealtime ?? false }
+
+  /// Applies all of a new configuration, or logs why the old one stays.
+  func reload(_ new: LoadedConfiguration) {
+    let (journal, settings) = (services.journal, new.configuration.settings)
+    if let obstacle = new.obstacle(inPlaceOf: configuration, node.heardNodes) {
+      return journal.warn("the new configuration is refused, the old one goes on: \(obstacle)")
+    }
+    for warning in new.configuration.warnings { journal.warn("\(warning)") }
+    configuration = new.configuration
+    services.configure(settings)
+    if let host {
+      services.arbiter.configure(configuration)
+      host.prepare(for: settings)
+    }
+    node.reconfigure(settings, keys: new.keys)
+    host?.probe(configuration)
+  }
+
+  /// Hands everything over and tells the peers.
+  func leave() { node.execute { $0.driver.handle(.leave) } }
+
+  /// Has everything written. To be called when the node has left.
+  func close() throws {
+    try host?.close()
+    try services.close()
+    try server.stop().wait()
+  }
+}

@@ -1,0 +1,101 @@
+// The host as a serving node finds it at the start: what the last agent left is reported and removed, and the kernel's tables are read.
+
+import Base
+import Configuration
+import Journal
+import LinuxNetwork
+import Logging
+import NIOCore
+import Settings
+import System
+
+/// The kernel's tables as the node begins with them, and the changes since.
+struct OpenedHost: Sendable {
+  let guardian: GuardianLink
+  let kernel: Kernel
+  let news: NetworkWatch
+  let links: [Link]
+  let addresses: [InstalledAddress]
+  let isRealtime: Bool
+
+  /// - Parameter memory: What an earlier incarnation left.
+  init(
+    _ configuration: NodeConfiguration,
+    _ memory: StateFile,
+    _ guardian: GuardianLink,
+    _ services: Services,
+    _ process: ProcessContext
+  ) throws {
+    self.guardian = guardian
+    Self.watch(guardian, services, process.manager)
+    isRealtime = configuration.realtime && Self.raise(process.heartbeats, process.logger)
+    kernel = try Kernel { [journal = services.journal] in journal.note(.routing($0)) }
+    services.balancing.connect(kernel)
+    if isRealtime { kernel.perform { _ = Realtime.raiseThread() } }
+    Self.removeRouting(configuration.settings, memory, kernel, process.logger)
+    try Self.removeForgotten(configuration.settings, memory, kernel, process.logger)
+    // Before the tables are read, so that nothing is missed in between.
+    news = NetworkWatch(try NetworkMonitor())
+    links = try kernel.links()
+    addresses = try kernel.addresses()
+  }
+
+  private static func watch(_ guardian: GuardianLink, _ services: Services, _ manager: ServiceManager) {
+    let journal = services.journal
+    if let memory = guardian.program.memory, let flight = FlightMemory.flight(in: memory) {
+      SideThread.start { [flights = services.flights] in _ = try? flights.keep(flight, because: "the agent died") }
+    }
+    if let report = guardian.crashReport { journal.note(.agentDied(report)) }
+    guardian.begin { news in
+      journal.note(.guardian(news))
+      if case .replaced(_, _, let pid, _) = news { manager.mainProcess(pid) }
+    }
+  }
+
+  /// Has the heartbeat loop run before ordinary threads. Whether that is permitted.
+  private static func raise(_ loop: any EventLoop, _ logger: Logger) -> Bool {
+    let refusals = [
+      (try? loop.submit { Realtime.raiseThread() }.wait()) ?? nil, Realtime.lockMemory(),
+    ].compactMap { $0 }
+    for refusal in refusals { logger.warning("realtime was asked for and is not permitted: \(refusal)") }
+    return refusals.isEmpty
+  }
+
+  /// Takes away what an earlier incarnation may have left and the configuration does not mention any more; what it does
+  /// mention, the groups themselves take away. Only addresses with Baton's tag are touched.
+  private static func removeForgotten(
+    _ settings: ClusterSettings,
+    _ memory: StateFile,
+    _ kernel: Kernel,
+    _ logger: Logger
+  ) throws {
+    let configured = Set(settings.groups.flatMap(\.virtualAddresses).map(\.identity))
+    let here = Set(try kernel.addresses().filter(\.isOurs).map(\.address))
+    let stale = memory.addresses.compactMap { VirtualAddress($0) }.filter { former in
+      here.contains(former.address) && !configured.contains(former.identity)
+    }
+    guard !stale.isEmpty else { return }
+    logger.warning("removing what an earlier incarnation left behind: \(stale.map { "\($0)" }.joined(separator: ", "))")
+    kernel.change(stale, present: false, for: .zero) { failure in
+      if let failure { logger.error("\(failure)") }
+    }
+  }
+
+  /// Takes away the routes, rules and interfaces that an earlier incarnation may have left. Whoever gets the addresses adds them anew.
+  private static func removeRouting(
+    _ settings: ClusterSettings,
+    _ memory: StateFile,
+    _ kernel: Kernel,
+    _ logger: Logger
+  ) {
+    let entries = Set(memory.routing.compactMap { RoutingEntry($0) } + settings.resources)
+    guard !entries.isEmpty else { return }
+    for (entry, cause) in kernel.withdraw(Array(entries)) {
+      if let cause {
+        logger.error("remove \(entry): \(cause)")
+      } else {
+        logger.warning("removed what an earlier incarnation left behind: \(entry)")
+      }
+    }
+  }
+}

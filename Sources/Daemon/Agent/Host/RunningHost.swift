@@ -1,0 +1,94 @@
+// What a serving node has and a witness does without, as the main thread sees it: the guardian, the probes and the kernel's thread.
+
+import Configuration
+import Election
+import Guardian
+import Health
+import Journal
+import NIOCore
+import Probes
+import Settings
+import Supervision
+import System
+
+/// The host of a node that has started. Used on the main thread.
+struct RunningHost {
+  let probes: ProbeRunner
+  private let host: OpenedHost
+  /// Whether the lease gate is in force.
+  private let isGated: Bool
+  private let load: ProbeLoadWatch
+
+  /// Arms the guardian, and has changes of the network and results of probes reach the node.
+  init(
+    _ host: OpenedHost,
+    _ node: NIOLoopBound<LocalNode>,
+    _ settings: ClusterSettings,
+    isGated: Bool,
+    _ services: Services
+  ) {
+    (self.host, self.isGated) = (host, isGated)
+    // Not before the node runs: an agent that could not start is not to be restarted.
+    host.guardian.setDuties(Self.plan(settings, host, isGated: isGated))
+    host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
+    let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
+      try program.startProber()
+    }
+    let warnings: ProbeWarnings = ProbeWarnings()
+    probes = ProbeRunner(watching: Trackers.client, prober: start) {
+      [journal = services.journal, balancing = services.balancing] results in
+      let own = results.filter { $0.key.server == nil }
+      if !own.isEmpty { node.execute { $0.probed(own) } }
+      balancing.take(results)
+      for line in warnings.news(in: results) { journal.warn(line) }
+      for (_, result) in results { if case .notAsked(let cause) = result.outcome { journal.note(.shortage(cause)) } }
+    }
+    load = ProbeLoadWatch(probes, services)
+  }
+
+  var isRealtime: Bool { host.isRealtime }
+
+  /// Tells the guardian of new addresses, which must precede adding them.
+  func prepare(for settings: ClusterSettings) { host.guardian.setDuties(Self.plan(settings, host, isGated: isGated)) }
+
+  /// Runs the probes of a configuration.
+  func probe(_ configuration: NodeConfiguration) {
+    probes.update(configuration.settings.probeSpecifications, atOnce: configuration.probesAtOnce)
+  }
+
+  /// To be called when the node has left.
+  func close() throws {
+    host.guardian.rest()
+    try load.stop()
+    host.kernel.finish()
+    if let memory = host.guardian.program.memory { FlightMemory.clear(memory) }
+    probes.stop()
+  }
+
+  /// What the guardian is to do should this process die or hang.
+  private static func plan(_ settings: ClusterSettings, _ host: OpenedHost, isGated: Bool) -> CleanupPlan {
+    var duties = CleanupPlan(
+      addresses: settings.groups.flatMap(\.virtualAddresses),
+      gate: isGated ? settings.gateName : nil,
+      patience: Watch.patience(for: Timing(interval: settings.interval)),
+      isRealtime: host.isRealtime
+    )
+    // The kernel goes on telling others of connections: they need that now.
+    duties.routing = settings.groups.flatMap(\.resources)
+    return duties
+  }
+}
+
+extension ClusterSettings {
+  /// The probes that this node runs.
+  var probeSpecifications: [ProbeKey: ProbeSpecification] {
+    Dictionary(
+      questions.map { question in
+        let name = question.specification.name
+        let key = ProbeKey(group: question.group, probe: name, node: question.node, server: question.server)
+        return (key, question.specification)
+      },
+      uniquingKeysWith: { first, _ in first }
+    )
+  }
+}

@@ -1,0 +1,90 @@
+// The effects of every node, a witness's too: it sends heartbeats, logs and remembers. All else is for the host, if it has one.
+
+import Base
+import Control
+import Election
+import Journal
+import NIOCore
+import Settings
+import System
+import Wire
+
+/// Carries out what a node wants done. Used on the heartbeat loop only.
+final class NodeEffects: EffectHandler {
+  let transport: HeartbeatTransport
+  /// Nil for a witness.
+  let host: HostEffects?
+  /// Heartbeats that this host does not let go.
+  private(set) var sending: SendingFaults = SendingFaults()
+  private let services: Services
+  private let didLeave: @Sendable () -> Void
+  private let events: EventBatch
+  /// The removals that a witness has asked for, which are answered together.
+  private let removals: BatchQueue<Input> = BatchQueue()
+
+  /// - Parameter didLeave: Called when the node has left its cluster.
+  init(
+    _ transport: HeartbeatTransport,
+    host: HostEffects?,
+    _ services: Services,
+    didLeave: @escaping @Sendable () -> Void
+  ) {
+    (self.transport, self.host, self.services, self.didLeave) = (transport, host, services, didLeave)
+    events = EventBatch { services.journal.note($0) }
+  }
+
+  /// The settings, with the gate as the kernel provides it.
+  func gated(_ settings: ClusterSettings) -> ClusterSettings {
+    var settings: ClusterSettings = settings
+    if let host { settings.isGated = host.lease.state.isOn }
+    return settings
+  }
+
+  func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
+    switch effect {
+    case .send(let heartbeat, let peer):
+      // A challenge goes to a suspect, of whom nothing is known just now.
+      let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
+      let cause = transport.send(heartbeat, to: peer, isConfirmed: isConfirmed)
+      noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
+    case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
+    case .keepInterval(let interval): services.store.keepInterval(interval)
+    case .keepVoters(let names): services.store.keepVoters(names)
+    case .keepMaintenance(let on, let until):
+      services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
+    case .journal(let event):
+      events.add(event, on: driver.eventLoop)
+      return host?.carryOut(effect, for: driver)
+    case .removeAddresses(let group, let operation, _) where host == nil:
+      // There are none. The node asks for that once, when it starts.
+      let answer: Input = .addressesChanged(group: group, operation: operation, failure: nil)
+      if removals.add(answer) { driver.bound.execute { [removals] in $0.handleTogether(removals.takeAll()) } }
+    case .left:
+      events.flush()
+      _ = host?.carryOut(effect, for: driver)
+      didLeave()
+    default: return host?.carryOut(effect, for: driver)
+    }
+    return nil
+  }
+
+  func drain(into driver: NodeDriver) {
+    transport.drain(into: driver)
+    host?.drain(into: driver)
+  }
+
+  private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {
+    // That an address of the node is missing has been said, and explains it.
+    if cause != nil, host?.network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
+    guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }
+    services.journal.note(route.event(news, driver.settings))
+  }
+
+  /// Takes a configuration that is about to come into force, and the keys that belong to it.
+  func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
+    transport.reconfigure(settings, keys)
+    host?.reconfigure(settings)
+    // Peers and paths may have changed.
+    sending.removeAll()
+  }
+}
