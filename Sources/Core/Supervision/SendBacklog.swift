@@ -10,21 +10,21 @@ package struct SendBacklog: Hashable, Sendable {
   package init() {}
 
   /// How long the other end may leave unread what it was sent.
-  package static let patience = Duration.seconds(1)
+  package static let timeout = Duration.seconds(1)
 
   /// Takes a look before more is sent.
   ///
   /// - Parameters:
   ///   - isDrained: Whether everything that was sent has been read.
   ///   - addresses: How many the other end may be removing just now, for a millisecond each.
-  /// - Returns: Whether patience is at an end, and the other end to be replaced. It is asked for once each time.
+  /// - Returns: Whether the timeout has passed, so that the other end is to be replaced. It is asked for once each time.
   package mutating func isLost(isDrained: Bool, addresses: Int = 0, at now: Instant) -> Bool {
     guard !isDrained else {
       unreadSince = nil
       return false
     }
     let since = unreadSince ?? now
-    let isLost = now - since > Self.patience + .milliseconds(addresses)
+    let isLost = now - since > Self.timeout + .milliseconds(addresses)
     unreadSince = isLost ? now : since
     return isLost
   }

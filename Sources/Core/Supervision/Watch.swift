@@ -14,7 +14,7 @@ package struct Watch: Hashable, Sendable {
   /// What can happen.
   package enum Input: Hashable, Sendable {
     /// The agent said what is to be done should it die.
-    case duties(patience: Duration)
+    case plan(timeout: Duration)
     /// The agent lives, and will say so again by then.
     case beat(due: Instant)
     /// The agent leaves in order.
@@ -68,7 +68,7 @@ package struct Watch: Hashable, Sendable {
 
   private struct Incarnation: Hashable {
     let began: Instant
-    var hasDuties = false
+    var hasPlan = false
     var isResting = false
     var pulse = Pulse.unknown
     /// How long the last beat that was read in time allowed the agent to be silent.
@@ -87,7 +87,7 @@ package struct Watch: Hashable, Sendable {
   }
 
   private var phase: Phase
-  private var patience = Self.defaultPatience
+  private var timeout = Self.defaultTimeout
   private var backoff = Backoff()
   private var isStopping = false
   /// Whether no agent was ever started before the present one, so that its failure to begin is ours.
@@ -97,11 +97,11 @@ package struct Watch: Hashable, Sendable {
   package static let beginningTime = Duration.seconds(30)
 
   /// Until the agent says its own.
-  package static let defaultPatience = Duration.seconds(2)
+  package static let defaultTimeout = Duration.seconds(2)
 
   /// How long a silent agent is left alone before it is killed and started anew: one that was merely late steps down by
   /// itself.
-  package static func patience(for timing: Timing) -> Duration { max(defaultPatience, timing.lease) }
+  package static func timeout(for timing: Timing) -> Duration { max(defaultTimeout, timing.lease) }
 
   /// A guardian that is to start its first agent.
   package static func beginning(at now: Instant) -> Watch {
@@ -146,9 +146,9 @@ package struct Watch: Hashable, Sendable {
   /// - Returns: What to do, in order.
   package mutating func handle(_ input: Input, at now: Instant) -> [Order] {
     switch input {
-    case .duties(let patience):
-      self.patience = patience
-      change { $0.hasDuties = true }
+    case .plan(let timeout):
+      self.timeout = timeout
+      change { $0.hasPlan = true }
       return []
     case .beat(let due): return beaten(due, now)
     case .resting:
@@ -203,9 +203,9 @@ package struct Watch: Hashable, Sendable {
   }
 
   /// Whether a look that is so late tells of the guardian's own absence: it was away for longer than the agent
-  /// may be. After one beyond all patience the host itself may have slept, and nothing is taken for granted.
+  /// may be. After one beyond the timeout the host itself may have slept, and nothing is taken for granted.
   private func isAbsence(_ lateness: Duration, _ incarnation: Incarnation) -> Bool {
-    incarnation.allowance > .zero && lateness >= incarnation.allowance && lateness < patience
+    incarnation.allowance > .zero && lateness >= incarnation.allowance && lateness < timeout
   }
 
   private mutating func timePassed(_ now: Instant) -> [Order] {
@@ -220,7 +220,7 @@ package struct Watch: Hashable, Sendable {
         return []
       case .beating(let last, let due, _) where now >= due:
         // The guardian's own lateness, if any, is not counted against the agent.
-        let left = max(patience - max(due - last, .zero), .zero)
+        let left = max(timeout - max(due - last, .zero), .zero)
         incarnation.pulse = .hung(since: last, killAt: now + left)
         phase = .running(incarnation)
         return [.release(silence: now - last)]
@@ -256,7 +256,7 @@ package struct Watch: Hashable, Sendable {
     case .pausing: return []
     }
     if incarnation.isResting || isStopping { return [.exit(Self.status(of: end, isOrderly: incarnation.isResting))] }
-    if isFirst && !incarnation.hasDuties {
+    if isFirst && !incarnation.hasPlan {
       // It never began: what it wrote says why, and trying again would only say it again.
       switch end {
       case .status, .notStarted: return [.exit(Self.status(of: end, isOrderly: false))]

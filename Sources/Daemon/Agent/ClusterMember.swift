@@ -94,7 +94,7 @@ final class ClusterMember {
   /// Whoever has the socket has the directory: a second daemon fails here, unless the first is just ending.
   private static func serve(_ directory: String, to group: String?, _ services: Services) throws -> SocketServer {
     let isServed = { (error: any Error) in if case ControlServerError.alreadyServed = error { true } else { false } }
-    return try InstanceLock.retry(until: BootClock.now + InstanceLock.patience, while: isServed) {
+    return try InstanceLock.retry(until: BootClock.now + InstanceLock.timeout, while: isServed) {
       try SocketServer.start(
         runtimeDirectory: directory,
         group: group,

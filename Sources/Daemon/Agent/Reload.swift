@@ -191,7 +191,7 @@ struct LoadedConfiguration: Sendable {
         "a node comes or goes, and \(behind.joined(separator: " and ")) may not have read the last change, so two majorities could "
         + "each have a master; reload batond there first, or remove a host that is gone for good"
     }
-    do throws(HostClaimError) { try InstanceLock.checkAddresses(of: configuration.settings) } catch {
+    do throws(InstanceLockError) { try InstanceLock.checkAddresses(of: configuration.settings) } catch {
       return "\(error)"
     }
     return nil

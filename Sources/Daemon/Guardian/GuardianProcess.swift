@@ -45,7 +45,7 @@ package final class GuardianProcess {
   private var watch: Watch
   private var agent: PeerProcess?
   private var channel: Channel?
-  private var assembly = DutiesAssembly()
+  private var assembly = PlanAssembly()
   private var release = Release()
   private var lastBeat: Beat?
   /// What was released from an agent that hangs.
@@ -56,7 +56,7 @@ package final class GuardianProcess {
   private var crashReport: CrashReport?
   private var refusals: Set<MessageRefusal> = []
   private var exitStatus: Int32?
-  /// Whether duties were taken since the last sleep.
+  /// Whether a plan was taken since the last sleep.
   private var isSettled = false
 
   private init(_ context: GuardianContext, _ watch: Watch) {
@@ -146,9 +146,9 @@ package final class GuardianProcess {
   private func read(_ bytes: UnsafeRawBufferPointer) {
     do throws(MessageRefusal) {
       switch try Message(bytes) {
-      case .duties(let part):
-        guard let duties = assembly.add(part) else { return }
-        take(duties)
+      case .plan(let part):
+        guard let plan = assembly.add(part) else { return }
+        take(plan)
       case .routing(let entries): assembly.add(entries)
       case .beat(let beat):
         lastBeat = beat
@@ -162,26 +162,26 @@ package final class GuardianProcess {
     }
   }
 
-  private func take(_ duties: CleanupPlan) {
+  private func take(_ plan: CleanupPlan) {
     do throws(SystemError) {
-      release = try Release(duties, closeGate: duties.gate.map(Release.closer))
+      release = try Release(plan, closeGate: plan.gate.map(Release.closer))
     } catch {
       say(.error, "\(error); the guardian cannot take addresses away")
     }
-    if duties.isRealtime {
+    if plan.isRealtime {
       // Where it is refused, the agent has said so already.
       _ = Realtime.raiseThread()
       _ = Realtime.lockMemory()
     }
-    isSettled = !duties.isRealtime
+    isSettled = !plan.isRealtime
     do throws(SystemError) {
-      // Not before: an agent that has duties has the runtime directory to itself.
+      // Not before: an agent that has sent its plan has the runtime directory to itself.
       try pidFile.write()
     } catch {
       say(.warning, "\(error)")
     }
     crashReport = nil
-    handle(.duties(patience: duties.patience))
+    handle(.plan(timeout: plan.timeout))
   }
 
   // MARK: Orders
@@ -250,7 +250,7 @@ package final class GuardianProcess {
   }
 
   private func start() {
-    assembly = DutiesAssembly()
+    assembly = PlanAssembly()
     do throws(SystemError) {
       let (own, other) = try Channel.pair()
       if let crashReport {

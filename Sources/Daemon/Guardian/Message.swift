@@ -21,14 +21,14 @@ package struct CleanupPlan: Hashable, Sendable {
   /// The name of the lease gate's nftables table; nil when no gate is in force.
   package var gate: String?
   /// How long after its last beat a silent agent is killed and started anew.
-  package var patience: Duration
+  package var timeout: Duration
   /// Whether the agent runs with real-time scheduling and locked memory, so that its guardian should as well.
   package var isRealtime: Bool
 
-  package init(addresses: [VirtualAddress], gate: String?, patience: Duration, isRealtime: Bool) {
+  package init(addresses: [VirtualAddress], gate: String?, timeout: Duration, isRealtime: Bool) {
     self.addresses = addresses
     self.gate = gate
-    self.patience = patience
+    self.timeout = timeout
     self.isRealtime = isRealtime
   }
 }
@@ -138,9 +138,9 @@ extension CrashReport: CustomStringConvertible {
 
 /// One message on the channel.
 package enum Message: Hashable, Sendable {
-  /// Agent to guardian: a part of the duties, which may take several messages.
-  case duties(DutiesPart)
-  /// Agent to guardian: some of the routes and rules that belong to the duties that follow.
+  /// Agent to guardian: a part of the plan, which may take several messages.
+  case plan(PlanPart)
+  /// Agent to guardian: some of the routes and rules that belong to the plan that follows.
   case routing([RoutingEntry])
   /// Agent to guardian.
   case beat(Beat)
@@ -154,19 +154,19 @@ package enum Message: Hashable, Sendable {
   /// The most routes and rules in one message; each takes less than 300 bytes.
   private static let routingAtOnce = 128
 
-  /// All that duties take: routes and rules first, of which a guardian of an older release knows nothing.
-  package static func all(of duties: CleanupPlan) -> [Message] {
-    let routing = stride(from: 0, to: duties.routing.count, by: routingAtOnce).map { offset in
-      Message.routing(Array(duties.routing[offset...].prefix(routingAtOnce)))
+  /// The messages of a plan: routes and rules first, of which a guardian of an older release knows nothing.
+  package static func all(of plan: CleanupPlan) -> [Message] {
+    let routing = stride(from: 0, to: plan.routing.count, by: routingAtOnce).map { offset in
+      Message.routing(Array(plan.routing[offset...].prefix(routingAtOnce)))
     }
-    return routing + DutiesPart.all(of: duties).map(Message.duties)
+    return routing + PlanPart.all(of: plan).map(Message.plan)
   }
 }
 
-/// Some of the addresses, with all else that the duties say.
-package struct DutiesPart: Hashable, Sendable {
-  /// The duties, with this part's addresses only.
-  package var duties: CleanupPlan
+/// Some of the addresses, with all else that the plan says.
+package struct PlanPart: Hashable, Sendable {
+  /// The plan, with this part's addresses only.
+  package var plan: CleanupPlan
   /// How many addresses came before.
   package var offset: Int
   /// How many there are in all parts together.
@@ -175,41 +175,41 @@ package struct DutiesPart: Hashable, Sendable {
   /// The most addresses in one part; each takes at most 35 bytes.
   package static let capacity = 512
 
-  /// Cuts duties into parts: one at least.
-  package static func all(of duties: CleanupPlan) -> [DutiesPart] {
-    let total = duties.addresses.count
+  /// Cuts a plan into parts: one at least.
+  package static func all(of plan: CleanupPlan) -> [PlanPart] {
+    let total = plan.addresses.count
     return stride(from: 0, to: max(total, 1), by: capacity).map { offset in
-      var part = DutiesPart(duties: duties, offset: offset, total: total)
-      part.duties.addresses = Array(duties.addresses[offset..<min(offset + capacity, total)])
-      part.duties.routing = []
+      var part = PlanPart(plan: plan, offset: offset, total: total)
+      part.plan.addresses = Array(plan.addresses[offset..<min(offset + capacity, total)])
+      part.plan.routing = []
       return part
     }
   }
 }
 
-/// Puts duties together again.
-package struct DutiesAssembly: Sendable {
+/// Puts a plan together again.
+package struct PlanAssembly: Sendable {
   private var collected: [VirtualAddress] = []
   private var routing: [RoutingEntry] = []
 
   package init() {}
 
-  /// Takes routes and rules that belong to the duties that follow.
+  /// Takes routes and rules that belong to the plan that follows.
   package mutating func add(_ entries: [RoutingEntry]) { routing += entries }
 
   /// Takes the next part.
   ///
-  /// - Returns: The duties, when this was the last part; nil while more are to come, or when this one does not follow
+  /// - Returns: The plan, when this was the last part; nil while more are to come, or when this one does not follow
   ///   the one before.
-  package mutating func add(_ part: DutiesPart) -> CleanupPlan? {
+  package mutating func add(_ part: PlanPart) -> CleanupPlan? {
     if part.offset == 0 { collected.removeAll() }
     guard part.offset == collected.count else { return nil }
-    collected += part.duties.addresses
+    collected += part.plan.addresses
     guard collected.count == part.total else { return nil }
-    var duties = part.duties
-    duties.addresses = collected
-    duties.routing = routing
+    var plan = part.plan
+    plan.addresses = collected
+    plan.routing = routing
     (collected, routing) = ([], [])
-    return duties
+    return plan
   }
 }

@@ -27,7 +27,7 @@ package enum MessageRefusal: Error, Hashable, Sendable, CustomStringConvertible 
 
 extension Message {
   private enum Kind: UInt8 {
-    case duties = 1
+    case plan = 1
     case beat = 2
     case resting = 3
     case crashReport = 4
@@ -46,15 +46,15 @@ extension Message {
   /// Writes the message behind what is already there.
   package func encode(into bytes: inout [UInt8]) {
     switch self {
-    case .duties(let part):
-      Self.begin(.duties, in: &bytes)
-      bytes.append(number: Int64(part.duties.patience.nanoseconds))
-      bytes.append(part.duties.isRealtime ? 1 : 0)
-      bytes.append(text: part.duties.gate ?? "")
+    case .plan(let part):
+      Self.begin(.plan, in: &bytes)
+      bytes.append(number: Int64(part.plan.timeout.nanoseconds))
+      bytes.append(part.plan.isRealtime ? 1 : 0)
+      bytes.append(text: part.plan.gate ?? "")
       bytes.append(number: UInt32(clamping: part.offset))
       bytes.append(number: UInt32(clamping: part.total))
-      bytes.append(number: UInt16(clamping: part.duties.addresses.count))
-      for address in part.duties.addresses {
+      bytes.append(number: UInt16(clamping: part.plan.addresses.count))
+      for address in part.plan.addresses {
         bytes.append(address.address)
         bytes.append(UInt8(clamping: address.prefixLength))
         bytes.append(text: address.interface)
@@ -115,7 +115,7 @@ extension Message {
 
   private static func read(_ kind: Kind, _ reader: inout ByteReader) -> Message? {
     switch kind {
-    case .duties: readDuties(&reader).map(Message.duties)
+    case .plan: readPlan(&reader).map(Message.plan)
     case .routing: readRouting(&reader).map(Message.routing)
     case .beat: readBeat(&reader).map(Message.beat)
     case .resting: .resting
@@ -123,26 +123,26 @@ extension Message {
     }
   }
 
-  private static func readDuties(_ reader: inout ByteReader) -> DutiesPart? {
-    guard let patience = reader.number(Int64.self), let isRealtime = reader.flag(), let gate = reader.text(),
+  private static func readPlan(_ reader: inout ByteReader) -> PlanPart? {
+    guard let timeout = reader.number(Int64.self), let isRealtime = reader.flag(), let gate = reader.text(),
       let offset = reader.number(UInt32.self), let total = reader.number(UInt32.self),
       let count = reader.number(UInt16.self)
     else { return nil }
-    var duties = CleanupPlan(
+    var plan = CleanupPlan(
       addresses: [],
       gate: gate.isEmpty ? nil : gate,
-      patience: .nanoseconds(patience),
+      timeout: .nanoseconds(timeout),
       isRealtime: isRealtime
     )
     for _ in 0..<count {
       guard let address = reader.address(), let prefixLength = reader.number(UInt8.self),
         prefixLength <= address.width, let interface = reader.text()
       else { return nil }
-      duties.addresses.append(
+      plan.addresses.append(
         VirtualAddress(address: address, prefixLength: Int(prefixLength), interface: interface)
       )
     }
-    return DutiesPart(duties: duties, offset: Int(offset), total: Int(total))
+    return PlanPart(plan: plan, offset: Int(offset), total: Int(total))
   }
 
   /// An entry in words that this release does not know is left out: it cannot remove that, and can remove the others.

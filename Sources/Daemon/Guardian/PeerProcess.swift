@@ -38,7 +38,7 @@ package struct PeerProcess: Hashable, Sendable {
   }
 
   private func awaitEnd() -> End? {
-    for _ in 0..<Self.patience {
+    for _ in 0..<Self.timeout {
       if let end { return end }
       usleep(1_000)
     }
@@ -57,5 +57,5 @@ package struct PeerProcess: Hashable, Sendable {
   }
 
   /// In milliseconds.
-  private static let patience = 1_000
+  private static let timeout = 1_000
 }

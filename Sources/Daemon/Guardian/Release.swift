@@ -44,10 +44,10 @@ package struct Release {
 
   /// - Parameter closeGate: Nil when no gate is in force.
   /// - Throws: When the kernel's tables cannot be opened.
-  package init(_ duties: CleanupPlan, closeGate: GateCloser?) throws(SystemError) {
+  package init(_ plan: CleanupPlan, closeGate: GateCloser?) throws(SystemError) {
     table = try AddressTable()
-    addresses = duties.addresses
-    routing = duties.routing
+    addresses = plan.addresses
+    routing = plan.routing
     self.closeGate = closeGate
   }
 

@@ -11,7 +11,7 @@ import System
 
 /// A helper at work.
 package final class HelperProcess: Sendable {
-  private let allowance: Allowlist
+  private let allowlist: Allowlist
   private let program: Program
   private let say: @Sendable (String) -> Void
   private let end: @Sendable () -> Void
@@ -25,7 +25,7 @@ package final class HelperProcess: Sendable {
   /// What `ps -e` and `top` show.
   package static let name = "baton-helper"
   /// How long it stays without a lifeline when nobody is connected. An agent that died has a successor by then.
-  private static let patience: UInt32 = 5
+  private static let idleTimeout: UInt32 = 5
 
   private init(
     _ configuration: String,
@@ -35,7 +35,7 @@ package final class HelperProcess: Sendable {
     _ say: @escaping @Sendable (String) -> Void,
     _ end: @escaping @Sendable () -> Void
   ) {
-    allowance = Allowlist(configuration: configuration)
+    allowlist = Allowlist(configuration: configuration)
     self.hasLifeline = hasLifeline
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }
@@ -114,7 +114,7 @@ package final class HelperProcess: Sendable {
         return (connections.count == 0, connections.areLast)
       }
       guard isIdle, isOver || !hasLifeline else { return }
-      if !isOver { sleep(Self.patience) }
+      if !isOver { sleep(Self.idleTimeout) }
       endIfIdle()
     }
     guard !isServed else { return }
@@ -133,7 +133,7 @@ package final class HelperProcess: Sendable {
         continue
       }
       do throws(Errno) {
-        try allowance.check(request, isProber: isProber)
+        try allowlist.check(request, isProber: isProber)
         try perform(request, for: connection, descriptors)
       } catch {
         if error.code == EPERM { say("refused to \(request): \(error.detail ?? "\(error)")") }

@@ -11,10 +11,10 @@ enum GuardianMessages {
     message.encode(into: &written)
     let again = read(written)
     try promise(again == expected(message), "\(message) became \(again.map { "\($0)" } ?? "unreadable")")
-    if case .duties(let part) = message {
-      var assembly = DutiesAssembly()
-      if let duties = assembly.add(part) {
-        try promise(duties.addresses.count == part.total, "\(duties) was taken for whole")
+    if case .plan(let part) = message {
+      var assembly = PlanAssembly()
+      if let plan = assembly.add(part) {
+        try promise(plan.addresses.count == part.total, "\(plan) was taken for whole")
       }
     }
     if case .crashReport(let crashReport) = message {

@@ -56,9 +56,9 @@ final class Agent {
 
   /// The newest obituary for each route, for the guardian to send should this agent die.
   var obituaries: [Guardian.Obituary] = []
-  /// The guardian still needs its duties, and has got them.
-  var owesDuties = false
-  var hasSentDuties = false
+  /// The guardian still needs the cleanup plan, and has got it.
+  var owesPlan = false
+  var hasSentPlan = false
   var lastBeat: Guardian.Beat?
   /// Whether the guardian reads, and how long to wait with another one.
   var attention = SendBacklog()

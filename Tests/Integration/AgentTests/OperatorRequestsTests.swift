@@ -62,7 +62,7 @@ struct OperatorRequestsTests {
     _ = try moving()
     var requests = OperatorRequests()
     requests.awaitSettling(at: stage.host.now, asker.take)
-    stage.host.now = stage.host.now + OperatorRequests.patience - .milliseconds(1)
+    stage.host.now = stage.host.now + OperatorRequests.settleTimeout - .milliseconds(1)
     requests.settle(stage.driver.status)
     #expect(asker.all.isEmpty)
     stage.host.now = stage.host.now + .milliseconds(1)

@@ -25,7 +25,7 @@ struct MessageTests {
   ]
 
   private static let messages: [Message] = {
-    let duties = CleanupPlan(addresses: addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
+    let plan = CleanupPlan(addresses: addresses, gate: "baton", timeout: .seconds(2), isRealtime: true)
     let obituaries = [
       Obituary(source: v4, destination: Endpoint(address: v4, port: 7112), datagram: [1, 2, 3]),
       Obituary(source: v6, destination: Endpoint(address: v6, port: 1), datagram: []),
@@ -50,7 +50,7 @@ struct MessageTests {
         )
       )
     }
-    return DutiesPart.all(of: duties).map(Message.duties) + [
+    return PlanPart.all(of: plan).map(Message.plan) + [
       .beat(Beat(holds: true, due: Instant(nanoseconds: -1), obituaries: obituaries)),
       .beat(Beat(holds: false, due: Instant(nanoseconds: 0), obituaries: [])),
       .resting, .routing(routing), .routing([]),
@@ -81,7 +81,7 @@ struct MessageTests {
   func pinned() {
     let destination = Endpoint(address: IPAddress(v4: 0x0a00_0002), port: 7112)
     let obituary = Obituary(source: Self.v4, destination: destination, datagram: Array("abc".utf8))
-    let duties = CleanupPlan(addresses: Self.addresses, gate: "baton", patience: .seconds(2), isRealtime: true)
+    let plan = CleanupPlan(addresses: Self.addresses, gate: "baton", timeout: .seconds(2), isRealtime: true)
     let crashReport = CrashReport(
       pid: 4711,
       end: .signal(9),
@@ -102,7 +102,7 @@ struct MessageTests {
         """
       ),
       (
-        .duties(DutiesPart(duties: duties, offset: 0, total: 2)),
+        .plan(PlanPart(plan: plan, offset: 0, total: 2)),
         """
         010100943577000000000105006261746f6e00000000020000000200040100000a0000000000000000000000001804006574\
         683006010000000000000000000000b80d0120800a00626f6e64302e31323334
@@ -175,45 +175,45 @@ struct MessageTests {
     #expect(read.obituaries.count > 100 && read.obituaries.allSatisfy { $0 == short })
   }
 
-  @Test("Duties come together from any number of parts", arguments: [0, 1, 511, 512, 513, 5000])
+  @Test("A plan comes together from any number of parts", arguments: [0, 1, 511, 512, 513, 5000])
   func assembly(count: Int) throws {
     let addresses = (0..<count).map {
       VirtualAddress(address: IPAddress(v4: UInt32($0)), prefixLength: 32, interface: "a-long-name-15b")
     }
-    let duties = CleanupPlan(addresses: addresses, gate: nil, patience: .seconds(3), isRealtime: false)
-    let parts = DutiesPart.all(of: duties)
-    var assembly = DutiesAssembly()
+    let plan = CleanupPlan(addresses: addresses, gate: nil, timeout: .seconds(3), isRealtime: false)
+    let parts = PlanPart.all(of: plan)
+    var assembly = PlanAssembly()
     for (number, part) in parts.enumerated() {
-      let bytes = Self.bytes(of: .duties(part))
+      let bytes = Self.bytes(of: .plan(part))
       #expect(bytes.count <= Message.maximumSize)
-      #expect(try Self.read(bytes) == .duties(part))
-      #expect(assembly.add(part) == (number == parts.count - 1 ? duties : nil))
+      #expect(try Self.read(bytes) == .plan(part))
+      #expect(assembly.add(part) == (number == parts.count - 1 ? plan : nil))
     }
     // Begun and broken off, then told anew.
     _ = assembly.add(parts[0])
-    #expect(parts.compactMap { assembly.add($0) } == [duties])
+    #expect(parts.compactMap { assembly.add($0) } == [plan])
   }
 
-  @Test("Routes and rules come with the duties, however many there are", arguments: [0, 1, 128, 129, 1000])
+  @Test("Routes and rules come with the plan, however many there are", arguments: [0, 1, 128, 129, 1000])
   func routing(count: Int) throws {
-    var duties = CleanupPlan(addresses: Self.addresses, gate: nil, patience: .seconds(3), isRealtime: false)
-    duties.routing = (1...max(count, 1)).prefix(count).compactMap { RoutingEntry("rule from 10.0.0.1 table \($0)") }
-    var assembly = DutiesAssembly()
+    var plan = CleanupPlan(addresses: Self.addresses, gate: nil, timeout: .seconds(3), isRealtime: false)
+    plan.routing = (1...max(count, 1)).prefix(count).compactMap { RoutingEntry("rule from 10.0.0.1 table \($0)") }
+    var assembly = PlanAssembly()
     var whole: [CleanupPlan] = []
     for _ in 1...2 {
-      for message in Message.all(of: duties) {
+      for message in Message.all(of: plan) {
         let bytes = Self.bytes(of: message)
         #expect(bytes.count <= Message.maximumSize)
         switch try Self.read(bytes) {
         case .routing(let entries): assembly.add(entries)
-        case .duties(let part): whole += [assembly.add(part)].compactMap(\.self)
+        case .plan(let part): whole += [assembly.add(part)].compactMap(\.self)
         default: Issue.record("something else")
         }
       }
     }
-    #expect(whole == [duties, duties])
+    #expect(whole == [plan, plan])
     // An older guardian knows these alone.
-    let parts = Message.all(of: duties).filter { if case .duties = $0 { true } else { false } }
+    let parts = Message.all(of: plan).filter { if case .plan = $0 { true } else { false } }
     #expect(parts.count == 1)
   }
 
@@ -224,15 +224,15 @@ struct MessageTests {
     #expect(try Self.read(bytes) == .routing([Self.routing[0]]))
   }
 
-  @Test("Parts that do not follow each other make no duties")
+  @Test("Parts that do not follow each other make no plan")
   func gap() {
     let addresses = (0..<2000).map {
       VirtualAddress(address: IPAddress(v4: UInt32($0)), prefixLength: 32, interface: "eth0")
     }
-    let parts = DutiesPart.all(
-      of: CleanupPlan(addresses: addresses, gate: nil, patience: .seconds(2), isRealtime: false)
+    let parts = PlanPart.all(
+      of: CleanupPlan(addresses: addresses, gate: nil, timeout: .seconds(2), isRealtime: false)
     )
-    var assembly = DutiesAssembly()
+    var assembly = PlanAssembly()
     for part in parts where part.offset != 512 { #expect(assembly.add(part) == nil) }
   }
 

@@ -88,7 +88,7 @@ struct PairTests {
     }
   }
 
-  @Test("A hung agent is released when its lease ends, killed when patience does, and started again")
+  @Test("A hung agent is released when its lease ends, killed at the timeout, and started again")
   func agentStopped() throws {
     try GuardedPair.run { pair in
       let agent = pair.agents[0].pid

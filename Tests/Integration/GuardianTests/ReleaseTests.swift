@@ -18,7 +18,7 @@ struct ReleaseTests {
 
   private static func release(_ addresses: [VirtualAddress], gate: GateCloser?) throws -> Release {
     try Release(
-      CleanupPlan(addresses: addresses, gate: gate.map { _ in "gate" }, patience: .seconds(2), isRealtime: false),
+      CleanupPlan(addresses: addresses, gate: gate.map { _ in "gate" }, timeout: .seconds(2), isRealtime: false),
       closeGate: gate
     )
   }

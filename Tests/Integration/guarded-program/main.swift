@@ -75,7 +75,7 @@ func live(_ plan: AgentPlan, _ link: GuardianLink) throws -> Int32 {
       VirtualAddress(address: IPAddress(v4: 0x0a4e_0000 + $0), prefixLength: 32, interface: "eth0")
     }
   }
-  link.setDuties(CleanupPlan(addresses: addresses, gate: nil, patience: .seconds(2), isRealtime: false))
+  link.setPlan(CleanupPlan(addresses: addresses, gate: nil, timeout: .seconds(2), isRealtime: false))
   let beat = {
     link.beat(holds: link.crashReport == nil, due: BootClock.now + .milliseconds(500), obituaries: [plan.obituary])
   }

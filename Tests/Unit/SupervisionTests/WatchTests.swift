@@ -13,11 +13,11 @@ private struct Rehearsal {
     watch = takingOver ? .takingOver(at: now) : .beginning(at: now)
   }
 
-  /// A guardian whose agent has its duties, and beats.
-  static func beating(patience: Duration = .seconds(2)) -> Rehearsal {
+  /// A guardian whose agent has sent its plan, and beats.
+  static func beating(timeout: Duration = .seconds(2)) -> Rehearsal {
     var rehearsal = Rehearsal()
     #expect(rehearsal(.timer) == [.start])
-    #expect(rehearsal(.duties(patience: patience)) == [])
+    #expect(rehearsal(.plan(timeout: timeout)) == [])
     #expect(rehearsal.beat() == [])
     return rehearsal
   }
@@ -131,7 +131,7 @@ struct WatchTests {
     }
     #expect(rehearsal.watch.restarts == 10)
     // One that lives for a minute ends the row.
-    #expect(rehearsal(.duties(patience: .seconds(2))) == [])
+    #expect(rehearsal(.plan(timeout: .seconds(2))) == [])
     rehearsal.now = rehearsal.now + .seconds(60)
     #expect(rehearsal.die(.signal(9)).last == .start)
     #expect(rehearsal.watch.restarts == 1)
@@ -146,7 +146,7 @@ struct WatchTests {
     #expect(rehearsal.pass(.milliseconds(100)) == [.start])
   }
 
-  @Test("A hung agent is released once when its lease ends, and killed when patience does")
+  @Test("A hung agent is released once when its lease ends, and killed at the timeout")
   func hang() {
     var rehearsal = Rehearsal.beating()
     #expect(rehearsal.pass(.milliseconds(175) - .nanoseconds(1)) == [])
@@ -230,9 +230,9 @@ struct WatchTests {
     #expect(rehearsal.pass(.milliseconds(175)) == [.release(silence: .milliseconds(175))])
   }
 
-  @Test("A lease longer than patience comes first")
+  @Test("A lease longer than the timeout comes first")
   func longLease() {
-    var rehearsal = Rehearsal.beating(patience: .seconds(2))
+    var rehearsal = Rehearsal.beating(timeout: .seconds(2))
     #expect(rehearsal.beat(lease: .seconds(100)) == [])
     #expect(rehearsal.pass(.seconds(99)) == [])
     #expect(rehearsal.pass(.seconds(1)) == [.release(silence: .seconds(100))])
@@ -287,7 +287,7 @@ struct WatchTests {
       for _ in 0..<200 {
         rehearsal.now = rehearsal.now + .milliseconds(Int.random(in: 0...400))
         let inputs: [Watch.Input] = [
-          .duties(patience: .seconds(2)), .beat(due: rehearsal.now + .milliseconds(.random(in: -100...300))), .closed,
+          .plan(timeout: .seconds(2)), .beat(due: rehearsal.now + .milliseconds(.random(in: -100...300))), .closed,
           .ended(.signal(9)), .ended(.status(1)), .reload, .timer, .timer, .timer,
         ]
         guard let input = inputs.randomElement(using: &generator) else { return }

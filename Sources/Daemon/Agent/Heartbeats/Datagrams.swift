@@ -65,7 +65,7 @@ final class DatagramDrain: ChannelDuplexHandler {
 
   private let drain: () -> Int
   private let clock: () -> Instant
-  private var influx = RateMeter()
+  private var rate = RateMeter()
   /// How many readings in a row have left something behind.
   private var arrears = 0
 
@@ -81,7 +81,7 @@ final class DatagramDrain: ChannelDuplexHandler {
 
   /// NIO asks here whether it is to watch the socket again.
   func read(context: ChannelHandlerContext) {
-    guard influx.isFlood, arrears == 0 else { return context.read() }
+    guard rate.isFlood, arrears == 0 else { return context.read() }
     context.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
       // The descriptor of a socket that was closed may be another's by now.
       guard context.channel.isActive else { return }
@@ -98,6 +98,6 @@ final class DatagramDrain: ChannelDuplexHandler {
     // A real-time thread that never sleeps is ended (`Realtime.longestRun`). Not each time: who lets the processor go may have to wait
     // for it, and after a short absence a heartbeat is due.
     if arrears % 64 == 63 { usleep(50) }
-    influx.note(first + count, at: clock())
+    rate.note(first + count, at: clock())
   }
 }

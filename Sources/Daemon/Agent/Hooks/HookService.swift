@@ -38,7 +38,7 @@ final class HookService: Sendable {
   private let note: @Sendable (HostEvent) -> Void
 
   /// How long a departing agent waits for what is under way.
-  static let patience: TimeAmount = .seconds(5)
+  static let shutdownTimeout: TimeAmount = .seconds(5)
   /// How long one that is stopped can hold up the next: its grace, and a while for what the kernel does not let be killed,
   /// such as a program on a disk that does not answer.
   private static let hold: TimeAmount = .seconds(2)
@@ -131,7 +131,7 @@ final class HookService: Sendable {
     eventLoop.execute { [self] in
       state.value.whenIdle = completion
       callIfIdle()
-      eventLoop.scheduleTask(in: Self.patience) { [self] in
+      eventLoop.scheduleTask(in: Self.shutdownTimeout) { [self] in
         for name in state.value.queues.keys {
           state.value.queues[name]?.removeAll()
           if let run = state.value.queues[name]?.running { stop(run.command) }

@@ -10,7 +10,7 @@ import Synchronization
 import System
 
 /// Hears of foreign owners. Any thread may use it.
-final class ClaimWatch: Sendable {
+final class ConflictWatch: Sendable {
   private struct State {
     var addresses: Set<IPAddress> = []
     var peers: Set<IPAddress> = []

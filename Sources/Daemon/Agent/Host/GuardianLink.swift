@@ -17,7 +17,7 @@ package final class GuardianLink: Sendable {
     var began: Instant
     var replacements = 0
     /// Whether the guardian reads.
-    var attention = SendBacklog()
+    var backlog = SendBacklog()
     /// How many addresses it has to take away.
     var addresses = 0
     var isResting = false
@@ -30,8 +30,8 @@ package final class GuardianLink: Sendable {
   /// Whether the guardian is replaced by whoever started it, together with this agent.
   private let isSupervised: Bool
   private let state: Mutex<State>
-  /// Locked while they are being sent, so that the parts of two never mix.
-  private let duties = Mutex<CleanupPlan?>(nil)
+  /// Locked while it is being sent, so that the parts of two never mix.
+  private let plan = Mutex<CleanupPlan?>(nil)
   /// What the guardian reported of the incarnation before this one, if that died.
   package let crashReport: CrashReport?
 
@@ -87,7 +87,7 @@ package final class GuardianLink: Sendable {
       state.beat.removeAll(keepingCapacity: true)
       Message.encodeBeat(holds, due, obituaries, into: &state.beat)
       guard let channel = state.channel else { return }
-      if state.attention.isLost(isDrained: channel.isDrained, addresses: state.addresses, at: BootClock.now) {
+      if state.backlog.isLost(isDrained: channel.isDrained, addresses: state.addresses, at: BootClock.now) {
         state.guardian.signal(SIGKILL)
       }
       _ = channel.send(state.beat)
@@ -96,17 +96,17 @@ package final class GuardianLink: Sendable {
 
   /// Says what is to be done should the agent die, to this guardian and all later ones. May wait for the guardian to
   /// read, at most two seconds.
-  package func setDuties(_ new: CleanupPlan) {
+  package func setPlan(_ new: CleanupPlan) {
     state.withLock { $0.addresses = new.addresses.count }
-    duties.withLock { duties in
-      duties = new
+    plan.withLock { plan in
+      plan = new
       send(new)
     }
   }
 
-  private func send(_ duties: CleanupPlan) {
+  private func send(_ plan: CleanupPlan) {
     guard let channel = state.withLock({ $0.channel }) else { return }
-    for message in Message.all(of: duties) {
+    for message in Message.all(of: plan) {
       var bytes: [UInt8] = []
       message.encode(into: &bytes)
       var attempts = 20
@@ -149,7 +149,7 @@ package final class GuardianLink: Sendable {
     let noticed = BootClock.now
     let (old, began, isResting) = state.withLock { state in
       state.channel = nil
-      state.attention = SendBacklog()
+      state.backlog = SendBacklog()
       return (state.guardian, state.began, state.isResting)
     }
     guard !isResting else { return }
@@ -174,7 +174,7 @@ package final class GuardianLink: Sendable {
           state.began = BootClock.now
           state.replacements += 1
         }
-        duties.withLock { duties in if let duties { send(duties) } }
+        plan.withLock { plan in if let plan { send(plan) } }
         state.withLock { state in if !state.beat.isEmpty { _ = state.channel?.send(state.beat) } }
         report(.replaced(old: old.pid, end: end, new: pid, took: BootClock.now - noticed))
         return

@@ -9,7 +9,7 @@ import Settings
 import System
 
 /// Why a daemon may not begin beside another one.
-enum HostClaimError: Error, CustomStringConvertible {
+enum InstanceLockError: Error, CustomStringConvertible {
   /// Another daemon takes part in the same cluster here.
   case sameCluster(String, process: pid_t)
   /// Another daemon keeps its state in the same directory.
@@ -45,16 +45,16 @@ struct InstanceLock: ~Copyable {
   private let directory: OwnedDescriptor
 
   /// How long a predecessor may take to end. A service manager that killed it does not always wait for it.
-  static let patience: Duration = .seconds(2)
+  static let timeout: Duration = .seconds(2)
 
   /// Takes both, from a predecessor that is just ending if need be. Nothing on the host has been touched when that fails.
   ///
   /// - Parameter directories: Where the daemon keeps its files, made if need be; the state's is the last one.
-  init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(HostClaimError) {
-    let deadline = BootClock.now + Self.patience
+  init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(InstanceLockError) {
+    let deadline = BootClock.now + Self.timeout
     // First of all: the directories of another daemon may belong to a user of its own, and are to stay with it.
     var holder: pid_t?
-    let name = try Self.retry(until: deadline, while: \.mayPass) { () throws(HostClaimError) in
+    let name = try Self.retry(until: deadline, while: \.mayPass) { () throws(InstanceLockError) in
       try Self.take(settings, &holder, logger)
     }
     for directory in directories {
@@ -64,7 +64,7 @@ struct InstanceLock: ~Copyable {
         throw .system(error)
       }
     }
-    let directory = try Self.retry(until: deadline, while: \.mayPass) { () throws(HostClaimError) in
+    let directory = try Self.retry(until: deadline, while: \.mayPass) { () throws(InstanceLockError) in
       try Self.lock(directories[directories.count - 1])
     }
     try Self.checkAddresses(of: settings)
@@ -75,11 +75,11 @@ struct InstanceLock: ~Copyable {
   /// Tries again for as long as another daemon has what is wanted.
   ///
   /// - Parameter mayPass: Whether the other daemon's end would mend an error.
-  static func retry<Claim: ~Copyable, Failure: Error>(
+  static func retry<Lock: ~Copyable, Failure: Error>(
     until deadline: Instant,
     while mayPass: (Failure) -> Bool,
-    _ take: () throws(Failure) -> Claim
-  ) throws(Failure) -> Claim {
+    _ take: () throws(Failure) -> Lock
+  ) throws(Failure) -> Lock {
     while true {
       do throws(Failure) {
         return try take()
@@ -95,7 +95,7 @@ struct InstanceLock: ~Copyable {
     _ settings: ClusterSettings,
     _ holder: inout pid_t?,
     _ logger: Logger
-  ) throws(HostClaimError) -> ExclusiveName? {
+  ) throws(InstanceLockError) -> ExclusiveName? {
     do throws(Errno) {
       return try ExclusiveName(settings.gateName)
     } catch {
@@ -113,7 +113,7 @@ struct InstanceLock: ~Copyable {
   }
 
   /// Throws when another daemon on this host guards one of the addresses.
-  static func checkAddresses(of settings: ClusterSettings) throws(HostClaimError) {
+  static func checkAddresses(of settings: ClusterSettings) throws(InstanceLockError) {
     guard settings.isGated, let gate = try? LeaseGate(name: settings.gateName) else { return }
     var others = OtherGates(gate)
     do throws(OtherGates.Conflict) {
@@ -123,7 +123,7 @@ struct InstanceLock: ~Copyable {
     }
   }
 
-  private static func lock(_ directory: String) throws(HostClaimError) -> OwnedDescriptor {
+  private static func lock(_ directory: String) throws(InstanceLockError) -> OwnedDescriptor {
     let number = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard number >= 0 else { throw .system(.last("open \(directory)")) }
     let descriptor = OwnedDescriptor(owning: number)

@@ -29,7 +29,7 @@ struct RunningHost {
   ) {
     (self.host, self.isGated) = (host, isGated)
     // Not before the node runs: an agent that could not start is not to be restarted.
-    host.guardian.setDuties(Self.plan(settings, host, isGated: isGated))
+    host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
       try program.startProber()
@@ -49,7 +49,7 @@ struct RunningHost {
   var isRealtime: Bool { host.isRealtime }
 
   /// Tells the guardian of new addresses, which must precede adding them.
-  func prepare(for settings: ClusterSettings) { host.guardian.setDuties(Self.plan(settings, host, isGated: isGated)) }
+  func prepare(for settings: ClusterSettings) { host.guardian.setPlan(Self.plan(settings, host, isGated: isGated)) }
 
   /// Runs the probes of a configuration.
   func probe(_ configuration: NodeConfiguration) {
@@ -67,15 +67,15 @@ struct RunningHost {
 
   /// What the guardian is to do should this process die or hang.
   private static func plan(_ settings: ClusterSettings, _ host: OpenedHost, isGated: Bool) -> CleanupPlan {
-    var duties = CleanupPlan(
+    var plan = CleanupPlan(
       addresses: settings.groups.flatMap(\.virtualAddresses),
       gate: isGated ? settings.gateName : nil,
-      patience: Watch.patience(for: Timing(interval: settings.interval)),
+      timeout: Watch.timeout(for: Timing(interval: settings.interval)),
       isRealtime: host.isRealtime
     )
     // The kernel goes on telling others of connections: they need that now.
-    duties.routing = settings.groups.flatMap(\.resources)
-    return duties
+    plan.routing = settings.groups.flatMap(\.resources)
+    return plan
   }
 }
 

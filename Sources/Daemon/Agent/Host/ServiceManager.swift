@@ -7,16 +7,16 @@ import Glibc
 /// The service manager's socket, for agent and guardian alike; does nothing when there is none.
 package struct ServiceManager: Sendable {
   private let descriptor: Int32
-  /// How often the watchdog wants to hear from us: half of its patience; nil when it is off.
+  /// How often the watchdog wants to hear from us: half of its timeout; nil when it is off.
   package let watchdogInterval: Duration?
 
   /// Connects to the socket that the environment names.
   package init() {
     descriptor = getenv("NOTIFY_SOCKET").map { Self.connect(to: String(cString: $0)) } ?? -1
-    let patience = getenv("WATCHDOG_USEC").flatMap { Int64(String(cString: $0)) } ?? 0
+    let timeout = getenv("WATCHDOG_USEC").flatMap { Int64(String(cString: $0)) } ?? 0
     // Meant for another process if it names one.
     let isForUs = getenv("WATCHDOG_PID").map { Int32(String(cString: $0)) == getpid() } ?? true
-    watchdogInterval = patience > 0 && isForUs ? .microseconds(patience / 2) : nil
+    watchdogInterval = timeout > 0 && isForUs ? .microseconds(timeout / 2) : nil
   }
 
   /// Whether anybody is notified.

@@ -47,8 +47,8 @@ struct Signals {
   /// The next order, if one comes within this many seconds.
   func next(within seconds: Int) -> Order? {
     var set = set
-    var patience = timespec(tv_sec: seconds, tv_nsec: 0)
-    return Order(sigtimedwait(&set, nil, &patience))
+    var timeout = timespec(tv_sec: seconds, tv_nsec: 0)
+    return Order(sigtimedwait(&set, nil, &timeout))
   }
 
   /// Ends `obey`.

@@ -21,7 +21,7 @@ final class HostEffects {
   private let services: Services
   private var obituaries = Obituaries()
   /// How long groups took to come here.
-  private(set) var arrivals = FailoverLatency()
+  private(set) var latency = FailoverLatency()
   /// The end of the lease that the guardian knows of.
   private var beatUntil: Instant?
 
@@ -74,7 +74,7 @@ final class HostEffects {
       network.change(addresses, present: false, (group, operation), for: driver)
     case .refreshAddresses(let addresses): network.refresh(addresses, for: driver)
     case .announce(let group, let addresses, let isFirst):
-      arrivals.noteAnnouncement(of: group, at: BootClock.now)
+      latency.noteAnnouncement(of: group, at: BootClock.now)
       neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
@@ -83,7 +83,7 @@ final class HostEffects {
     case .runHook(let group, let operation, let hook, let transition):
       runHook(hook, group, operation, transition, for: driver)
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
-    case .journal(let event): arrivals.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
+    case .journal(let event): latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
     case .left: lease.leave(isClean: network.present.isEmpty)
     }
     return nil

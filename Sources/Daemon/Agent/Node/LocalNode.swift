@@ -95,8 +95,8 @@ final class LocalNode {
     snapshot.gate = host.lease.state
     snapshot.renewalProblem = host.lease.renewer.problem
     snapshot.guardian = host.guardian.isAlive ? host.guardian.pid : nil
-    snapshot.measurements.failovers = host.arrivals.failovers
-    snapshot.measurements.handovers = host.arrivals.handovers
+    snapshot.measurements.failovers = host.latency.failovers
+    snapshot.measurements.handovers = host.latency.handovers
     snapshot.measurements.additions = host.network.additions
     snapshot.measurements.removals = host.network.removals
     snapshot.measurements.refusedChanges = host.network.refusedChanges

@@ -16,7 +16,7 @@ final class Neighbours {
   /// Whether the next slot is awaited.
   private var isPaced = false
   private var links: [Int32: Link] = [:]
-  private var claims: ClaimWatch?
+  private var conflicts: ConflictWatch?
   /// When another host was last heard to have an address of this node.
   private var duplicateHeardAt: Instant?
 
@@ -72,7 +72,7 @@ final class Neighbours {
   /// Begins to listen whether a host outside the cluster has one of the addresses.
   func listen(for driver: NodeDriver) {
     do throws(SystemError) {
-      let watch = try ClaimWatch()
+      let watch = try ConflictWatch()
       try watch.configure(driver.settings)
       let neighbours = NIOLoopBound(self, eventLoop: driver.eventLoop)
       watch.start { [bound = driver.bound] claims in
@@ -88,7 +88,7 @@ final class Neighbours {
           }
         }
       }
-      claims = watch
+      conflicts = watch
     } catch {
       journal.warn("\(error): another host that has a virtual address will not be noticed")
     }
@@ -105,9 +105,9 @@ final class Neighbours {
   /// Learns a new configuration.
   func configure(_ settings: ClusterSettings) {
     // It takes long for thousands, and is done before the next question is sent.
-    kernel.perform { [claims, journal] in
+    kernel.perform { [conflicts, journal] in
       do throws(SystemError) {
-        try claims?.configure(settings)
+        try conflicts?.configure(settings)
       } catch {
         journal.warn("\(error)")
       }

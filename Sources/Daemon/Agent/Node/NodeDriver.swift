@@ -203,7 +203,7 @@ final class NodeDriver: HeartbeatReceiver {
     requests.awaitSettling(at: clock(), answer)
     handle(.maintenance(on: on, until: span.map { clock() + $0 }))
     // Nothing may happen any more that would make `handle` look again.
-    eventLoop.scheduleTask(in: .nanoseconds(OperatorRequests.patience.nanoseconds)) { [bound] in
+    eventLoop.scheduleTask(in: .nanoseconds(OperatorRequests.settleTimeout.nanoseconds)) { [bound] in
       bound.value.requests.settle(bound.value.status)
     }
   }

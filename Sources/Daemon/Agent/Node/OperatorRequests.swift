@@ -23,7 +23,7 @@ struct OperatorRequests {
   private var lastNumber: UInt64 = 0
 
   /// The longest that `maintenance` waits for handovers before it says how things stand.
-  static let patience: Duration = .seconds(3)
+  static let settleTimeout: Duration = .seconds(3)
 
   /// Notes a handover; its number goes to the node with the request.
   mutating func begin(
@@ -65,7 +65,7 @@ struct OperatorRequests {
 
   /// Whether anybody waits who can be answered now.
   func canSettle(isMoving: Bool, at clock: () -> Instant) -> Bool {
-    settlings.contains { !isMoving || clock() - $0.begun >= Self.patience }
+    settlings.contains { !isMoving || clock() - $0.begun >= Self.settleTimeout }
   }
 
   /// Answers those who wait, once no group is on its way to another node any more.
@@ -74,7 +74,7 @@ struct OperatorRequests {
   mutating func settle(_ node: @autoclosure () -> NodeStatus) {
     guard !settlings.isEmpty else { return }
     let node = node()
-    let isDone = { (settling: Settling) in !node.isMoving || node.time - settling.begun >= Self.patience }
+    let isDone = { (settling: Settling) in !node.isMoving || node.time - settling.begun >= Self.settleTimeout }
     let done = settlings.filter(isDone)
     guard !done.isEmpty else { return }
     settlings.removeAll(where: isDone)

@@ -56,8 +56,8 @@ struct PingExchange {
   private var echoes: [UInt64: (question: Question, node: String?)] = [:]
   private var nodes: [Neighbour: String] = [:]
   /// When the nodes' addresses were last asked for on each interface.
-  private var inquiries: [Int32: Instant] = [:]
-  private let inquiryToken: UInt64 = .random(in: .min ... .max)
+  private var lastProbes: [Int32: Instant] = [:]
+  private let probeToken: UInt64 = .random(in: .min ... .max)
   private var sweptAt: Instant?
 
   /// How long an answer is waited for.
@@ -65,7 +65,7 @@ struct PingExchange {
   /// Anybody on the link can make up MAC addresses.
   private static let mostStrangers: Int = 4
   private static let mostNodes: Int = 1024
-  private static let inquirySpacing: Duration = .milliseconds(4)
+  private static let probeSpacing: Duration = .milliseconds(4)
 
   init(peers: [IPAddress: String]) { self.peers = peers }
 
@@ -86,7 +86,7 @@ struct PingExchange {
     switch reply {
     case .resolved(let station) where peers[station.address] != nil: return learn(station, on: interface, at: now)
     case .resolved(let station): return resolve(station, on: interface, at: now)
-    case .echoed(let station, inquiryToken): return learn(station, on: interface, at: now)
+    case .echoed(let station, probeToken): return learn(station, on: interface, at: now)
     case .echoed(let station, let token):
       guard let (question, node) = echoes[token], question.address.address == station.address else { return [] }
       echoes[token] = nil
@@ -113,11 +113,11 @@ struct PingExchange {
 
   /// Asks whether a MAC address is that of a node.
   private mutating func inquire(about stranger: HardwareAddress, on port: Port, at now: Instant) -> [Step] {
-    if let last = inquiries[port.index], now - last < Self.inquirySpacing { return [] }
-    inquiries[port.index] = now
+    if let last = lastProbes[port.index], now - last < Self.probeSpacing { return [] }
+    lastProbes[port.index] = now
     return peers.keys.flatMap { (address: IPAddress) -> [Step] in
       guard let source = port.source(for: address) else { return [] }
-      let echo: [UInt8] = PingFrame.echo(to: .init(address, at: stranger), from: source, token: inquiryToken)
+      let echo: [UInt8] = PingFrame.echo(to: .init(address, at: stranger), from: source, token: probeToken)
       return [PingFrame.resolution(of: address, from: source), echo].map { .send($0, interface: port.index) }
     }
   }

@@ -31,7 +31,7 @@ extension World {
     let born = hosts[host].clock.time(at: now)
     let agent = Agent(node: node, after: hosts[host].lastBootID, incarnation: incarnation, born: born)
     hosts[host].lastBootID = node.bootID
-    agent.owesDuties = true
+    agent.owesPlan = true
     hosts[host].agent = agent
     // The gate of an earlier incarnation is replaced by a closed one; addresses that no group mentions any more are removed.
     hosts[host].kernel.gate.end()
@@ -171,7 +171,7 @@ extension World {
         agent.inbox.removeFirst()
         handle(mail, host)
       } else {
-        if agent.owesDuties { sendDuties(agent, host) }
+        if agent.owesPlan { sendPlan(agent, host) }
         return
       }
     }

@@ -179,7 +179,7 @@ extension World {
     hosts[host].plan = plan
     // Peers and paths may have changed.
     hosts[host].agent?.obituaries = []
-    hosts[host].agent?.owesDuties = true
+    hosts[host].agent?.owesPlan = true
     watchLinks(of: settings, on: host)
     give(.input(.reconfigure(settings)), to: host)
   }

@@ -37,7 +37,7 @@ extension World {
     let watch = Watch.takingOver(at: hosts[host].clock.time(at: now))
     hosts[host].guardian = Guardian(watch, isParent: false, began: now)
     agent.attention = SendBacklog()
-    if agent.hasSentDuties { sendDuties(agent, host) }
+    if agent.hasSentPlan { sendPlan(agent, host) }
     if let beat = agent.lastBeat { send(.beat(beat), host) }
     armGuardian(of: host)
   }
@@ -73,10 +73,10 @@ extension World {
     send(.beat(beat), host)
   }
 
-  func sendDuties(_ agent: Agent, _ host: Int) {
-    (agent.owesDuties, agent.hasSentDuties) = (false, true)
+  func sendPlan(_ agent: Agent, _ host: Int) {
+    (agent.owesPlan, agent.hasSentPlan) = (false, true)
     let timing = Timing(interval: agent.node.settings.interval)
-    send(.input(.duties(patience: Watch.patience(for: timing))), host)
+    send(.input(.plan(timeout: Watch.timeout(for: timing))), host)
   }
 
   /// Sends a guardian something, which it reads at once if it can.
