@@ -6,7 +6,7 @@
 // a second wake their thread a hundred times, not a thousand. While results have not settled - fewer of one kind in a row
 // than `rise` or `fall` ask for - the next attempt follows after `fast-interval` instead; then the probe returns to its
 // grid.
-// Docs/Reference/Configuration.md has the keys; the bound below is what follows from all of them together.
+// Docs/Reference/Probes.md has the keys; the bound below is what follows from all of them together.
 
 import Base
 

@@ -1,4 +1,4 @@
-// The keys of the configuration file, as Docs/Reference/Configuration.md lists them. What the code knows is asked of it with
+// The keys of the configuration file, as Docs/Reference/Configuration.md and Probes.md list them. The code is queried with
 // files: an unknown key makes it name all that it knows, a value out of range makes it name the range, and a default
 // changes nothing when it is written down.
 
@@ -125,7 +125,7 @@ private enum Example {
             port: 80
             servers: [ { address: 10.0.0.11, <groups.NAME.services.NAME.servers> } ]
             <groups.NAME.services.NAME>
-        judge: { all: [ http ], <groups.NAME.judge> }
+        require: { all: [ http ], <groups.NAME.require> }
         announce: { <groups.NAME.announce> }
         hooks:
           master: { command: [ /bin/true ], <groups.NAME.hooks.HOOK> }

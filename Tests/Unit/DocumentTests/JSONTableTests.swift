@@ -1,4 +1,4 @@
-// The JSON of the control socket and of `--json`, as Docs/Reference/ControlSocket.md lists it.
+// The JSON of the control socket and of `--json`, as Docs/Reference/API.md lists it.
 
 import Control
 import Foundation

@@ -1,4 +1,4 @@
-// The paths and options of baton-web, as Docs/Reference/Web.md lists them.
+// The paths and options of baton-web, as Docs/Reference/API.md lists them.
 
 import Configuration
 import Foundation

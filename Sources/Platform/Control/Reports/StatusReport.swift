@@ -1,5 +1,5 @@
 // The whole cluster as one node sees it: what `baton status` shows and `--json` prints. This is a schema, read by
-// scripts: keys are added, never renamed or removed, while `schema` stays the same. Docs/Reference/ControlSocket.md lists them.
+// scripts: keys are added, never renamed or removed, while `schema` stays the same. Docs/Reference/API.md lists them.
 
 /// The answer to `status`.
 package struct StatusReport: Codable, Hashable, Sendable {
