@@ -114,11 +114,12 @@ let package = Package(
     core.library("Base"),  // addresses, time, text
     core.system("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
     core.library("Sodium", ["Base", "CSodium"]),  // HMAC and SHA-256
-    core.library("Health", ["Base"]),  // probe verdicts
+    core.library("Protocols", ["Base"]),  // codecs of the services' protocols
+    core.library("Health", ["Base", "Protocols"]),  // probe verdicts
     core.library("Balancing", ["Base", "Health"]),  // virtual services
     core.library("VRRP", ["Base"]),
-    core.library("Etcd", ["Base", "Health"]),  // etcd as arbiter
-    core.library("Settings", ["Balancing", "Base", "Etcd", "Health", "VRRP"]),  // the configuration as values
+    core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
+    core.library("Settings", ["Balancing", "Base", "Etcd", "Health", "Protocols", "VRRP"]),
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
     core.library("Wire", ["Base", "Election", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
@@ -132,7 +133,7 @@ let package = Package(
     platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "System"]),
     platform.library(
       "Configuration",
-      ["Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Settings", "System", "VRRP", "Wire"]
+      ["Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
     ),
     platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
 
@@ -140,8 +141,8 @@ let package = Package(
     daemon.library(
       "Probes",
       [
-        "Base", "CLinux", "Etcd", "Health", "LinuxNetwork", "System", nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL,
-        nioTLS,
+        "Base", "CLinux", "Etcd", "Health", "LinuxNetwork", "Protocols", "System", nioCore, nioHTTP1, nioHTTP2,
+        nioPosix, nioSSL, nioTLS,
       ]
     ),
     daemon.library(
@@ -203,9 +204,13 @@ let package = Package(
     ),
 
     // Lab drills, simulates and fuzzes. Nothing of it is shipped.
-    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings"]),
+    lab.library("Testbed", ["Base", "CLinux"]),  // hosts and a switch as network namespaces
+    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings", "Testbed"]),
     // It names the programs that it drills, so one build brings all three.
-    lab.program("failover-drill", ["Base", "baton", "batond", "Drill", "Election", "Settings", argumentParser]),
+    lab.program(
+      "failover-drill",
+      ["Base", "baton", "batond", "Drill", "Election", "Settings", "Testbed", argumentParser]
+    ),
     lab.library(
       "Simulation",
       ["Base", "Configuration", "Election", "Etcd", "Health", "Settings", "Supervision", "Wire"]
@@ -215,8 +220,8 @@ let package = Package(
       "Fuzzing",
       [
         "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "Journal",
-        "KeepalivedImport", "LinuxNetwork", "Probes", "Recording", "Settings", "Simulation", "Sodium", "StatusServer",
-        "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation", "Sodium",
+        "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 
@@ -232,7 +237,7 @@ let package = Package(
     ),
     unit.tests(
       "ConfigurationTests",
-      ["Balancing", "Base", "Configuration", "Election", "Health", "Settings", "System", "VRRP", "Wire"]
+      ["Balancing", "Base", "Configuration", "Election", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
     ),
     unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),
     unit.tests(
@@ -243,14 +248,15 @@ let package = Package(
       ]
     ),
     unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]),
-    unit.tests("EtcdTests", ["Base", "Etcd", "Health"]),
+    unit.tests("EtcdTests", ["Base", "Etcd"]),
     unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
-    unit.tests("HealthTests", ["Base", "Health"]),
+    unit.tests("HealthTests", ["Base", "Health", "Protocols"]),
     unit.tests(
       "KeepalivedImportTests",
       ["Base", "Configuration", "KeepalivedImport"],
       exclude: ["Samples", "words-in-use.tsv"]
     ),
+    unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
@@ -260,30 +266,30 @@ let package = Package(
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),
-    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Settings", "Wire"]),
+    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Protocols", "Settings", "Wire"]),
 
     // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.
     integration.tests(
       "AgentTests",
       [
-        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Drill", "Election",
-        "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Wire",
+        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd",
+        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Testbed", "Wire",
         logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),
     integration.tests(
       "GuardianTests",
-      ["Base", "batond", "Control", "Drill", "guarded-program", "Guardian", "Supervision", "System"]
+      ["Base", "batond", "Control", "guarded-program", "Guardian", "Supervision", "System", "Testbed"]
     ),
     integration.tests("HelperTests", ["Helper", "System"]),
     integration.tests("LinuxNetworkTests", ["Balancing", "Base", "CLinux", "CNetlink", "LinuxNetwork", "System"]),
-    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording", "Settings"]),
+    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording", "Settings", "Testbed"]),
     integration.tests(
       "ProbesTests",
-      ["Base", "CLinux", "Drill", "Etcd", "Health", "Probes", "System", nioCore, nioEmbedded, nioPosix]
+      ["Base", "CLinux", "Etcd", "Health", "Probes", "Protocols", "System", "Testbed", nioCore, nioEmbedded, nioPosix]
     ),
-    integration.tests("SystemTests", ["Base", "CLinux", "Drill", "LinuxNetwork", "System"]),
+    integration.tests("SystemTests", ["Base", "CLinux", "LinuxNetwork", "System", "Testbed"]),
     integration.tests("TrackersTests", ["Base", "CLinux", "Health", "Probes", nioCore, nioPosix]),
     integration.program("guarded-program", ["Agent", "Base", "Guardian", "LinuxNetwork", "Probes", "System", logging]),
   ]

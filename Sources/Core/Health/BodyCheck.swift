@@ -1,5 +1,7 @@
 // Holds a body against its rules while it streams by: nothing of it is kept.
 
+import Protocols
+
 /// The rules of a body, with how far each has got.
 package struct BodyCheck {
   private var wanted: [TextSearch] = []

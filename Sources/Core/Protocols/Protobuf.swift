@@ -1,5 +1,4 @@
-// Protobuf's way to write a message, as far as a few short ones need it (protobuf.dev/programming-guides/encoding), and gRPC's way to put
-// it into a stream.
+// Protobuf's encoding, as far as a few short messages need it (protobuf.dev/programming-guides/encoding).
 
 /// A message as its fields, by their numbers. What a newer sender adds is read and left alone.
 package struct ProtobufMessage: Hashable, Sendable {
@@ -30,11 +29,6 @@ package struct ProtobufMessage: Hashable, Sendable {
       rest >>= 7
     }
     bytes.append(UInt8(rest))
-  }
-
-  /// The message with what comes before it in a gRPC stream: a byte for "not compressed", and four for the length.
-  package var frame: [UInt8] {
-    [0] + (0..<4).reversed().map { UInt8(truncatingIfNeeded: bytes.count >> ($0 * 8)) } + bytes
   }
 
   // MARK: Reading
@@ -78,20 +72,5 @@ package struct ProtobufMessage: Hashable, Sendable {
       if byte < 0x80 { return value }
     }
     return nil
-  }
-}
-
-/// What stands in a gRPC stream is not one message.
-package enum GRPCFrameFault: Error, Hashable {
-  case incomplete, compressed, several
-}
-
-extension ProtobufMessage {
-  /// The one message of a gRPC stream.
-  package static func content(ofFrame frame: [UInt8]) throws(GRPCFrameFault) -> ArraySlice<UInt8> {
-    guard frame.count >= 5 else { throw .incomplete }
-    guard frame[0] == 0 else { throw .compressed }
-    guard frame[1...4].reduce(0, { $0 << 8 | Int($1) }) == frame.count - 5 else { throw .several }
-    return frame[5...]
   }
 }

@@ -1,5 +1,6 @@
 // What must be equal of probes. The numbers of cases never change, and none is used again for something else.
 
+import Protocols
 import Health
 import Base
 

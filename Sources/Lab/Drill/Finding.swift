@@ -1,5 +1,7 @@
 // What a measurement found, as a table for people and as JSON for machines. Keys are added, never renamed.
 
+import Base
+import Testbed
 import FoundationEssentials
 
 /// One thing that was measured.
@@ -41,7 +43,7 @@ package struct Finding: Sendable {
 
   /// The findings as a table, headed by what they are findings of.
   package static func text(_ findings: [Finding], of subject: String) -> String {
-    var table = Table(header: [subject, "measured", "budget", "verdict"])
+    var table = TextTable(header: [subject, "measured", "budget", "verdict"])
     for finding in findings {
       table.add([finding.subject, finding.measured, finding.budget, finding.verdict ?? ""])
     }

@@ -1,5 +1,6 @@
 // What the agents cost while nothing happens: processor time by the scheduler's own count, and memory.
 
+import Testbed
 import Base
 
 /// What one agent on one host used.
@@ -110,7 +111,7 @@ package struct ResourceUse: Encodable, Sendable {
 
   /// The uses as a table.
   package static func text(_ uses: [ResourceUse]) -> String {
-    var table = Table(
+    var table = TextTable(
       header: ["groups", "agent", "role", "% of a core", "RSS MiB", "own MiB", "processes", "budget", "verdict"],
       rightAligned: [0, 3, 4, 5, 6]
     )

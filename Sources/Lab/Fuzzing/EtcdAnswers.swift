@@ -1,5 +1,6 @@
 // What etcd answers, or whoever stands in its place: as HTTP/2 to the real connection, and as messages to a node's claimant.
 
+import Protocols
 import Base
 import Etcd
 import Health

@@ -1,5 +1,6 @@
 // What a gRPC server answers to a probe, layer by layer: protobuf, the health service's message, and HTTP/2.
 
+import Protocols
 import Base
 import Health
 import NIOCore

@@ -1,5 +1,6 @@
 // Regular expressions: the operator writes the pattern, and a probed service the text.
 
+import Protocols
 import Health
 
 enum Patterns {

@@ -3,6 +3,7 @@
 //
 // The first byte chooses who is asked and for what, the second the portions in which the answer arrives.
 
+import Protocols
 import Base
 import Health
 

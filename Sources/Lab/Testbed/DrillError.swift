@@ -18,7 +18,7 @@ package struct DrillError: Error, Hashable, CustomStringConvertible {
   }
 
   /// The error of a system call that has just failed; reads `errno`, or takes the code given.
-  static func system(_ operation: String, _ object: String, code: Int32 = errno) -> DrillError {
+  package static func system(_ operation: String, _ object: String, code: Int32 = errno) -> DrillError {
     DrillError(operation, object, String(cString: strerror(code)))
   }
 

@@ -108,7 +108,7 @@ package final class Workspace: Sendable {
   }
 
   /// Ends whoever runs in a network namespace, and removes it.
-  static func removeNamespace(_ name: String) {
+  package static func removeNamespace(_ name: String) {
     ProcessTable.end { ProcessTable.family(of: pids(in: name)) }
     if access(path(of: name), F_OK) == 0 { _ = try? Tool.run(["ip", "netns", "del", name]) }
   }

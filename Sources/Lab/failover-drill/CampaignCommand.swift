@@ -1,5 +1,6 @@
 // The command line of a campaign.
 
+import Testbed
 import ArgumentParser
 import Drill
 import Election

@@ -1,5 +1,6 @@
 // The command line of what is measured while nothing goes wrong.
 
+import Testbed
 import ArgumentParser
 import Drill
 import Election

@@ -1,6 +1,7 @@
 // The command line of the scenarios: what to drill, who is drilled, and how the result is shown. All the work is in the
 // Drill library.
 
+import Testbed
 import ArgumentParser
 import Base
 import Drill
@@ -93,7 +94,7 @@ struct ScenariosCommand: ParsableCommand {
 
   func run() throws {
     if list {
-      var table = Table(header: ["scenario", "what happens", "budget at \(interval.duration.readable)"])
+      var table = TextTable(header: ["scenario", "what happens", "budget at \(interval.duration.readable)"])
       for scenario in Scenario.allCases {
         table.add([scenario.rawValue, scenario.summary, scenario.budget(interval: interval.duration).summary])
       }

@@ -1,5 +1,6 @@
 // The command line of upgrades: from which release to which, and in which ways.
 
+import Testbed
 import ArgumentParser
 import Drill
 import Glibc

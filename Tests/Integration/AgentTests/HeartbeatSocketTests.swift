@@ -12,7 +12,7 @@ import System
 import Testing
 import Wire
 
-import enum Drill.Tool
+import enum Testbed.Tool
 
 @testable import Agent
 @testable import Journal

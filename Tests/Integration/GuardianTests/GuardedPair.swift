@@ -1,8 +1,8 @@
 // A real pair of guardian and agent on one host of the drill's lab, and somebody on the other host who hears the
 // obituaries. The agent elects nothing (Tests/Integration/guarded-program); all that it learns it writes into files.
 
+import Testbed
 import Base
-import Drill
 import Glibc
 import Guardian
 import Testing

@@ -1,4 +1,4 @@
-import Drill
+import Testbed
 import Glibc
 import Testing
 

@@ -1,6 +1,6 @@
 // The prober reads what strangers send, so it must be worth nothing to whoever takes it over.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

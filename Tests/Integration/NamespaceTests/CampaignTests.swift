@@ -1,5 +1,6 @@
 // What the runs of a campaign are, drawn here without a lab.
 
+@testable import Testbed
 import Election
 import Settings
 import Testing

@@ -1,5 +1,6 @@
 // Generated files of keepalived are refused, or give one master beside the real keepalived. `SEEDS="17 42"` tries just those.
 
+import Testbed
 import Drill
 import Glibc
 import Testing

@@ -1,7 +1,7 @@
 // A node's own addresses as hosts have them: late, translated on the way, or behind a packet filter that forbids heartbeats.
 
+import Testbed
 import Control
-import Drill
 import Glibc
 import Testing
 

@@ -1,7 +1,7 @@
 // Hosts that cannot serve all addresses of a group: the rest is served all the same, by the host that can serve most.
 
+import Testbed
 import Control
-import Drill
 import Glibc
 import Testing
 

@@ -1,7 +1,7 @@
 // What a real pair says of itself after something went wrong, for the morning after.
 
+import Testbed
 import Control
-import Drill
 import FoundationEssentials
 import Glibc
 import Testing

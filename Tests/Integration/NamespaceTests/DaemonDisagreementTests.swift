@@ -1,6 +1,6 @@
 // A rolling reload: for a while two hosts have different names for one group, and still one of them answers.
 
-import Drill
+import Testbed
 import Testing
 
 extension BatonTests {

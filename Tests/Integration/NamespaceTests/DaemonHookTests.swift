@@ -1,7 +1,7 @@
 // Hooks of real daemons: scripts that write down what they hear.
 
+import Testbed
 import Base
-import Drill
 import Glibc
 import Testing
 

@@ -1,7 +1,7 @@
 // A host has addresses and interfaces for other ends than Baton's: they are left alone, and virtual addresses follow what becomes
 // of them.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

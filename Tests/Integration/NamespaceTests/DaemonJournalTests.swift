@@ -1,7 +1,7 @@
 // What is left of an agent that was killed: a journal that says so, and metrics that claim nothing.
 
+import Testbed
 import Control
-import Drill
 import Glibc
 import Testing
 

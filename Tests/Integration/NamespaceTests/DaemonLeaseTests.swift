@@ -1,7 +1,7 @@
 // A master that dies, hangs or is tampered with, seen from outside: who answers then, what the survivors say about it,
 // and what is left on the host.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

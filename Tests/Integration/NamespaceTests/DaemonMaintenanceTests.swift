@@ -1,8 +1,8 @@
 // Maintenance: the node gives away what it can, takes nothing, and remembers that.
 
+import Testbed
 import Base
 import Control
-import Drill
 import Glibc
 import Testing
 

@@ -1,6 +1,6 @@
 // Hosts that come up where they can hear nobody yet: what they take for silence must not cost the other one the group.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

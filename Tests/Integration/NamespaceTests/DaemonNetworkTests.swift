@@ -1,7 +1,7 @@
 // Networks other than the drill's: IPv6 throughout, and a second path that keeps the session when the first is cut.
 
+import Testbed
 import Control
-import Drill
 import Glibc
 import Testing
 

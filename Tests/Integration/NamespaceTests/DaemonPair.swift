@@ -1,6 +1,7 @@
 // Two real daemons in a lab, to be configured, signalled, asked and killed by a test. Everything is seen from outside:
 // over the control socket, by the command line, or in the kernel's tables.
 
+import Testbed
 import Base
 import Control
 import Drill

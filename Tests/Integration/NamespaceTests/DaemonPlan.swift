@@ -1,6 +1,6 @@
 // A configuration file as a test sees it: one value, of which a test changes what it is about, and its text.
 
-import Drill
+import Testbed
 
 /// What the daemons of a pair are configured with.
 struct DaemonPlan {

@@ -1,6 +1,6 @@
 // The flight recorder of a real pair: what is kept leads to the same decisions again.
 
-import Drill
+import Testbed
 import Glibc
 import Recording
 import Testing

@@ -1,7 +1,7 @@
 // SIGHUP: a new file comes into force as a whole and moves nothing, or is refused as a whole and changes nothing.
 
+import Testbed
 import Base
-import Drill
 import Glibc
 import Testing
 

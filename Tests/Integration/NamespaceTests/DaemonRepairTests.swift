@@ -1,7 +1,7 @@
 // The kernel's table of addresses is not the daemon's alone: others delete from it, and an earlier incarnation may have left
 // something in it.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

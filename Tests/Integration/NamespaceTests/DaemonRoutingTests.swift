@@ -1,7 +1,7 @@
 // Routes and rules that come and go with the addresses, with real daemons: through a handover, a death, a reload, and whatever
 // others do to them.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

@@ -1,6 +1,6 @@
 // `baton status --watch` on a terminal: in place, at any size, and gone without a trace.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

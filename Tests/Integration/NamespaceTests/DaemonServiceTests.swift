@@ -1,7 +1,7 @@
 // What a service manager and the scheduler see of the daemon: sd_notify(3), and real-time threads.
 
+import Testbed
 import Control
-import Drill
 import Glibc
 import Testing
 

@@ -1,7 +1,7 @@
 // A MAC address that moves along, with real daemons: what a client knows stays right through handovers, deaths and hangs, and no
 // host speaks from it that does not serve.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

@@ -1,6 +1,6 @@
 // What baton-web says of a real pair, when the master's agent is killed.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

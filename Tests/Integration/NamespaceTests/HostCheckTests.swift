@@ -1,6 +1,6 @@
 // What `baton check` says on a host that is not as its file needs it.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

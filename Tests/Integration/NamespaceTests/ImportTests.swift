@@ -1,6 +1,7 @@
 // What `baton import` promises: the same host serves after each failure, under keepalived with its files and under Baton with what has
 // become of them.
 
+import Testbed
 import Base
 import Drill
 import Glibc

@@ -1,6 +1,7 @@
 // The lab itself: that the faults it injects are the faults it says, that its observers see what is there, and that
 // nothing is left behind. The virtual address is put on the hosts by hand; no agent runs.
 
+@testable import Testbed
 import Base
 import Glibc
 import Testing

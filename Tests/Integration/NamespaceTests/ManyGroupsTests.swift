@@ -1,8 +1,8 @@
 // What only shows with many groups: buffers that fill, and work that grows with the square of their number.
 
+import Testbed
 import Base
 import Control
-import Drill
 import Glibc
 import Testing
 

@@ -1,6 +1,7 @@
 // The guide "From keepalived", step by step: a pair that runs keepalived changes to Baton, and from VRRP to Baton's own election,
 // while a client asks all the time.
 
+import Testbed
 import Base
 import Drill
 import Glibc

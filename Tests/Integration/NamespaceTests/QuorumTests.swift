@@ -1,5 +1,6 @@
 // Two real hosts and a witness, and cuts that would leave a pair with two masters.
 
+import Testbed
 import Drill
 import Testing
 

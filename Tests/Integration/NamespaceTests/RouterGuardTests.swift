@@ -1,6 +1,6 @@
 // Two routers that know of each other by VRRP alone: each is the only node of its own cluster.
 
-import Drill
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,6 +1,6 @@
 // The processes beside agent and guardian: whatever becomes of them, the address stays where it is, and probes go on.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

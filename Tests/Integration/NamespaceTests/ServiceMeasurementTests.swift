@@ -1,6 +1,7 @@
 // The measurement of probes against real servers: what it reads and compares, and one short round of each part. How fast
 // things are is no matter of tests: on a busy machine, in a debug build, they are as slow as they are.
 
+@testable import Testbed
 import Base
 import Election
 import Glibc

@@ -1,6 +1,6 @@
 // What the daemons watch of their hosts moves the addresses.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

@@ -1,5 +1,6 @@
 // A real etcd as the arbiter: a vote that is granted, a member that is gone, and what is said of each trouble.
 
+import Protocols
 import Base
 import Etcd
 import Glibc

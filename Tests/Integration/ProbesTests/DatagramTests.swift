@@ -1,5 +1,6 @@
 // The kinds that ask in one datagram: what comes back, what does not, and what is not for us.
 
+import Protocols
 import Base
 import Health
 import NIOCore

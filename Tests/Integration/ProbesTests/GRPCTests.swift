@@ -1,5 +1,6 @@
 // gRPC health with a real server, the reference implementation in Python.
 
+import Protocols
 import Base
 import CLinux
 import Glibc
@@ -7,7 +8,7 @@ import Health
 import NIOCore
 import Testing
 
-import enum Drill.ServerPrograms
+import enum Testbed.ServerPrograms
 
 @testable import Probes
 

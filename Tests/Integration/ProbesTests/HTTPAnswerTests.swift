@@ -1,5 +1,6 @@
 // What one answer, good, bad or hostile, is worth.
 
+import Protocols
 import Health
 import Testing
 

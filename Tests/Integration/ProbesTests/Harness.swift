@@ -1,5 +1,6 @@
 // Runs probes for the length of a test and hands over their results one by one.
 
+import Protocols
 import Base
 import Glibc
 import Health

@@ -1,5 +1,6 @@
 // Responses of name servers that do not fit into 512 bytes.
 
+import Protocols
 import Base
 import Health
 import Testing

@@ -1,5 +1,6 @@
 // Every outcome must reach the agent as the prober found it.
 
+import Protocols
 import Base
 import Health
 import NIOCore

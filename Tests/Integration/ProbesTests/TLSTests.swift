@@ -1,5 +1,6 @@
 // HTTPS with a real server: what is agreed, what is refused, and in which words.
 
+import Protocols
 import Base
 import CLinux
 import Glibc

@@ -1,7 +1,7 @@
 // Commands that end, fail, hang, fork and shout: real processes, written as shell scripts.
 
+import Testbed
 import CLinux
-import Drill
 import Glibc
 import System
 import Testing

@@ -1,6 +1,6 @@
 // A directory that changes its owner.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

@@ -1,6 +1,6 @@
 // Who could put something else in the place of a file: whoever may write it, or a directory or link on the way to it.
 
-import Drill
+import Testbed
 import Glibc
 import Testing
 

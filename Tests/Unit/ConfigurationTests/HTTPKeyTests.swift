@@ -1,5 +1,6 @@
 // The keys of HTTP and gRPC probes: TLS, and what a good answer has.
 
+import Protocols
 import Base
 import Health
 import Testing

@@ -1,5 +1,6 @@
 // The keys of probes that talk over a stream or in datagrams, and the places where streams are.
 
+import Protocols
 import Base
 import Health
 import Testing

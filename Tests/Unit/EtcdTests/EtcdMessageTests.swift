@@ -1,7 +1,6 @@
 // The few messages of etcd, byte by byte as `protoc --decode` reads them.
 
 import Base
-import Health
 import Testing
 
 @testable import Etcd

@@ -1,5 +1,6 @@
 // Responses of name servers: what answers the question, what answers another one, and what is no DNS.
 
+@testable import Protocols
 import Base
 import Testing
 

@@ -1,5 +1,6 @@
 // What services say to the probes that talk with them, well-formed or not, and in whatever portions it comes.
 
+@testable import Protocols
 import Base
 import Testing
 

@@ -1,5 +1,6 @@
 // What other nodes find of a service, and what follows from it.
 
+@testable import Protocols
 import Base
 import Testing
 

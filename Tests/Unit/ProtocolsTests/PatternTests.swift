@@ -1,8 +1,7 @@
 // Regular expressions: what they find, what is refused, and that no text makes them slow.
 
+@testable import Protocols
 import Testing
-
-@testable import Health
 
 @Suite struct PatternTests {
   @Test(arguments: [

@@ -1,7 +1,7 @@
 // Columns of text, as wide as they need to be.
 
 /// A table of plain text.
-package struct Table {
+package struct TextTable {
   private var rows: [[String]]
   private let rightAligned: Set<Int>
 

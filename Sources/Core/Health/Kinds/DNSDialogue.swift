@@ -1,5 +1,7 @@
 // A query over TCP, for a response that fits into no datagram (RFC 7766).
 
+import Protocols
+
 /// The conversation with a name server, which is over after the first response.
 package struct DNSDialogue: Dialogue {
   private let probe: DNSProbe

@@ -1,6 +1,8 @@
 // The two messages of grpc.health.v1.Health/Check and what the answers mean: one message has one text, the other one number
 // (grpc/health/v1/health.proto).
 
+import Protocols
+
 /// The words of gRPC's health service.
 package enum GRPCHealth {
   /// The path of the method.
@@ -44,19 +46,8 @@ package enum GRPCHealth {
     switch code {
     case 5: .unexpected("the server knows no service \(service) (NOT_FOUND)")
     case 12: .unexpected("the server has no health service (UNIMPLEMENTED)")
-    default: .unexpected("gRPC status \(name(ofStatus: code))")
+    default: .unexpected("gRPC status \(GRPCStatus.name(of: code))")
     }
   }
 
-  /// What a status is called, or its number.
-  package static func name(ofStatus code: Int) -> String {
-    names.indices.contains(code) ? names[code] : "\(code)"
-  }
-
-  /// github.com/grpc/grpc/blob/master/doc/statuscodes.md
-  private static let names = [
-    "OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
-    "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
-    "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED",
-  ]
 }

@@ -1,6 +1,8 @@
 // What a gRPC probe asks: grpc.health.v1.Health/Check, the health service that gRPC servers have in common
 // (github.com/grpc/grpc/blob/master/doc/health-checking.md).
 
+import Protocols
+
 /// A question to the health service of a gRPC server.
 package struct GRPCProbe: Codable, Hashable, Sendable {
   /// Where the server listens.

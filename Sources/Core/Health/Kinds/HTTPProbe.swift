@@ -1,5 +1,6 @@
 // What an HTTP probe asks, and what it takes for a good answer.
 
+import Protocols
 import Base
 
 /// An HTTP request and what counts as a good answer.

@@ -4,6 +4,8 @@
 // in between. Only the replies that these commands have are read: lines, and one text of known length
 // (https://redis.io/docs/latest/develop/reference/protocol-spec/).
 
+import Protocols
+
 /// A question to a Redis server.
 package struct RedisProbe: Codable, Hashable, Sendable {
   /// The part that a server plays in its replication.
@@ -56,14 +58,14 @@ package struct RedisDialogue: Dialogue {
     var bytes: [UInt8] = []
     awaited = []
     if let login {
-      bytes += Self.encoded(login)
+      bytes += RedisCommand.encoded(login)
       awaited.append(.authenticate)
       self.login = nil
     }
-    bytes += Self.encoded([Array("PING".utf8)])
+    bytes += RedisCommand.encoded([Array("PING".utf8)])
     awaited.append(.ping)
     if role != nil {
-      bytes += Self.encoded([Array("INFO".utf8), Array("replication".utf8)])
+      bytes += RedisCommand.encoded([Array("INFO".utf8), Array("replication".utf8)])
       awaited.append(.role)
     }
     return bytes
@@ -126,10 +128,4 @@ package struct RedisDialogue: Dialogue {
     }
   }
 
-  /// A command as an array of texts.
-  private static func encoded(_ words: [[UInt8]]) -> [UInt8] {
-    words.reduce(into: Array("*\(words.count)\r\n".utf8)) { bytes, word in
-      bytes += Array("$\(word.count)\r\n".utf8) + word + Array("\r\n".utf8)
-    }
-  }
 }

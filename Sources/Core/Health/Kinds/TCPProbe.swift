@@ -1,5 +1,7 @@
 // What a TCP probe asks: a handshake, and perhaps some text for a text.
 
+import Protocols
+
 /// A handshake, with what may be said after it.
 package struct TCPProbe: Codable, Hashable, Sendable {
   /// Where the service listens.

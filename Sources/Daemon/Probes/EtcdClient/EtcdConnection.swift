@@ -2,6 +2,7 @@
 //
 // The frames are NIO's, as for the gRPC probe. A call has a stream of its own, and what a stream's window takes is more than any answer.
 
+import Protocols
 import Base
 import Etcd
 import Health
@@ -215,7 +216,7 @@ extension EtcdFault {
 
   /// What a gRPC status says, with the way out where there is one (server/etcdserver/api/v3rpc/rpctypes/error.go).
   fileprivate init(status: Int?, message: String) {
-    let name = status.map(GRPCHealth.name) ?? "no status"
+    let name = status.map(GRPCStatus.name) ?? "no status"
     let text = message.isEmpty ? name : ReceivedText.shown(message, atMost: Self.longestMessage)
     switch message {
     case let text where text.contains("database space exceeded"):

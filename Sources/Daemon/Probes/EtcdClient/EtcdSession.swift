@@ -1,5 +1,6 @@
 // A connection to one endpoint, and which etcd cluster is behind it. Nothing is asked for a vote before that is known.
 
+import Protocols
 import Base
 import Etcd
 import Health

@@ -1,5 +1,6 @@
 // What all probes share about sockets: how they are opened, and how an error of the kernel becomes an outcome.
 
+import Protocols
 import Base
 import CLinux
 import Glibc

@@ -5,6 +5,7 @@
 // certificate without noticing, while new clients are turned away; so its end is remembered and looked at with each
 // answer.
 
+import Protocols
 import Glibc
 import Health
 import NIOCore

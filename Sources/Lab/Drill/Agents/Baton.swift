@@ -1,5 +1,6 @@
 // The product under drill: batond on each host, asked over its control socket.
 
+import Testbed
 import Base
 import Control
 import Glibc

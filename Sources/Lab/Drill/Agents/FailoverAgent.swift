@@ -1,6 +1,7 @@
 // What the drill needs to know of a failover agent in order to drill it: how it is configured and started, when it has
 // settled, and how to ask for a handover. Everything else is seen from outside, the same for every agent.
 
+import Testbed
 import Election
 import Glibc
 import Settings

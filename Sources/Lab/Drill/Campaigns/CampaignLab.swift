@@ -1,6 +1,7 @@
 // One lab of a campaign: a pair that is broken again and again and must come back each time. The agents live on from run
 // to run, as they do in a data centre; only a pair that does not come back is replaced.
 
+import Testbed
 import Base
 import Election
 import Glibc

@@ -14,7 +14,7 @@ extension Outcome {
 extension Campaign {
   /// The table, and what is to be said about it.
   package func text(_ result: Result) -> String {
-    var table = Table(
+    var table = TextTable(
       header: ["campaign \(kind.rawValue)", "runs", "silence", "worst", "two hosts", "undecided", "failed"],
       rightAligned: [1, 2, 3, 4, 5, 6]
     )

@@ -1,6 +1,7 @@
 // What one run of a campaign does to a pair, drawn from its seed: the same seed does the same, though not to the
 // microsecond what the pair makes of it.
 
+import Testbed
 import Base
 import Election
 import Glibc

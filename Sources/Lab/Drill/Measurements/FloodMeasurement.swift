@@ -1,5 +1,6 @@
 // What floods of worthless datagrams do to a pair: nothing but cost processor time.
 
+import Testbed
 import Base
 import Control
 import Election

@@ -1,5 +1,6 @@
 // What clients see when two hosts have a witness, or etcd in its place: the cuts that leave a pair with two masters or with none.
 
+import Testbed
 import Base
 import Election
 import Glibc

@@ -1,5 +1,6 @@
 // What renewing the lease costs an idle host, and whether it survives another program's large ruleset.
 
+import Testbed
 import Base
 import Election
 import Settings

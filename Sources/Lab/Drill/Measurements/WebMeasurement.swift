@@ -1,5 +1,6 @@
 // What those who look at a pair cost it: Prometheus, a hundred viewers of the page, and somebody who asks nonsense as fast as he can.
 
+import Testbed
 import Base
 import Control
 import Election

@@ -13,6 +13,7 @@
 // the answer's arrival, which the kernel notes. So two answers count as two hosts only if both arrived within less time
 // than an address needs to move from one host to another.
 
+import Testbed
 import Base
 import CLinux
 import Glibc
@@ -202,7 +203,7 @@ package final class ARPWatch: Sendable {
     guard frame.count >= 42, frame[20] == 0, frame[21] == 2, Array(frame[28..<32]) == Self.virtualAddress else {
       return
     }
-    let sender = HardwareAddress(bytes: Array(frame[22..<28]))
+    guard let sender = HardwareAddress(bytes: frame[22..<28]) else { return }
     let target = Array(frame[32..<38])
     let request = Int(target[2...].reduce(UInt32(0)) { $0 << 8 | UInt32($1) })
     let askedFor = request >> Self.numberBits

@@ -1,6 +1,8 @@
 // An IPv4 datagram taken out of an Ethernet frame, changed, and put back with the lengths and checksums that make a
 // receiver look at it: a forgery that the kernel drops would prove nothing.
 
+import Base
+
 /// A heartbeat on the wire: Baton's UDP or VRRP.
 struct Datagram: Hashable, Sendable {
   var destination: HardwareAddress
@@ -35,8 +37,9 @@ struct Datagram: Hashable, Sendable {
       payload = Array(frame[start + 8..<end])
     default: return nil
     }
-    destination = HardwareAddress(bytes: Array(frame[0..<6]))
-    source = HardwareAddress(bytes: Array(frame[6..<12]))
+    guard let destination = HardwareAddress(bytes: frame[0..<6]), let source = HardwareAddress(bytes: frame[6..<12])
+    else { return nil }
+    (self.destination, self.source) = (destination, source)
     from = Array(frame[26..<30])
     to = Array(frame[30..<34])
   }

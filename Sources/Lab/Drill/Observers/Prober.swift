@@ -2,6 +2,7 @@
 // One thread, non-blocking sockets, a timer on an absolute schedule; connections are reset when done, so that neither
 // side keeps a thousand dead ones a second in TIME_WAIT.
 
+import Testbed
 import Base
 import CLinux
 import Glibc

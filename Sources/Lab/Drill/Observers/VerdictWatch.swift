@@ -1,5 +1,6 @@
 // When an agent changes its mind about a service: its journal, followed over the control socket, by the drill's clock.
 
+import Testbed
 import Base
 import Control
 import Synchronization

@@ -1,6 +1,7 @@
 // A day without a false alarm, compressed: as many attempts as a day has seconds, at the shortest interval, several
 // probes side by side, of servers that are well.
 
+import Testbed
 import Base
 import Control
 import Election

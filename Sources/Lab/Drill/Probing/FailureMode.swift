@@ -1,5 +1,7 @@
 // The ways in which the drill makes a probed service fail, and what is to be said of each.
 
+import Testbed
+
 /// A way in which a service fails.
 enum FailureMode: String, CaseIterable {
   case stop

@@ -1,5 +1,6 @@
 // What hostile servers cost the agent that asks them: memory, and the regularity of its heartbeats.
 
+import Testbed
 import Base
 import Glibc
 import Synchronization

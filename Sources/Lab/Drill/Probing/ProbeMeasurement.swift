@@ -1,5 +1,6 @@
 // What many probes cost: the agents with a thousand of them, and without any, while all services answer.
 
+import Testbed
 import Base
 import Election
 import Settings

@@ -4,6 +4,7 @@
 // everywhere: a service that was stopped and one that died leave the same trace, a closed connection and a port where
 // nothing listens, unless the protocol has a goodbye.
 
+import Testbed
 import Base
 import Election
 import Glibc

@@ -1,6 +1,8 @@
 // The attacker: a third host that sees every heartbeat, as on a hub or a mirror port, and can put any frame onto
 // either host's cable, whoever it claims to be from. She does not know the key.
 
+import Base
+import Testbed
 import Election
 import Glibc
 import Settings

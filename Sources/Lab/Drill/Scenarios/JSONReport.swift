@@ -1,5 +1,6 @@
 // What the drill found, for machines. Times are in milliseconds. Keys are added, never renamed.
 
+import Testbed
 import FoundationEssentials
 
 /// The results of a drill as JSON.

@@ -1,5 +1,6 @@
 // What one run of a scenario showed, from outside: the client's attempts and the bystander's questions.
 
+import Testbed
 import Base
 
 /// The figures of one run.

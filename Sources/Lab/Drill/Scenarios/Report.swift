@@ -8,7 +8,7 @@ package enum Report {
   ///
   /// - Parameter interval: The time between two heartbeats.
   package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {
-    var table = Table(
+    var table = TextTable(
       header: [
         "scenario", "agent", "client outage", "worst", "lost probes", "two hosts", "takeovers", "budget", "verdict",
       ],

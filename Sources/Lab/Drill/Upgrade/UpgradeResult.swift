@@ -46,7 +46,7 @@ package struct UpgradeResult: Sendable {
 
   /// Passages as a table, and what is to be said about them.
   package static func text(_ passages: [UpgradeResult]) -> String {
-    var table = Table(
+    var table = TextTable(
       header: ["upgrade", "hosts", "manner", "client outage", "budget", "two hosts", "status names", "verdict"],
       rightAligned: [1, 3, 5]
     )

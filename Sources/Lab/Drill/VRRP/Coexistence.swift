@@ -2,6 +2,7 @@
 // host, move to Baton when its priority is raised, and come back. A master gives way only to one that it hears, so the two moves
 // show that each hears the other.
 
+import Testbed
 import Base
 import Glibc
 import Synchronization

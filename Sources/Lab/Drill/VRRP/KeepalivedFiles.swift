@@ -1,5 +1,7 @@
 // The files of a pair that runs keepalived, drawn from a seed: combinations of the words that decide who hears whom.
 
+import Testbed
+
 /// The files of both hosts of a lab with two networks.
 struct KeepalivedFiles {
   /// Whom the routers tell.

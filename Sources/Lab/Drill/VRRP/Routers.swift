@@ -1,5 +1,6 @@
 // What speaks VRRP in a lab: Baton, keepalived, and FRR's vrrpd.
 
+import Testbed
 import Glibc
 
 /// Baton as the only node of its cluster.

@@ -1,5 +1,7 @@
 // The forms in which VRRP is spoken, and what speaks it.
 
+import Testbed
+
 /// One way to speak VRRP.
 package enum VRRPForm: String, CaseIterable, Sendable {
   case version2 = "v2"

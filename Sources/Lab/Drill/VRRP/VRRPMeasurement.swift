@@ -1,6 +1,7 @@
 // Baton beside others that speak VRRP: what clients see while hosts are exchanged one by one, and what they see of two hosts with
 // keepalived.
 
+import Testbed
 import Base
 import Election
 import Glibc

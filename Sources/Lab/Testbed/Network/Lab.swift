@@ -82,7 +82,7 @@ package struct Lab: Sendable {
   }
 
   /// Has the client know the virtual address at the MAC address of the virtual router 1, whatever anybody says.
-  func fixVirtualMAC() throws(DrillError) {
+  package func fixVirtualMAC() throws(DrillError) {
     try Tool.run([
       "ip", "-n", clientNamespace, "neighbour", "replace", Self.virtualAddress, "lladdr", "00:00:5e:00:01:01", "dev",
       "eth0",
@@ -91,10 +91,10 @@ package struct Lab: Sendable {
   }
 
   /// How a host gets to the client's own network, in the words of `ip route`.
-  static let routeBack = "10.76.0.0/24 via 10.77.0.9"
+  package static let routeBack = "10.76.0.0/24 via 10.77.0.9"
 
   /// Has the client speak from an address of its own network, to which a host has no way without `routeBack`.
-  func moveClientAway() throws(DrillError) {
+  package func moveClientAway() throws(DrillError) {
     let source = "10.76.0.9"
     try Tool.run(["ip", "-n", clientNamespace, "address", "add", source + "/32", "dev", "lo"])
     try Tool.run(["ip", "-n", clientNamespace, "route", "add", Self.virtualAddress, "dev", "eth0", "src", source])

@@ -5,18 +5,18 @@ import CLinux
 import Glibc
 
 /// A raw socket bound to one interface of the calling thread's network namespace.
-struct PacketSocket {
-  let descriptor: Int32
+package struct PacketSocket {
+  package let descriptor: Int32
 
   /// ETH_P_ARP and ETH_P_ALL of <linux/if_ether.h>.
-  static let arp: UInt16 = 0x0806
-  static let all: UInt16 = 0x0003
+  package static let arp: UInt16 = 0x0806
+  package static let all: UInt16 = 0x0003
 
   /// SIOCGSTAMPNS of <asm-generic/sockios.h>, a macro.
   private static let getStamp: UInt = 0x8907
 
   /// The clock that the kernel stamps frames with (CLOCK_REALTIME), to be compared with `arrival` alone.
-  static var wallClock: Instant {
+  package static var wallClock: Instant {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)
     return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
@@ -24,7 +24,7 @@ struct PacketSocket {
 
   /// When the frame that was received last came in; nil when the kernel did not note it. The first time this is asked
   /// makes it note all frames from then on.
-  var arrival: Instant? {
+  package var arrival: Instant? {
     var time = timespec()
     guard ioctl(descriptor, Self.getStamp, &time) == 0 else { return nil }
     return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
@@ -36,7 +36,7 @@ struct PacketSocket {
   ///   - interface: The name of the interface.
   ///   - protocol: Which frames to receive: an Ethernet type, or all.
   /// - Throws: When the interface is missing, or the capability CAP_NET_RAW is.
-  init(interface: String, protocol: UInt16) throws(DrillError) {
+  package init(interface: String, protocol: UInt16) throws(DrillError) {
     descriptor = socket(AF_PACKET, Int32(SOCK_RAW.rawValue) | O_NONBLOCK | O_CLOEXEC, 0)
     guard descriptor >= 0 else { throw .system("open a packet socket on", interface) }
     var address = sockaddr_ll()
@@ -57,7 +57,7 @@ struct PacketSocket {
 
   /// The next frame that came in over the interface, or nil when there is none. Frames that this machine sent out over
   /// the interface are passed over.
-  func receive() -> [UInt8]? {
+  package func receive() -> [UInt8]? {
     var source = sockaddr_ll()
     var length = socklen_t(MemoryLayout<sockaddr_ll>.size)
     var buffer = [UInt8](repeating: 0, count: 2_048)
@@ -73,11 +73,11 @@ struct PacketSocket {
   }
 
   /// Sends a frame; one that does not fit into the queue is lost, as frames are.
-  func send(_ frame: [UInt8]) {
+  package func send(_ frame: [UInt8]) {
     Glibc.send(descriptor, frame, frame.count, 0)
   }
 
-  func close() {
+  package func close() {
     Glibc.close(descriptor)
   }
 }

@@ -1,6 +1,8 @@
 // The switch: a namespace with a bridge for each path. It is where faults happen: frames are dropped by nftables as
 // they cross the bridge, and a pulled cable is a port set down, which takes the carrier away at the host's end.
 
+import Base
+
 /// What can be wrong with a network.
 package enum Fault: Hashable, Sendable {
   /// Every frame from and to a host is dropped, on all paths: the host has lost its power, as others see it.
@@ -25,7 +27,7 @@ package struct Switch: Sendable {
   package let namespace: String
 
   /// The switch's end of the bystander's cable.
-  static let watchInterface = "watch"
+  package static let watchInterface = "watch"
 
   /// Makes bridges and an empty set of faults.
   func build(bridges: Int) throws(DrillError) {

@@ -5,21 +5,21 @@
 import Glibc
 
 /// Real-time priorities (SCHED_FIFO and SCHED_RR of sched(7)), 1 to 99.
-enum Precedence {
+package enum Precedence {
   /// What runs on the lab's hosts.
-  static let hosts: Int32 = 1
+  package static let hosts: Int32 = 1
   /// The bystander at the switch.
-  static let bystander: Int32 = 19
+  package static let bystander: Int32 = 19
   /// The client.
-  static let client: Int32 = 20
+  package static let client: Int32 = 20
   /// The heartbeats of agents with `realtime: true`, which choose it themselves.
-  static let realtimeAgents: Int32 = 40
+  package static let realtimeAgents: Int32 = 40
 
   /// Gives the calling thread, and all that it starts from now on, a priority; 0 makes it an ordinary one again.
   ///
   /// - Returns: Whether it is permitted.
   @discardableResult
-  static func take(_ priority: Int32) -> Bool {
+  package static func take(_ priority: Int32) -> Bool {
     var parameters = sched_param()
     parameters.sched_priority = priority
     // 0 is the calling thread.

@@ -7,7 +7,7 @@ import Glibc
 import Synchronization
 
 /// A thread, mostly in a network namespace.
-final class Worker: Sendable {
+package final class Worker: Sendable {
   /// What the thread is to do, and whether it could.
   private final class Task: Sendable {
     let namespace: Int32?
@@ -39,7 +39,7 @@ final class Worker: Sendable {
   ///   - namespace: The name of the network namespace to run in; the program's own unless given.
   ///   - realtimePriority: The SCHED_FIFO priority to ask for, if any; refused silently, as in a user namespace.
   ///   - body: What to do.
-  init(
+  package init(
     in namespace: String? = nil,
     realtimePriority: Int32? = nil,
     body: @escaping @Sendable () throws(DrillError) -> Void
@@ -76,7 +76,7 @@ final class Worker: Sendable {
   /// Waits for the thread's end.
   ///
   /// - Throws: What ended the thread before its time.
-  func join() throws(DrillError) {
+  package func join() throws(DrillError) {
     pthread_join(thread, nil)
     if let failure = task.failure.withLock({ $0 }) { throw failure }
   }

@@ -3,15 +3,15 @@
 import Glibc
 
 /// A certificate that vouches for itself. Needs the `openssl` program.
-enum Certificate {
+package enum Certificate {
   /// The name that it is for.
-  static let name = "www.example.net"
+  package static let name = "www.example.net"
 
   /// Makes `certificate.pem`, `certificate.key` and `certificate.both` in a directory, anew.
   ///
   /// - Parameter span: How long from now it lasts, in whole seconds; sets the modification time of `certificate.pem` to
   ///   the end.
-  static func make(in directory: String, lasting span: Duration) throws(DrillError) {
+  package static func make(in directory: String, lasting span: Duration) throws(DrillError) {
     // Of openssl's commands this one alone takes an end to the second.
     let script = """
       set -e; cd '\(directory)'; rm -f index* serial*; : > index; echo 01 > serial
@@ -43,7 +43,7 @@ enum Certificate {
   }
 
   /// When the certificate in a directory ends, in whole seconds of the wall clock.
-  static func end(in directory: String) throws(DrillError) -> Int {
+  package static func end(in directory: String) throws(DrillError) -> Int {
     var status = stat()
     guard stat(directory + "/certificate.pem", &status) == 0 else {
       throw .system("look at", directory + "/certificate.pem")

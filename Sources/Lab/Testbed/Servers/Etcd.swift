@@ -17,16 +17,18 @@ package struct EtcdPlan: Hashable, Sendable {
 }
 
 /// etcd-server in the lab.
-struct Etcd {
+package struct Etcd {
   let plan: EtcdPlan
   let host: Host
+
+  package init(plan: EtcdPlan, host: Host) { (self.plan, self.host) = (plan, host) }
 
   private var scheme: String { plan.speaksTLS ? "https" : "http" }
   private var address: String { host.addresses[0] }
   private var clients: [String] { (0..<plan.members).map { "\(scheme)://\(address):\(2379 + $0 * 10)" } }
 
   /// What the other hosts' configuration says of it.
-  var configuration: String {
+  package var configuration: String {
     let endpoints = clients.map { "\"\($0)\"" }.joined(separator: ", ")
     let files =
       plan.speaksTLS
@@ -39,13 +41,13 @@ struct Etcd {
   private func file(_ name: String) -> String { host.directory + "/" + name }
 
   /// Makes the files that everybody needs, unless they are there.
-  func prepare() throws(DrillError) {
+  package func prepare() throws(DrillError) {
     guard plan.speaksTLS, access(file("certificate.pem"), F_OK) != 0 else { return }
     try Certificate.make(in: host.directory, lasting: .seconds(3600))
   }
 
   /// Starts all members, with what they knew.
-  func start(in lab: Lab) throws(DrillError) -> ChildProcess {
+  package func start(in lab: Lab) throws(DrillError) -> ChildProcess {
     let cluster = (0..<plan.members).map { "m\($0)=http://\(address):\(2380 + $0 * 10)" }.joined(separator: ",")
     let security =
       plan.speaksTLS
@@ -68,7 +70,7 @@ struct Etcd {
   }
 
   /// The process of the member that leads the others.
-  func leader(among family: [ProcessIdentity]) throws(DrillError) -> ProcessIdentity {
+  package func leader(among family: [ProcessIdentity]) throws(DrillError) -> ProcessIdentity {
     let members = family.filter { $0.name == "etcd" }
     guard plan.members > 1 else {
       guard let only = members.first else { throw DrillError("find", "etcd", "it does not run") }

@@ -66,7 +66,7 @@ package enum HostileServer {
   }
 
   /// Starts it on a host; it listens when this returns.
-  static func start(
+  package static func start(
     on host: Host,
     niceness: Int = 0,
     workspace: Workspace

@@ -55,7 +55,7 @@ package struct Service: Sendable {
   }
 
   /// Waits until all accept connections: one that is not up yet would make the agents start with a failed probe.
-  static func waitUntilAllListen(_ services: [Service]) throws(DrillError) {
+  package static func waitUntilAllListen(_ services: [Service]) throws(DrillError) {
     for service in services {
       let isUp = MonotonicClock.wait(atMost: .seconds(20)) { !service.isRunning || service.isListening }
       guard isUp, service.isRunning else { throw DrillError("start", service.server.rawValue, service.logTail) }
@@ -71,7 +71,7 @@ package struct Service: Sendable {
   }
 
   /// The end of its log.
-  var logTail: String { Files.tail(of: process.logPath, lines: 5).joined(separator: "\n") }
+  package var logTail: String { Files.tail(of: process.logPath, lines: 5).joined(separator: "\n") }
 
   /// Kills it, as a crash would.
   package func crash() {

@@ -1,5 +1,6 @@
 // `dns: ADDRESS`: a query, and what a good answer has in it.
 
+import Protocols
 import Base
 import Health
 

@@ -1,5 +1,6 @@
 // What a good answer has in its header and its body.
 
+import Protocols
 import Base
 import Health
 

@@ -1,5 +1,6 @@
 // The keys that say how a probe speaks TLS.
 
+import Protocols
 import Base
 import Health
 

@@ -1,4 +1,14 @@
-// Replies of Redis, byte by byte: those that a probe's commands have, and no others.
+// RESP, the protocol of Redis: commands, and the replies that a probe's commands have.
+
+/// What a client sends.
+package enum RedisCommand {
+  /// A command as an array of texts.
+  package static func encoded(_ words: [[UInt8]]) -> [UInt8] {
+    words.reduce(into: Array("*\(words.count)\r\n".utf8)) { bytes, word in
+      bytes += Array("$\(word.count)\r\n".utf8) + word + Array("\r\n".utf8)
+    }
+  }
+}
 
 /// A reply that is complete.
 package enum RedisReply: Hashable, Sendable, CustomStringConvertible {
@@ -20,8 +30,8 @@ package enum RedisReply: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Puts replies together.
-struct RedisReplyReader {
-  enum Progress {
+package struct RedisReplyReader {
+  package enum Progress {
     case incomplete
     case complete(RedisReply)
     case malformed(String)
@@ -37,8 +47,10 @@ struct RedisReplyReader {
   /// How long the text that is being read is, with the end of its line; nil while a line is read.
   private var length: Int?
 
+  package init() {}
+
   /// Takes one byte.
-  mutating func take(_ byte: UInt8) -> Progress {
+  package mutating func take(_ byte: UInt8) -> Progress {
     bytes.append(byte)
     if let length { return bytes.count == length ? endText() : .incomplete }
     if bytes.count == 1, !"+-$".utf8.contains(byte) { return .malformed("not Redis") }
