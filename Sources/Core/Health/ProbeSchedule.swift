@@ -10,7 +10,7 @@
 
 import Base
 
-/// The rhythm of one probe. Times are spans since any moment that is fixed for the probe's life.
+/// The schedule of one probe. Times are spans since any moment that is fixed for the probe's life.
 package struct ProbeSchedule: Hashable, Sendable {
   /// How much later than its line an attempt may be, as a share of the interval.
   package static let jitter = 0.1

@@ -99,7 +99,7 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Makes these the probes that run. One whose question and rhythm are unchanged goes on undisturbed, with its
+  /// Makes these the probes that run. One whose question and schedule are unchanged goes on undisturbed, with its
   /// standing connection; a new or changed one makes its first attempt at once; the others stop, and no result of
   /// theirs is reported after the change took effect on the runner's thread. Not to be called after `stop`.
   ///
@@ -151,7 +151,7 @@ package final class ProbeRunner: Sendable {
     loop.execute { [self] in completion(probes.value.mapValues(\.history)) }
   }
 
-  /// Makes one attempt apart from the rhythm, which counts for nothing; hands over its course on the runner's thread.
+  /// Makes one attempt apart from the schedule, which counts for nothing; hands over its course on the runner's thread.
   package func attempt(
     _ specification: ProbeSpecification,
     _ completion: @escaping @Sendable (ProbeTrial) -> Void

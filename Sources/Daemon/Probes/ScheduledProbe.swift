@@ -1,4 +1,4 @@
-// One probe and its timer: when its rhythm says so, and it is its turn, the client asks.
+// One probe and its timer: when its schedule says so, and it is its turn, the client asks.
 //
 // An attempt that comes due while the one before is still under way is made as soon as that has ended, not left out: a
 // service that hangs would else be asked half as often as promised. What an attempt does, and how many connections it
@@ -25,7 +25,7 @@ final class ScheduledProbe {
   private let luck: () -> Double
   private let report: (ProbeResult) -> Void
   private var client: (any ProbeClient)?
-  private var rhythm: ProbeSchedule
+  private var timing: ProbeSchedule
   private var state = State.resting
   private var timer: Scheduled<Void>?
   private var timerDeadline = NIODeadline.distantFuture
@@ -58,7 +58,7 @@ final class ScheduledProbe {
     self.turns = turns
     self.luck = luck
     self.report = report
-    rhythm = ProbeSchedule(specification, start: Self.time(loop.now), phase: luck())
+    timing = ProbeSchedule(specification, start: Self.time(loop.now), phase: luck())
     client = makeClient { [weak self] result in self?.take(result) }
   }
 
@@ -105,7 +105,7 @@ final class ScheduledProbe {
   private func begin() {
     let now = loop.now
     state = .asking(since: now, isDue: false)
-    schedule(at: Self.deadline(rhythm.next(after: Self.time(now), luck: luck())))
+    schedule(at: Self.deadline(timing.next(after: Self.time(now), luck: luck())))
     client?.ask()
   }
 
@@ -113,11 +113,11 @@ final class ScheduledProbe {
     history.note(result.outcome)
     if result.outcome.isEvidence {
       unasked = 0
-      rhythm.note(isSuccess: result.outcome.isSuccess)
+      timing.note(isSuccess: result.outcome.isSuccess)
     }
     switch state {
     case .asking(let since, _): ended(since)
-    // It came out of rhythm: the next one follows at the quicker pace as after any other.
+    // It came off schedule: the next one follows at the quicker pace as after any other.
     case .resting: hurry(after: loop.now)
     case .waiting, .stopped: break
     }
@@ -146,7 +146,7 @@ final class ScheduledProbe {
 
   /// Lets the next attempt follow sooner on one that began then, while results have not settled.
   private func hurry(after attempt: NIODeadline) {
-    guard let hurried = rhythm.hurried(after: Self.time(attempt)) else { return }
+    guard let hurried = timing.hurried(after: Self.time(attempt)) else { return }
     let deadline = max(Self.deadline(hurried), loop.now)
     if deadline < timerDeadline { schedule(at: deadline) }
   }

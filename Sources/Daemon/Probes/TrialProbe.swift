@@ -30,8 +30,8 @@ final class TrialProbe {
     trial.client = client
     client.onStep = { name in trial.note(name) }
     // What only watches may have nothing to say within its timeout.
-    let patience = TimeAmount(specification.timeout) + .seconds(1)
-    trial.deadline = loop.assumeIsolated().scheduleTask(in: patience) { trial.finish(.timeout(.answer)) }
+    let timeout = TimeAmount(specification.timeout) + .seconds(1)
+    trial.deadline = loop.assumeIsolated().scheduleTask(in: timeout) { trial.finish(.timeout(.answer)) }
     client.ask()
   }
 

@@ -8,17 +8,17 @@ enum Packets {
   /// Gives the same bytes to the readers of ARP, of neighbour advertisements and of IPv4 headers. Promises that a claim
   /// reads the same when Baton announces it, that both readers of ARP name the same sender, and that a packet is whole.
   static func feed(link bytes: [UInt8]) throws(BrokenPromise) -> Bool {
-    let arp = ConflictListener.arpClaim(bytes[...])
+    let arp = ConflictListener.arpBinding(bytes[...])
     if let arp {
       let frame = ARPFrame.gratuitous(.reply, for: arp.address, at: arp.hardwareAddress) ?? []
-      try promise(arp, readsBackAs: ConflictListener.arpClaim(frame.dropFirst(ethernetHeader)))
+      try promise(arp, readsBackAs: ConflictListener.arpBinding(frame.dropFirst(ethernetHeader)))
     }
     if let answerer = ARPFrame.answerer(bytes[...]) { try promise(answerer, readsBackAs: arp?.address) }
-    let discovery = ConflictListener.discoveryClaim(bytes[...])
+    let discovery = ConflictListener.discoveryBinding(bytes[...])
     if let claim = discovery {
       let frame = NeighborAdvertisementFrame.unsolicited(for: claim.address, at: claim.hardwareAddress, isRouter: false)
       let message = (frame ?? []).dropFirst(ethernetHeader + ipv6Header)
-      try promise(claim, readsBackAs: ConflictListener.discoveryClaim(message))
+      try promise(claim, readsBackAs: ConflictListener.discoveryBinding(message))
     }
     let isReply: Bool = try feed(frame: bytes)
     let packet = IPv4Packet(bytes)

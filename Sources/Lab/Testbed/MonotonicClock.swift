@@ -30,11 +30,11 @@ package enum MonotonicClock {
   ///
   /// - Returns: Whether the condition came to hold.
   package static func wait(
-    atMost patience: Duration,
+    atMost timeout: Duration,
     every pause: Duration = .milliseconds(5),
     until condition: () -> Bool
   ) -> Bool {
-    let deadline = now + patience
+    let deadline = now + timeout
     while !condition() {
       if now >= deadline { return false }
       sleep(for: pause)

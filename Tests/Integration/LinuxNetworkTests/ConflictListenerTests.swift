@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 extension KernelTests {
-  @Suite struct ClaimListenerTests {
+  @Suite struct ConflictListenerTests {
     let pair: JoinedNamespaces
     let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "h0")
     let v6 = VirtualAddress(address: IPAddress(v6: 0x2001_0db8 << 96 | 5), prefixLength: 64, interface: "h0")
@@ -25,7 +25,7 @@ extension KernelTests {
       // Neither the peer's own address nor a question from it is of interest.
       try pair.peer.command("ping -c 1 -W 5 10.0.0.1")
       try pair.peer.ip(["addr add 10.0.0.5/24 dev p0", "addr add 2001:db8::5/64 dev p0 nodad"])
-      var heard: Set<ConflictListener.Claim> = []
+      var heard: Set<ConflictListener.Binding> = []
       // A question may get lost: on a busy machine the interfaces are not ready yet.
       for _ in 0..<100 where heard.count < 2 {
         try pair.host.run {
@@ -49,7 +49,7 @@ extension KernelTests {
         let frame = try #require(ARPFrame.gratuitous(.reply, for: v4.address, at: owner))
         try pair.peer.run { try Capture.send(listener.bytes + frame.dropFirst(6), interface: "p0") }
       }
-      #expect(ears.listener.wait() == [ConflictListener.Claim(address: v4.address, hardwareAddress: here)])
+      #expect(ears.listener.wait() == [ConflictListener.Binding(address: v4.address, hardwareAddress: here)])
     }
 
     @Test func whoHasNotAnsweredIsAskedAnew() throws {
@@ -66,10 +66,10 @@ extension KernelTests {
 
     @Test func damagedMessagesSayNothing() {
       let frame = AddressProbeFrame.frame(for: v4.address, at: .broadcast)
-      for length in 0..<28 { #expect(ConflictListener.arpClaim(frame.dropFirst(14).prefix(length)) == nil) }
+      for length in 0..<28 { #expect(ConflictListener.arpBinding(frame.dropFirst(14).prefix(length)) == nil) }
       let advertisement = [136, 0, 0, 0, 0, 0, 0, 0] + v6.address.bytes + [2, 1, 2, 0, 0, 0, 0, 1]
-      for length in 0..<32 { #expect(ConflictListener.discoveryClaim(advertisement[..<length]) == nil) }
-      #expect(ConflictListener.discoveryClaim(advertisement[...])?.address == v6.address)
+      for length in 0..<32 { #expect(ConflictListener.discoveryBinding(advertisement[..<length]) == nil) }
+      #expect(ConflictListener.discoveryBinding(advertisement[...])?.address == v6.address)
     }
   }
 }

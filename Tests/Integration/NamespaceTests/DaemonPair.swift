@@ -222,11 +222,11 @@ final class DaemonPair {
   /// Waits for a state; a test fails that waits in vain.
   func wait(
     for what: String,
-    atMost patience: Duration = .seconds(20),
+    atMost timeout: Duration = .seconds(20),
     sourceLocation: SourceLocation = #_sourceLocation,
     until condition: () -> Bool
   ) throws {
-    let deadline = MonotonicClock.now + patience
+    let deadline = MonotonicClock.now + timeout
     while !condition() {
       let isInTime = MonotonicClock.now < deadline
       try #require(isInTime, "waited in vain for \(what)\n\(logTails)", sourceLocation: sourceLocation)

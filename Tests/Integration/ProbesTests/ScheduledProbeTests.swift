@@ -40,7 +40,7 @@ private final class MadeUpClient: ProbeClient {
     }
   }
 
-  /// Tells something out of rhythm, as a client does whose standing connection broke.
+  /// Tells something off schedule, as a client does whose standing connection broke.
   func tell(_ outcome: ProbeOutcome) { report(ProbeResult(outcome: outcome)) }
 
   func stop() {}
@@ -182,7 +182,7 @@ private func specification(_ interval: Duration, timeout: Duration, fast: Durati
     stage.stop()
   }
 
-  @Test func `a failure that is told out of rhythm is followed at the quicker pace`() {
+  @Test func `a failure that is told off schedule is followed at the quicker pace`() {
     let stage = Stage()
     stage.add(specification(.seconds(60), timeout: .seconds(1), fast: .milliseconds(500)))
     stage.loop.advanceTime(by: .minutes(10))

@@ -1,6 +1,6 @@
 // What a probe can watch instead of asking a service: keepalived's trackers, as kinds of the one map of probes.
 //
-// A watching probe has the rhythm, the counts and the consequence of any other. What differs is where its news comes
+// A watching probe has the schedule, the counts and the consequence of any other. What differs is where its news comes
 // from: the kernel tells of an exit, a lost carrier or a renamed file at once, and the interval is there to look again
 // at what cannot be told.
 

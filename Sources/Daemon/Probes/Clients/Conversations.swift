@@ -8,14 +8,14 @@ import System
 extension Conversation {
   /// A handshake; a connection is held only where somebody asked for it, for the service may have few to give.
   init(_ probe: TCPProbe) {
-    self.init(target: probe.target, afterlife: probe.isHeld ? .watched : .none) {
+    self.init(target: probe.target, keepAlive: probe.isHeld ? .watched : .none) {
       () throws(DialogueUnavailable) in probe.exchange.map { ExchangeDialogue($0) }
     }
   }
 
   /// One connection for all questions, as Redis' own clients have it.
   init(_ probe: RedisProbe) {
-    self.init(target: probe.target, afterlife: .askedAgain) { () throws(DialogueUnavailable) in
+    self.init(target: probe.target, keepAlive: .askedAgain) { () throws(DialogueUnavailable) in
       let password: [UInt8]? = if let path = probe.passwordFile { try Self.password(in: path) } else { nil }
       return RedisDialogue(user: probe.user, password: password, role: probe.role)
     }
@@ -23,12 +23,12 @@ extension Conversation {
 
   /// A connection for each question: a server process stands behind every one.
   init(_ probe: PostgresProbe) {
-    self.init(target: probe.target, afterlife: .none) { () throws(DialogueUnavailable) in PostgresDialogue(probe) }
+    self.init(target: probe.target, keepAlive: .none) { () throws(DialogueUnavailable) in PostgresDialogue(probe) }
   }
 
   /// A connection for each response that fits into no datagram.
   init(_ probe: DNSProbe) {
-    self.init(target: .endpoint(probe.endpoint), afterlife: .none) { () throws(DialogueUnavailable) in
+    self.init(target: .endpoint(probe.endpoint), keepAlive: .none) { () throws(DialogueUnavailable) in
       DNSDialogue(probe, id: .random(in: 0...UInt16.max))
     }
   }

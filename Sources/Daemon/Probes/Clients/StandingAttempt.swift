@@ -30,7 +30,7 @@ struct StandingAttempt {
 
   /// When the question was first asked.
   let started: NIODeadline
-  /// Whether this one was asked out of rhythm, only to tell a broken connection from a dead service. If it passes it
+  /// Whether this one was asked off schedule, only to tell a broken connection from a dead service. If it passes it
   /// is not reported: `rise` and `fall` count intervals, however often a server closes its connections.
   var isExtra: Bool
   /// Whether the standing connection, while idle, was given up by the kernel because its peer had fallen silent.

@@ -91,7 +91,7 @@ final class StandingProbeClient: ProbeClient {
     connection.close()
   }
 
-  /// How long to wait before asking out of rhythm, after that many such attempts since the last tick. A few come at
+  /// How long to wait before asking off schedule, after that many such attempts since the last tick. A few come at
   /// once, as connections may end one after another while a server goes down; then the pauses double, so that a
   /// server that drops every idle connection is asked a dozen times per interval, not without end.
   static func pause(beforeExtraAttempt count: Int) -> TimeAmount {

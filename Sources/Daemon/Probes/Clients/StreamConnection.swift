@@ -22,7 +22,7 @@ enum KeepAlivePolicy {
 /// What a probe says on a stream, and to whom.
 struct Conversation {
   let target: Target
-  let afterlife: KeepAlivePolicy
+  let keepAlive: KeepAlivePolicy
   /// Begins a dialogue for a new connection; nil where the handshake is all that is asked.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }
@@ -67,7 +67,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     self.owner = owner
   }
 
-  var takesFurtherQuestions: Bool { conversation.afterlife == .askedAgain }
+  var takesFurtherQuestions: Bool { conversation.keepAlive == .askedAgain }
 
   var faultSoFar: ProbeOutcome? {
     if case .reading = state { dialogue?.faultSoFar } else { nil }
@@ -193,7 +193,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     answers += 1
     lastAnswerWasGood = fault == nil
     let isKept =
-      switch conversation.afterlife {
+      switch conversation.keepAlive {
       case .none: false
       case .watched: isStanding && fault == nil
       case .askedAgain: isStanding && dialogue?.canGoOn ?? true

@@ -94,7 +94,7 @@ final class ArbiterClient {
   }
 
   /// How long an answer may take: there is time for another member then before a lease is over.
-  private var patience: TimeAmount { TimeAmount(settings.span / 4) }
+  private var timeout: TimeAmount { TimeAmount(settings.span / 4) }
   /// How long etcd's gRPC proxy may hold a renewal: it passes them on twice a second.
   private static let proxyDelay: Duration = .milliseconds(600)
   /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a turn.
@@ -166,8 +166,8 @@ final class ArbiterClient {
   /// endpoint that answers something else meanwhile.
   private func limitTime(of request: StoreRequest, on session: EtcdSession) -> [Scheduled<Void>] {
     var isAlive: Bool = false
-    let fault = EtcdFault(text: "no answer within \(Duration(patience).readable)")
-    let end: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: patience) { [weak self] in
+    let fault = EtcdFault(text: "no answer within \(Duration(timeout).readable)")
+    let end: Scheduled<Void> = loop.assumeIsolated().scheduleTask(in: timeout) { [weak self] in
       if !isAlive { self?.fail(session, fault) }
     }
     guard request.isRenewal else { return [end] }
@@ -192,7 +192,7 @@ final class ArbiterClient {
   }
 
   private func connect(to index: Int) -> EtcdSession {
-    EtcdSession(to: settings.endpoints[index], settings.tls, prefix: prefix, on: loop, timeout: patience)
+    EtcdSession(to: settings.endpoints[index], settings.tls, prefix: prefix, on: loop, timeout: timeout)
   }
 
   // MARK: Which cluster

@@ -7,7 +7,7 @@ import NIOCore
 import Synchronization
 import System
 
-/// One look after another, each on a thread of its own: at every tick, and out of rhythm on news. Lives on one event
+/// One look after another, each on a thread of its own: at every tick, and off schedule on news. Lives on one event
 /// loop.
 final class BlockingPoller<Reading: Sendable> {
   /// Why a look was taken.
@@ -58,7 +58,7 @@ final class BlockingPoller<Reading: Sendable> {
     if occasion == nil { look(.tick) } else { occasion = .tick }
   }
 
-  /// Looks out of rhythm: at once a few times within an interval, then after pauses that double, so that what changes
+  /// Looks off schedule: at once a few times within an interval, then after pauses that double, so that what changes
   /// without end costs a dozen looks per interval.
   func news() {
     guard pause == nil else { return }
@@ -96,25 +96,25 @@ final class BlockingPoller<Reading: Sendable> {
     let home = NIOLoopBound(self, eventLoop: loop)
     let isStopped = isStopped
     isThreadOut = startThread {
-      let sight = work()
+      let reading = work()
       guard !isStopped.isRaised else { return }
-      home.eventLoop.execute { home.value.returned(sight) }
+      home.eventLoop.execute { home.value.returned(reading) }
     }
     if !isThreadOut { finish(.failure(.noThread)) }
   }
 
-  private func returned(_ sight: Reading) {
+  private func returned(_ reading: Reading) {
     isThreadOut = false
     // What comes after the deadline is too old to be told.
-    if deadline != nil { finish(.success(sight)) }
+    if deadline != nil { finish(.success(reading)) }
   }
 
-  private func finish(_ sight: Result<Reading, PollError>) {
+  private func finish(_ reading: Result<Reading, PollError>) {
     deadline?.cancel()
     deadline = nil
     guard let occasion, !isStopped.isRaised else { return }
     self.occasion = nil
-    then(sight, occasion)
+    then(reading, occasion)
     guard hasMoreNews else { return }
     hasMoreNews = false
     news()

@@ -14,7 +14,7 @@ final class FileClient: ProbeClient {
   private let watch: FileWatch
   private let loop: any EventLoop
   private let report: (ProbeResult) -> Void
-  private var looker: BlockingPoller<ProbeResult>?
+  private var poller: BlockingPoller<ProbeResult>?
   private var directory: DirectoryEvents?
   private var watched: WatchedDescriptor?
 
@@ -27,7 +27,7 @@ final class FileClient: ProbeClient {
     self.watch = watch
     self.loop = loop
     self.report = report
-    looker = BlockingPoller(timeout: timeout, on: loop, prepare: { { look(at: watch) } }) {
+    poller = BlockingPoller(timeout: timeout, on: loop, prepare: { { look(at: watch) } }) {
       [weak self] result, occasion in
       self?.looked(result, occasion)
     }
@@ -35,23 +35,23 @@ final class FileClient: ProbeClient {
 
   func ask() {
     subscribe()
-    looker?.tick()
+    poller?.tick()
   }
 
   func stop() {
-    looker?.stop()
+    poller?.stop()
     unsubscribe()
   }
 
-  private func looked(_ sight: Result<ProbeResult, PollError>, _ occasion: BlockingPoller<ProbeResult>.Occasion) {
-    switch sight {
+  private func looked(_ reading: Result<ProbeResult, PollError>, _ occasion: BlockingPoller<ProbeResult>.Occasion) {
+    switch reading {
     case .success(let result):
       onStep?("looked at the file")
       let isDecisive = occasion == .news && result.isDecisive
       report(ProbeResult(outcome: result.outcome, isDecisive: isDecisive, weight: result.weight))
-    case .failure(let blindness):
+    case .failure(let error):
       onStep?("gave up")
-      report(ProbeResult(outcome: blindness.outcome))
+      report(ProbeResult(outcome: error.outcome))
     }
   }
 
@@ -71,10 +71,10 @@ final class FileClient: ProbeClient {
     guard let directory else { return }
     switch directory.read() {
     case .nothing: break
-    case .touched: looker?.news()
+    case .touched: poller?.news()
     case .gone:
       unsubscribe()
-      looker?.news()
+      poller?.news()
     }
   }
 

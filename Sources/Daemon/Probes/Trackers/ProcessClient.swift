@@ -15,7 +15,7 @@ final class ProcessClient: ProbeClient {
   private let watch: ProcessWatch
   private let loop: any EventLoop
   private let report: (ProbeResult) -> Void
-  private var looker: BlockingPoller<ProcessTable.Reading>?
+  private var poller: BlockingPoller<ProcessLook.Reading>?
   private var running: [Int32: Running] = [:]
   /// Whether what counts is that all run.
   private var isWell = false
@@ -37,11 +37,11 @@ final class ProcessClient: ProbeClient {
     self.watch = watch
     self.loop = loop
     self.report = report
-    looker = BlockingPoller(timeout: timeout, on: loop) { [unowned self] in
+    poller = BlockingPoller(timeout: timeout, on: loop) { [unowned self] in
       let known = running.mapValues(\.process)
-      return { ProcessTable.look(for: watch, known: known) }
-    } then: { [weak self] sight, occasion in
-      self?.looked(sight, occasion)
+      return { ProcessLook.look(for: watch, known: known) }
+    } then: { [weak self] reading, occasion in
+      self?.looked(reading, occasion)
     }
   }
 
@@ -50,38 +50,38 @@ final class ProcessClient: ProbeClient {
       onStep?("the processes that are known run")
       return report(ProbeResult(outcome: .passed(.zero)))
     }
-    looker?.tick()
+    poller?.tick()
   }
 
   func stop() {
-    looker?.stop()
+    poller?.stop()
     settling?.cancel()
     for one in running.values { one.watched.stop() }
     running = [:]
   }
 
   private func looked(
-    _ result: Result<ProcessTable.Reading, PollError>,
-    _ occasion: BlockingPoller<ProcessTable.Reading>.Occasion
+    _ result: Result<ProcessLook.Reading, PollError>,
+    _ occasion: BlockingPoller<ProcessLook.Reading>.Occasion
   ) {
-    let sight: ProcessTable.Reading
+    let reading: ProcessLook.Reading
     do throws(PollError) {
-      sight = try result.get()
+      reading = try result.get()
     } catch {
       onStep?("gave up")
       return report(ProbeResult(outcome: error.outcome))
     }
     onStep?("looked for processes")
-    if let shortage = sight.shortage { return report(ProbeResult(outcome: .notAsked("\(shortage)"))) }
+    if let shortage = reading.shortage { return report(ProbeResult(outcome: .notAsked("\(shortage)"))) }
     do throws(Errno) {
-      try adopt(sight.processes)
+      try adopt(reading.processes)
     } catch {
       return report(ProbeResult(outcome: .denied("watch a process", error) { .unreachable($0) }))
     }
-    let fault = judge(sight.fault)
+    let fault = judge(reading.fault)
     switch (fault, occasion) {
     case (let fault?, _): report(ProbeResult(outcome: .unmet(fault), isDecisive: occasion == .news))
-    case (nil, .tick): report(ProbeResult(outcome: .passed(sight.duration)))
+    case (nil, .tick): report(ProbeResult(outcome: .passed(reading.duration)))
     // Another took its place, or may yet. `rise` counts ticks, however often that happens.
     case (nil, .news): break
     }
@@ -105,7 +105,7 @@ final class ProcessClient: ProbeClient {
   private func settle() {
     settling = nil
     isWell = false
-    looker?.news()
+    poller?.news()
   }
 
   private func adopt(_ processes: [ProcessHandle]) throws(Errno) {
@@ -126,6 +126,6 @@ final class ProcessClient: ProbeClient {
     guard let one = running[process.number], one.process === process else { return }
     one.watched.stop()
     running[process.number] = nil
-    looker?.news()
+    poller?.news()
   }
 }

@@ -39,7 +39,7 @@ final class ProcessHandle: Sendable {
   }
 }
 
-enum ProcessTable {
+enum ProcessLook {
   /// What a look found.
   struct Reading: Sendable {
     /// Those that must run and do.
@@ -57,15 +57,15 @@ enum ProcessTable {
   /// - Parameter known: Those that are held already.
   static func look(for watch: ProcessWatch, known: [Int32: ProcessHandle]) -> Reading {
     let start = NIODeadline.now()
-    var sight: Reading =
+    var reading: Reading =
       switch watch.source {
       case .pidFile(let path, let name): look(in: path, name: name, known: known)
       case .name(let name, let minimum): look(for: name, minimum: minimum, known: known)
       }
     // At once a look has open the directory, a file in it, and the process.
-    if sight.fault != nil { sight.shortage = FileLimit.refusal(of: 3).flatMap { $0.isShortage ? $0 : nil } }
-    sight.duration = .nanoseconds((NIODeadline.now() - start).nanoseconds)
-    return sight
+    if reading.fault != nil { reading.shortage = FileLimit.refusal(of: 3).flatMap { $0.isShortage ? $0 : nil } }
+    reading.duration = .nanoseconds((NIODeadline.now() - start).nanoseconds)
+    return reading
   }
 
   private static func look(in path: String, name: String?, known: [Int32: ProcessHandle]) -> Reading {

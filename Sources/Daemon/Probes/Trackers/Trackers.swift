@@ -24,7 +24,7 @@ package enum Trackers {
 /// Looks at every tick, on a side thread, and reports what it saw. Lives on one event loop.
 final class LookingClient: ProbeClient {
   var onStep: ((String) -> Void)?
-  private var looker: BlockingPoller<ProbeOutcome>?
+  private var poller: BlockingPoller<ProbeOutcome>?
 
   init(
     step: String,
@@ -33,21 +33,21 @@ final class LookingClient: ProbeClient {
     report: @escaping (ProbeResult) -> Void,
     look: @escaping @Sendable () -> ProbeOutcome
   ) {
-    looker = BlockingPoller(timeout: timeout, on: loop, prepare: { look }) { [weak self] sight, _ in
-      switch sight {
+    poller = BlockingPoller(timeout: timeout, on: loop, prepare: { look }) { [weak self] reading, _ in
+      switch reading {
       case .success(let outcome):
         self?.onStep?(step)
         report(ProbeResult(outcome: outcome))
-      case .failure(let blindness):
+      case .failure(let error):
         self?.onStep?("gave up")
-        report(ProbeResult(outcome: blindness.outcome))
+        report(ProbeResult(outcome: error.outcome))
       }
     }
   }
 
-  func ask() { looker?.tick() }
+  func ask() { poller?.tick() }
 
-  func stop() { looker?.stop() }
+  func stop() { poller?.stop() }
 }
 
 /// The time that a look took, which is what a watching probe has for a latency.

@@ -73,7 +73,7 @@ struct CampaignLab {
     let isWhole = bringBack(bench)
     if !isWhole { outcome.failures.append("the pair did not come to rest: \(complaint(bench))") }
     // The last questions may still be answered.
-    MonotonicClock.sleep(for: ARPWatch.patience)
+    MonotonicClock.sleep(for: ARPWatch.timeout)
     let answers = bench.watch.log(since: begin)
     outcome.silence = answers.longestSilence
     outcome.twoHosts = answers.twoHosts

@@ -97,7 +97,7 @@ package final class ARPWatch: Sendable {
   /// in an idle lab takes a tenth of it.
   private static let prompt: Duration = .microseconds(250)
   /// An answer that takes longer than this is not waited for.
-  package static let patience: Duration = .milliseconds(50)
+  package static let timeout: Duration = .milliseconds(50)
 
   /// Starts asking.
   ///
@@ -125,7 +125,7 @@ package final class ARPWatch: Sendable {
 
   /// The questions since a moment that have had time to be answered.
   package func log(since begin: Instant) -> AnswerLog {
-    let end = MonotonicClock.now - Self.patience
+    let end = MonotonicClock.now - Self.timeout
     return questions.withLock { questions in
       let first = questions.lastIndex { $0.time < begin }.map { $0 + 1 } ?? 0
       return AnswerLog(questions: questions[first...].filter { $0.time < end }, period: period)
@@ -179,7 +179,7 @@ package final class ARPWatch: Sendable {
         record(frame, arrival: socket.arrival, asked: asked, cables.isEmpty ? hosts : nil)
       }
       let now = MonotonicClock.now
-      if end == nil && stopping.load(ordering: .relaxed) { end = now + Self.patience }
+      if end == nil && stopping.load(ordering: .relaxed) { end = now + Self.timeout }
       if let end, now >= end { return }
       guard polled[0].revents != 0, timer.expired(), end == nil else { continue }
       let number = questions.withLock { questions in

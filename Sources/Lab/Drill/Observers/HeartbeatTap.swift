@@ -11,11 +11,11 @@ import Synchronization
 
 /// Waits for heartbeats.
 enum HeartbeatTap {
-  /// Waits for the next heartbeat of a host; returns when it was seen, or when patience ends.
-  static func waitForHeartbeat(of host: Host, in lab: Lab, atMost patience: Duration) throws(DrillError) {
+  /// Waits for the next heartbeat of a host; returns when it was seen, or at the timeout.
+  static func waitForHeartbeat(of host: Host, in lab: Lab, atMost timeout: Duration) throws(DrillError) {
     // The last network has the heartbeats of every agent, and the fewest other frames.
     guard let port = host.ports.last else { return }
-    let deadline = MonotonicClock.now + patience
+    let deadline = MonotonicClock.now + timeout
     let worker = try Worker(in: lab.networkSwitch.namespace, realtimePriority: 4) { () throws(DrillError) in
       let socket = try PacketSocket(interface: port, protocol: PacketSocket.all)
       defer { socket.close() }

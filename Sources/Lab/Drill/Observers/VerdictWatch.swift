@@ -48,7 +48,7 @@ package final class VerdictWatch: Sendable {
 
   /// Waits until a probe's verdict has changed to this after a moment.
   ///
-  /// - Returns: The first such change; nil when patience ends.
+  /// - Returns: The first such change; nil at the timeout.
   package func wait(
     for probe: String,
     isPassing: Bool,

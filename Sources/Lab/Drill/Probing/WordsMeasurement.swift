@@ -10,16 +10,16 @@ import Election
 import Glibc
 import Settings
 
-/// Measures the words for each ailment.
+/// Measures the words for each failure mode.
 struct WordsMeasurement {
   let agent: Baton
 
-  /// What was said of a ailment.
+  /// What was said of a failure mode.
   struct Sighting {
-    let ailment: FailureMode
+    let mode: FailureMode
     /// Whom it befell.
     let title: String
-    /// Whether it counts for whether ailments are told apart.
+    /// Whether it counts for whether failure modes are told apart.
     let isTellable: Bool
     let finding: Finding
     /// What was said; nil when nothing was.
@@ -28,7 +28,7 @@ struct WordsMeasurement {
 
   private static let expiringName = ProbeKind.expiring.rawValue
 
-  /// Makes every ailment happen.
+  /// Makes every failure mode happen.
   func run(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     let kinds = ProbeKind.allCases.filter { $0.server.obstacle == nil }
     let hasHostile = Tool.find("python3") != nil
@@ -63,27 +63,27 @@ struct WordsMeasurement {
     return findings + Self.comparison(of: sightings)
   }
 
-  /// Whether the ailments that were made are told apart by their words.
+  /// Whether the failure modes that were made are told apart by their words.
   static func comparison(of sightings: [Sighting]) -> [Finding] {
     var words: [FailureMode: Set<String>] = [:]
     for sighting in sightings where sighting.isTellable {
-      if let said = sighting.words { words[sighting.ailment, default: []].insert(said) }
+      if let said = sighting.words { words[sighting.mode, default: []].insert(said) }
     }
-    let ailments = FailureMode.allCases.filter { words[$0] != nil }
-    let pairs = ailments.enumerated().flatMap { number, one in ailments.dropFirst(number + 1).map { (one, $0) } }
+    let modes = FailureMode.allCases.filter { words[$0] != nil }
+    let pairs = modes.enumerated().flatMap { number, one in modes.dropFirst(number + 1).map { (one, $0) } }
     let alike = pairs.filter { !(words[$0] ?? []).isDisjoint(with: words[$1] ?? []) }
-    let isComplete = ailments.count == FailureMode.allCases.count
+    let isComplete = modes.count == FailureMode.allCases.count
     var findings = [
       Finding(
         subject: "ways to fail that are told apart",
-        measured: "\(ailments.count) ways, \(pairs.count - alike.count) of \(pairs.count) pairs differ"
+        measured: "\(modes.count) ways, \(pairs.count - alike.count) of \(pairs.count) pairs differ"
           + alike.map { "; alike: \($0.rawValue) and \($1.rawValue)" }.joined(),
         budget: "\(FailureMode.allCases.count) ways, all pairs",
         passed: isComplete ? alike.isEmpty : alike.isEmpty ? nil : false,
-        figures: ["ways": Double(ailments.count), "pairsAlike": Double(alike.count)]
+        figures: ["ways": Double(modes.count), "pairsAlike": Double(alike.count)]
       )
     ]
-    let silent = sightings.filter { $0.ailment == .kill && !$0.isTellable }.map(\.title)
+    let silent = sightings.filter { $0.mode == .kill && !$0.isTellable }.map(\.title)
     if !silent.isEmpty {
       findings.append(
         Finding(
@@ -98,7 +98,7 @@ struct WordsMeasurement {
   }
 }
 
-/// Where the ailments happen, one kind after another.
+/// Where the failure modes happen, one kind after another.
 private struct Stage {
   let stand: ProbeTestbed
   let bounds: [String: Baton.PrintedBound]
@@ -125,9 +125,9 @@ private struct Stage {
       narrate("services: the hostile server begins")
       let moment = MonotonicClock.now
       hostile.signal(SIGUSR1)
-      for ailment in FailureMode.allCases {
-        guard let trouble = ailment.trouble else { continue }
-        sight(ailment, probe: trouble.name, title: "hostile server", expecting: trouble.outcome, since: moment)
+      for mode in FailureMode.allCases {
+        guard let trouble = mode.trouble else { continue }
+        sight(mode, probe: trouble.name, title: "hostile server", expecting: trouble.outcome, since: moment)
       }
     }
     if kinds.contains(.expiring) {
@@ -169,34 +169,34 @@ private struct Stage {
     return moments
   }
 
-  private mutating func sight(_ ailment: FailureMode, _ kind: ProbeKind, since moment: Instant?) {
+  private mutating func sight(_ mode: FailureMode, _ kind: ProbeKind, since moment: Instant?) {
     guard let moment else { return }
-    let isTellable = kind.hasGoodbye || ailment != .stop && ailment != .kill
+    let isTellable = kind.hasGoodbye || mode != .stop && mode != .kill
     sight(
-      ailment,
+      mode,
       probe: kind.rawValue,
       title: kind.title,
       isTellable: isTellable,
-      expecting: ailment.expectation(of: kind),
+      expecting: mode.expectation(of: kind),
       since: moment
     )
   }
 
   private mutating func sight(
-    _ ailment: FailureMode,
+    _ mode: FailureMode,
     probe: String,
     title: String,
     isTellable: Bool = true,
     expecting phrase: String,
     since moment: Instant
   ) {
-    let bound = bounds[probe].map { ailment.isSilent ? $0.hang : $0.error } ?? .zero
+    let bound = bounds[probe].map { mode.isSilent ? $0.hang : $0.error } ?? .zero
     let deadline = max(moment, MonotonicClock.now) + bound + .seconds(5)
     let change = stand.verdicts.wait(for: probe, isPassing: false, since: moment, until: deadline)
     let elapsed = change.map { $0.time - moment }
     let isWellSaid = change?.outcome.hasPrefix(phrase) ?? false
     let finding = Finding(
-      subject: "\(ailment.rawValue): \(title)",
+      subject: "\(mode.rawValue): \(title)",
       measured: change.map { "\(($0.time - moment).readable): \($0.outcome)\(isWellSaid ? "" : ", not \(phrase)")" }
         ?? "no verdict",
       budget: "≤ \(bound.readable)",
@@ -207,7 +207,7 @@ private struct Stage {
     narrate("  \(finding.subject): \(finding.measured)")
     sightings.append(
       WordsMeasurement.Sighting(
-        ailment: ailment,
+        mode: mode,
         title: title,
         isTellable: isTellable,
         finding: finding,

@@ -21,7 +21,7 @@ package struct Coexistence: Sendable {
   private let keepalived: Keepalived
 
   /// Version 2 needs 3.6 s for a move.
-  private static let patience: Duration = .seconds(20)
+  private static let timeout: Duration = .seconds(20)
   /// A move is over much sooner, also on a busy machine.
   private static let longestOverlap: Duration = .seconds(2)
 
@@ -110,7 +110,7 @@ package struct Coexistence: Sendable {
     let begin: Instant = MonotonicClock.now
     var lastApart: Instant = begin
     var counts: [Int] = []
-    while MonotonicClock.now - begin < Self.patience {
+    while MonotonicClock.now - begin < Self.timeout {
       counts = []
       for host in lab.hosts {
         let table: String = try Tool.run(["ip", "-n", host.namespace, "-oneline", "address", "show"])

@@ -113,7 +113,7 @@ package struct ChildProcess: Sendable {
   }
 
   /// Waits for the end of the program.
-  package func waitForEnd(atMost patience: Duration) -> Bool {
-    MonotonicClock.wait(atMost: patience) { !isRunning }
+  package func waitForEnd(atMost timeout: Duration) -> Bool {
+    MonotonicClock.wait(atMost: timeout) { !isRunning }
   }
 }

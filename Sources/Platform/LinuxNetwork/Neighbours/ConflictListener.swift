@@ -9,8 +9,8 @@ import System
 
 /// Listens to ARP and neighbour discovery on all interfaces.
 package struct ConflictListener: ~Copyable, Sendable {
-  /// Who has an address, by its own word.
-  package struct Claim: Hashable, Sendable {
+  /// An IP address and the MAC address that a host announces for it.
+  package struct Binding: Hashable, Sendable {
     package let address: IPAddress
     package let hardwareAddress: HardwareAddress
   }
@@ -34,14 +34,14 @@ package struct ConflictListener: ~Copyable, Sendable {
   private static func discoverySocket() -> OwnedDescriptor {
     let type = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
     let socket = OwnedDescriptor(owning: Glibc.socket(AF_INET6, type, Int32(IPPROTO_ICMPV6)))
-    ClaimFilter.discovery(of: []).program.attach(to: socket.number)
+    ConflictFilter.discovery(of: []).program.attach(to: socket.number)
     return socket
   }
 
   /// Hears of these addresses from now on, and of no others.
   package func listen(for addresses: [IPAddress]) throws(SystemError) {
-    ClaimFilter.arp(of: addresses).program.attach(to: arp.number)
-    ClaimFilter.discovery(of: addresses).program.attach(to: discovery.number)
+    ConflictFilter.arp(of: addresses).program.attach(to: arp.number)
+    ConflictFilter.discovery(of: addresses).program.attach(to: discovery.number)
     do throws(Errno) {
       let name = SocketName(linkLayer: .zero, interface: 0, protocol: UInt16(ETHERTYPE_ARP))
       try name.use(arp.number, bind)
@@ -53,39 +53,39 @@ package struct ConflictListener: ~Copyable, Sendable {
   /// Waits until somebody says something, and returns what; a bounded number at once.
   ///
   /// - Parameter milliseconds: How long at most; -1 for ever.
-  package func wait(atMost milliseconds: Int32 = -1) -> [Claim] {
+  package func wait(atMost milliseconds: Int32 = -1) -> [Binding] {
     var watched = [arp.number, discovery.number].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
     _ = poll(&watched, 2, milliseconds)
-    return read(arp.number, Self.arpClaim) + read(discovery.number, Self.discoveryClaim)
+    return read(arp.number, Self.arpBinding) + read(discovery.number, Self.discoveryBinding)
   }
 
-  private func read(_ descriptor: Int32, _ claim: (ArraySlice<UInt8>) -> Claim?) -> [Claim] {
+  private func read(_ descriptor: Int32, _ binding: (ArraySlice<UInt8>) -> Binding?) -> [Binding] {
     var buffer = [UInt8](repeating: 0, count: 2048)
-    var claims: [Claim] = []
+    var bindings: [Binding] = []
     for _ in 0..<64 {
       let count = recv(descriptor, &buffer, buffer.count, Int32(MSG_DONTWAIT))
       guard count >= 0 else { break }
-      if let claim = claim(buffer[..<count]) { claims.append(claim) }
+      if let binding = binding(buffer[..<count]) { bindings.append(binding) }
     }
-    return claims
+    return bindings
   }
 
   /// Reads an ARP message, from its own header on.
-  package static func arpClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+  package static func arpBinding(_ message: ArraySlice<UInt8>) -> Binding? {
     guard message.count >= 28, message.starts(with: [0, 1, 0x08, 0x00, 6, 4]),
       let hardwareAddress = HardwareAddress(bytes: message.dropFirst(8).prefix(6)),
       let address = IPAddress(bytes: message.dropFirst(14).prefix(4))
     else { return nil }
-    return Claim(address: address, hardwareAddress: hardwareAddress)
+    return Binding(address: address, hardwareAddress: hardwareAddress)
   }
 
   /// Reads a neighbour advertisement, from the ICMPv6 header on. One that does not say where the address is says nothing.
-  package static func discoveryClaim(_ message: ArraySlice<UInt8>) -> Claim? {
+  package static func discoveryBinding(_ message: ArraySlice<UInt8>) -> Binding? {
     var options = message.dropFirst(24)
     guard message.first == 136, let address = IPAddress(bytes: message.dropFirst(8).prefix(16)) else { return nil }
     while options.count >= 8, let type = options.first, let units = options.dropFirst().first, units > 0 {
       if type == 2, let hardwareAddress = HardwareAddress(bytes: options.dropFirst(2).prefix(6)) {
-        return Claim(address: address, hardwareAddress: hardwareAddress)
+        return Binding(address: address, hardwareAddress: hardwareAddress)
       }
       options = options.dropFirst(8 * Int(units))
     }
@@ -94,7 +94,7 @@ package struct ConflictListener: ~Copyable, Sendable {
 }
 
 /// A program that lets messages about some addresses pass.
-struct ClaimFilter {
+struct ConflictFilter {
   private(set) var program: [sock_filter] = []
 
   // Loads of a word and a byte, comparisons with a constant, return.
@@ -111,8 +111,8 @@ struct ClaimFilter {
 
   /// ARP messages of these senders. What a switch or a promiscuous interface lets through to others is no news for this host, and
   /// there may be much of it.
-  static func arp(of addresses: [IPAddress]) -> ClaimFilter {
-    var filter = ClaimFilter()
+  static func arp(of addresses: [IPAddress]) -> ConflictFilter {
+    var filter = ConflictFilter()
     filter.program.append(sock_filter(code: word, jt: 0, jf: 0, k: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)))
     filter.program.append(sock_filter(code: isEqual, jt: 0, jf: 1, k: UInt32(PACKET_OTHERHOST)))
     filter.program.append(sock_filter(code: end, jt: 0, jf: 0, k: 0))
@@ -122,8 +122,8 @@ struct ClaimFilter {
 
   /// Neighbour advertisements for these targets, by the last four bytes. They come from the link: no router lets the hop limit
   /// stay at 255.
-  static func discovery(of addresses: [IPAddress]) -> ClaimFilter {
-    var filter = ClaimFilter()
+  static func discovery(of addresses: [IPAddress]) -> ConflictFilter {
+    var filter = ConflictFilter()
     filter.require(byteAt: 0, 136)
     filter.require(byteAt: networkHeader + 7, 255)
     filter.pass(wordAt: 20, addresses.filter { $0.family == .v6 }.map { UInt32(truncatingIfNeeded: $0.number) })

@@ -56,10 +56,10 @@ package enum PingFrame {
     guard bytes.count >= 42, let sender = HardwareAddress(bytes: bytes[6..<12]) else { return nil }
     switch (bytes[12], bytes[13]) {
     case (0x08, 0x06):
-      guard ARPFrame.answerer(bytes[14...]) != nil, let claim = ConflictListener.arpClaim(bytes[14...]) else {
+      guard ARPFrame.answerer(bytes[14...]) != nil, let binding = ConflictListener.arpBinding(bytes[14...]) else {
         return nil
       }
-      return .resolved(Station(claim.address, at: claim.hardwareAddress))
+      return .resolved(Station(binding.address, at: binding.hardwareAddress))
     case (0x08, 0x00):
       // Without options, and no fragment.
       guard bytes[14] == 0x45, bytes[20] & 0x3f == 0, bytes[21] == 0, bytes[23] == 1, bytes[34] == 0,
@@ -70,8 +70,8 @@ package enum PingFrame {
       guard bytes.count >= 62, bytes[14] >> 4 == 6, bytes[20] == 58, let address = IPAddress(bytes: bytes[22..<38])
       else { return nil }
       if bytes[54] == 129 { return echoed(bytes[54...], by: Station(address, at: sender)) }
-      guard bytes[21] == 255, let claim = ConflictListener.discoveryClaim(bytes[54...]) else { return nil }
-      return .resolved(Station(claim.address, at: claim.hardwareAddress))
+      guard bytes[21] == 255, let binding = ConflictListener.discoveryBinding(bytes[54...]) else { return nil }
+      return .resolved(Station(binding.address, at: binding.hardwareAddress))
     default: return nil
     }
   }

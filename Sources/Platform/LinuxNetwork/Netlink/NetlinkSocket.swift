@@ -39,8 +39,8 @@ struct NetlinkSocket: ~Copyable, @unchecked Sendable {
     // Short acknowledgements that say why: both are refinements, so an old kernel's refusal does no harm.
     setSocketOption(descriptor, level: SOL_NETLINK, NETLINK_CAP_ACK, to: 1)
     setSocketOption(descriptor, level: SOL_NETLINK, NETLINK_EXT_ACK, to: 1)
-    var patience = timeval(tv_sec: Self.patienceSeconds, tv_usec: 0)
-    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+    var timeout = timeval(tv_sec: Self.timeoutSeconds, tv_usec: 0)
+    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
   }
 
   deinit {
@@ -48,7 +48,7 @@ struct NetlinkSocket: ~Copyable, @unchecked Sendable {
   }
 
   /// How long to wait for an answer that the kernel owes; it is there at once unless the kernel is out of memory.
-  private static let patienceSeconds = 1
+  private static let timeoutSeconds = 1
   /// Room for the acknowledgements of one batch several times over.
   private static let receiveBuffer: Int32 = 1 << 20
   /// The most messages in one send: their acknowledgements fit even the smallest usual receive buffer (208 KiB).
@@ -99,7 +99,7 @@ extension NetlinkSocket {
     try send(bytes)
     var answer: NetlinkMessage?
     while true {
-      // Ends: an answer is followed by an acknowledgement, and a missing one ends the patience.
+      // Ends: an answer is followed by an acknowledgement, and a missing one times out.
       for message in NetlinkMessage.all(in: try receive()) where message.sequence == sequence {
         guard Int32(message.type) == NLMSG_ERROR else {
           answer = message
@@ -167,7 +167,7 @@ extension NetlinkSocket {
     var table: [Element] = []
     var isConsistent = true
     while true {
-      // Ends: the kernel sends a finite table and then NLMSG_DONE, and a missing datagram ends the patience.
+      // Ends: the kernel sends a finite table and then NLMSG_DONE, and a missing datagram times out.
       for message in NetlinkMessage.all(in: try receive()) where message.sequence == sequence {
         if Int32(message.flags) & NLM_F_DUMP_INTR != 0 { isConsistent = false }
         switch Int32(message.type) {
@@ -224,7 +224,7 @@ extension NetlinkSocket {
 
   /// The next datagram from the kernel, after skipping any from elsewhere.
   ///
-  /// - Throws: EAGAIN when none comes within the patience.
+  /// - Throws: EAGAIN when none comes within the timeout.
   private mutating func receive() throws(Errno) -> ArraySlice<UInt8> {
     if buffer.isEmpty { buffer = [UInt8](repeating: 0, count: 65_536) }
     for _ in 0..<Self.toleratedStrays {
