@@ -41,7 +41,11 @@ package struct WitnessMeasurement: Sendable {
     for number in 0..<clusters {
       try Files.write(configuration(number, of: "witness", in: lab), to: "\(files)/c\(number).yaml")
       for name in ["alpha", "beta"] {
-        let host = try addHost(name, of: number, to: lab)
+        let host = try lab.addHost(
+          name,
+          number: 10 + 2 * number + (name == "alpha" ? 0 : 1),
+          address: address(of: name, number)
+        )
         hosts.append(host)
         let file = host.directory + "/baton.yaml"
         try Files.write(configuration(number, of: name, in: lab), to: file)
@@ -75,31 +79,6 @@ package struct WitnessMeasurement: Sendable {
     else {
       throw DrillError("start", "\(hosts.count) clusters", "\(hosts.count { !isMaster($0) }) have no master")
     }
-  }
-
-  /// Plugs one more host into the lab's switch.
-  private func addHost(_ name: String, of cluster: Int, to lab: Lab) throws(DrillError) -> Host {
-    let number = 10 + 2 * cluster + (name == "alpha" ? 0 : 1)
-    let host = Host(
-      name: name,
-      number: number,
-      namespace: "\(lab.hosts[0].namespace)-\(number)",
-      addresses: [address(of: name, cluster)],
-      ports: ["c\(number)"],
-      directory: "\(lab.directory)/\(number)"
-    )
-    try lab.workspace.makeNamespace(host.namespace)
-    try Tool.run(["ip", "-n", host.namespace, "link", "set", "lo", "up"])
-    try Files.makeDirectory(host.directory)
-    try lab.networkSwitch.plugIn(
-      namespace: host.namespace,
-      interface: "eth0",
-      port: host.ports[0],
-      bridge: 0,
-      hardwareAddress: .host(number, path: 0),
-      address: host.addresses[0]
-    )
-    return host
   }
 
   private func address(of name: String, _ cluster: Int) -> String {

@@ -100,6 +100,30 @@ package struct Lab: Sendable {
     try Tool.run(["ip", "-n", clientNamespace, "route", "add", Self.virtualAddress, "dev", "eth0", "src", source])
   }
 
+  /// Plugs one more host into the switch. The caller removes its namespace.
+  package func addHost(_ name: String, number: Int, address: String) throws(DrillError) -> Host {
+    let host = Host(
+      name: name,
+      number: number,
+      namespace: "\(hosts[0].namespace)-\(number)",
+      addresses: [address],
+      ports: ["c\(number)"],
+      directory: "\(directory)/\(number)"
+    )
+    try workspace.makeNamespace(host.namespace)
+    try Tool.run(["ip", "-n", host.namespace, "link", "set", "lo", "up"])
+    try Files.makeDirectory(host.directory)
+    try networkSwitch.plugIn(
+      namespace: host.namespace,
+      interface: "eth0",
+      port: host.ports[0],
+      bridge: 0,
+      hardwareAddress: .host(number, path: 0),
+      address: host.addresses[0]
+    )
+    return host
+  }
+
   private func build() throws(DrillError) {
     try addNamespace(networkSwitch.namespace)
     try networkSwitch.build(bridges: paths)
