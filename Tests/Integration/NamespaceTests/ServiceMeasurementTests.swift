@@ -27,10 +27,10 @@ struct FindingTests {
     #expect(bounds["dns"] == Baton.PrintedBound(error: .milliseconds(31), hang: .seconds(120)))
   }
 
-  private func sighting(_ ailment: FailureMode, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting
+  private func sighting(_ mode: FailureMode, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting
   {
     WordsMeasurement.Sighting(
-      ailment: ailment,
+      mode: mode,
       title: "a server",
       isTellable: isTellable,
       finding: Finding(subject: "", measured: "", budget: "", passed: nil),
