@@ -37,7 +37,7 @@ groups:
       routers:
         gateway: [192.0.2.1, 192.0.2.2]
         at-least: 1               # the default: one that answers is enough
-        by: arp                   # default: arp (neighbour discovery in IPv6) on the link, icmp behind a router
+        method: arp               # default: arp (neighbour discovery in IPv6) on the link, icmp behind a router
 
       # Full or read-only: another host serves better.
       disk:

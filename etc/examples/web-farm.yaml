@@ -28,7 +28,7 @@ groups:
         # Each server is asked for this page, at its own port.
         probe: { http: /health, interval: 1s, fall: 2 }
         slow-start: 1m            # a server that comes back can warm up
-        quorum: 2                 # one server of weight 1 could not bear all clients,
+        min-weight: 2             # one server of weight 1 could not bear all clients,
         sorry-server: 127.0.0.1   # so a page on this host says sorry
 
       # The web servers speak TLS themselves. The same client comes back to the same one.

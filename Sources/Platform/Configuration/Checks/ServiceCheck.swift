@@ -112,7 +112,8 @@ struct ServiceCheck {
 
   func quorum() -> (Int, hysteresis: Int) {
     let most = Int(UInt16.max) * ServiceDefaults.mostServers
-    let quorum = map.located("quorum", .integer(in: 1...most))
+    map.accept("quorum", for: "min-weight")
+    let quorum = map.located("min-weight", .integer(in: 1...most))
     let hysteresis = map.located("hysteresis", .integer(in: 0...most))
     let total = servers.reduce(0) { $0 + Int($1.server.weight) }
     let needed = (quorum?.value ?? 1) + (hysteresis?.value ?? 0)
@@ -120,7 +121,7 @@ struct ServiceCheck {
       diagnostics.error(
         at: (hysteresis ?? quorum)?.position ?? map.position,
         "\(name): the servers have a weight of \(total) together, and \(needed) would be needed to serve",
-        total == 0 ? "give one of them a weight" : "lower `quorum` or `hysteresis`, or raise the weights"
+        total == 0 ? "give one of them a weight" : "lower `min-weight` or `hysteresis`, or raise the weights"
       )
     }
     return (quorum?.value ?? 1, hysteresis?.value ?? 0)

@@ -8,15 +8,17 @@ extension ProbeKind {
   private static let maximumTargets = 16
 
   static var gateway: ProbeKind {
-    ProbeKind(key: "gateway", options: ["at-least", "by", "through"], example: "gateway: 192.0.2.1") { map in
-      let interface = map.optional("through", Reader<String>.interface)
-      let target = Reader<IPAddress>.gateway(hasInterface: map.has("through")).located
+    ProbeKind(key: "gateway", options: ["at-least", "method", "interface"], example: "gateway: 192.0.2.1") { map in
+      map.accept("by", for: "method")
+      map.accept("through", for: "interface")
+      let interface = map.optional("interface", Reader<String>.interface)
+      let target = Reader<IPAddress>.gateway(hasInterface: map.has("interface")).located
       let targets = map.optional(
         "gateway",
         .oneOrMore(of: target, "gateway", plural: "gateways", count: 1...maximumTargets)
       )
       let atLeast = map.located("at-least", .integer(in: 1...maximumTargets))
-      let method = map.optional("by", Reader<GatewayWatch.Method>.method)
+      let method = map.optional("method", Reader<GatewayWatch.Method>.method)
       guard let targets else { return nil }
       for (index, target) in targets.enumerated()
       where targets[..<index].contains(where: { $0.value == target.value }) {
@@ -63,7 +65,7 @@ extension Reader where Value == IPAddress {
         guard hasInterface else {
           throw UnreadableText(
             "\(quoted(text)) is a link-local address, which means nothing without an interface",
-            "add, for example, `through: eth0`"
+            "add, for example, `interface: eth0`"
           )
         }
         return address

@@ -22,7 +22,9 @@ struct ProbeKind {
 
   /// The kind that a probe's settings ask for; nil when there is not exactly one, or it is wrong, which was reported.
   static func read(_ map: MappingReader) -> ProbeSpecification.Kind? {
-    let given = all.filter { map.has($0.key) }
+    let named: [ProbeKind] = all.filter { map.has($0.key) }
+    // Beside `gateway`, `interface` is an option and no second kind.
+    let given: [ProbeKind] = named.filter { kind in !named.contains { $0.options.contains(kind.key) } }
     guard !given.isEmpty else {
       let any = Reader<String>.text("what to ask", example: all[0].example)
       _ = map.required(all[0].key, or: all.dropFirst().map(\.key), any, example: all[0].example)
@@ -44,7 +46,7 @@ struct ProbeKind {
 
   /// Keys of kinds that were not chosen are misplaced, which says more than that they are unknown.
   private static func reject(_ kinds: [ProbeKind], _ map: MappingReader, but known: [String] = []) {
-    var seen = Set(known)
+    var seen = Set(known + all.map(\.key))
     for kind in kinds {
       for option in kind.options where seen.insert(option).inserted {
         let owners = all.filter { $0.options.contains(option) }.map(\.key)

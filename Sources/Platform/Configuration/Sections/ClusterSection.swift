@@ -80,10 +80,11 @@ extension Reader where Value == DraftHeartbeat {
 }
 
 extension Reader where Value == Int {
-  /// `probes: { at-once: 64 }`: what holds for all probes of the host together.
+  /// `probes: { concurrency: 64 }`: what holds for all probes of the host together.
   fileprivate static var probesAtOnce: Reader {
-    section("what holds for all probes together", example: "{ at-once: 64 }") { map in
-      map.optional("at-once", .integer(in: 1...4096))
+    section("what holds for all probes together", example: "{ concurrency: 64 }") { map in
+      map.accept("at-once", for: "concurrency")
+      return map.optional("concurrency", .integer(in: 1...4096))
     }
   }
 }

@@ -21,7 +21,8 @@ extension Reader where Value == DraftGroup {
       )
       let probes = map.optional("probes", Reader<[DraftProbe]>.probes(of: name.value).withKeys)
       adviseListener(map)
-      let rule = map.optional("judge", .rule(among: probes?.keys ?? []))
+      map.accept("judge", for: "require")
+      let rule = map.optional("require", .rule(among: probes?.keys ?? []))
       let electionProtocol = map.located("protocol", .electionProtocol)
       if electionProtocol?.value == .vrrp { map.rejectBesidesVRRP() }
       return DraftGroup(

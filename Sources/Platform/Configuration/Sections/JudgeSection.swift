@@ -1,4 +1,4 @@
-// `judge:`, a rule over probes: `{ all: […] }`, `{ any: […] }` or `{ at-least: 2, of: […] }`, where each entry is the
+// `require:`, a rule over probes: `{ all: […] }`, `{ any: […] }` or `{ at-least: 2, of: […] }`, where each entry is the
 // name of a probe of the group or a rule again. And `when-all-fail`, for the time when it holds nowhere.
 
 import Base
@@ -111,7 +111,7 @@ func judged(_ probes: [DraftProbe], by rule: ProbeRule?, _ diagnostics: Diagnost
     if let position = draft.onFailurePosition, draft.weightPosition == nil {
       diagnostics.error(
         at: position,
-        "probe \(quoted(draft.specification.name)) has `on-failure`, and `judge` mentions it as well",
+        "probe \(quoted(draft.specification.name)) has `on-failure`, and `require` mentions it as well",
         "remove one of the two: the rule says what its failure leads to"
       )
     }

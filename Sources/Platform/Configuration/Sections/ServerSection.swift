@@ -53,7 +53,8 @@ extension Reader where Value == DraftServer {
       let port = map.optional("port", .port)
       let method = map.optional("forwarding", Reader<RealServer.Forwarding>.word)
       let limits = 1...Int(UInt32.max)
-      let most = map.located("most-connections", .integer(in: limits))
+      map.accept("most-connections", for: "max-connections")
+      let most = map.located("max-connections", .integer(in: limits))
       let resume = map.located("resume-below", .integer(in: limits))
       if defaults.isSorry { map.reject(["weight", "probe"], because: noWeight, "remove it") }
       let weight = defaults.isSorry ? nil : map.optional("weight", .integer(in: 0...Int(UInt16.max)))
@@ -90,14 +91,14 @@ extension Reader where Value == DraftServer {
     if let most, resume.value > most.value {
       map.subject.diagnostics.error(
         at: resume.position,
-        "`resume-below` is \(resume.value), more than `most-connections`, \(most.value)",
+        "`resume-below` is \(resume.value), more than `max-connections`, \(most.value)",
         "write \(quoted("\(most.value)")) or less"
       )
-    } else if !map.has("most-connections") {
+    } else if !map.has("max-connections") {
       map.subject.diagnostics.error(
         at: resume.position,
-        "`resume-below` means nothing without `most-connections`",
-        "add, for example, `most-connections: \(resume.value * 2)`"
+        "`resume-below` means nothing without `max-connections`",
+        "add, for example, `max-connections: \(resume.value * 2)`"
       )
     }
   }

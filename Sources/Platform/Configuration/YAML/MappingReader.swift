@@ -13,6 +13,8 @@ final class MappingReader {
   private let entries: [YAMLNode.Entry]
   private var asked: [String] = []
   private var missing: [(keys: [String], example: String)] = []
+  /// The former spellings of keys, by the present ones.
+  private var formerSpellings: [String: String] = [:]
 
   init(entries: [YAMLNode.Entry], position: SourcePosition, subject: Subject) {
     self.entries = entries
@@ -20,11 +22,23 @@ final class MappingReader {
     self.subject = subject
   }
 
+  /// Lets a key be written as an earlier release spelt it, too. Lists of keys in messages leave that spelling out.
+  func accept(_ former: String, for key: String) {
+    if let old: SourcePosition = keyPosition(former), let new: SourcePosition = keyPosition(key), old != new {
+      subject.diagnostics.error(
+        at: max(old, new),
+        "\(subject.name) has both \(quoted(key)) and its former spelling \(quoted(former))",
+        "keep one of them"
+      )
+    }
+    formerSpellings[key] = former
+  }
+
   /// The value of a key; nil when the key is absent, or when its value was wrong and has been reported.
   func optional<Value>(_ key: String, _ reader: Reader<Value>) -> Value? {
     asked.append(key)
     guard let entry = entry(key) else { return nil }
-    return reader.read(entry.value, Subject(name: quoted(key), diagnostics: subject.diagnostics))
+    return reader.read(entry.value, Subject(name: quoted(entry.key.value), diagnostics: subject.diagnostics))
   }
 
   /// The value of a key and where it stands; nil when the key is absent or its value was wrong.
@@ -68,7 +82,7 @@ final class MappingReader {
   func finish() {
     var misspelt: Set<String> = []
     let absent = asked.filter { !has($0) }
-    for entry in entries where !asked.contains(entry.key.value) {
+    for entry in entries where !asked.contains(entry.key.value) && !formerSpellings.values.contains(entry.key.value) {
       let name = entry.key.value
       let meant = subject.diagnostics.isFull ? nil : nearest(to: name, among: absent)
       if let meant { misspelt.insert(meant) }
@@ -96,5 +110,7 @@ final class MappingReader {
     return "inside `{ }` a comma ends the value: write numbers with a decimal point and without thousands separators"
   }
 
-  private func entry(_ key: String) -> YAMLNode.Entry? { entries.first { $0.key.value == key } }
+  private func entry(_ key: String) -> YAMLNode.Entry? {
+    entries.first { $0.key.value == key } ?? formerSpellings[key].flatMap(entry)
+  }
 }

@@ -1,4 +1,5 @@
 // Baton's file as text. It says in a few words where each part comes from, because people go on from there.
+// Keys are spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), since its nodes may share the file.
 
 import Base
 

@@ -22,7 +22,7 @@ on-arbiter-loss: drop
 realtime: true
 gate: true
 control: { group: adm }
-probes: { at-once: 17 }
+probes: { concurrency: 17 }
 connection-sync: eth1
 
 nodes:
@@ -56,15 +56,15 @@ groups:
         on-failure: drain
         persistence: 5m
         persistence-prefix: 24
-        quorum: 2
+        min-weight: 2
         hysteresis: 1
         sorry-server: 127.0.0.1
         slow-start: 30s
         servers:
-          - { address: 10.0.0.11, port: 8080, weight: 3, most-connections: 1000, resume-below: 500, probe: tcp }
+          - { address: 10.0.0.11, port: 8080, weight: 3, max-connections: 1000, resume-below: 500, probe: tcp }
           - { address: 10.0.0.12, forwarding: dr }
       marked: { mark: 9, servers: [10.0.0.13] }
-    judge:
+    require:
       all: [http, { any: [grpc, redis] }, { at-least: 2, of: [postgres, dns, udp] }]
     hooks:
       master: { command: [/bin/true, master], timeout: 3s, user: nobody }
@@ -120,13 +120,13 @@ groups:
     safety: available
     preempt: false
     virtual-mac: "02:00:00:00:00:20"
-    judge: { any: [pool, daemon] }
+    require: { any: [pool, daemon] }
     probes:
       exec: { exec: [/bin/true, check], user: root }
       pool: { process: { name: nginx, minimum: 2 }, debounce: 1s }
       daemon: { process: { pidfile: /run/nginx.pid } }
       link: { interface: eth1 }
-      routers: { gateway: [192.0.2.1, 192.0.2.2], at-least: 2, by: icmp, through: eth0 }
+      routers: { gateway: [192.0.2.1, 192.0.2.2], at-least: 2, method: icmp, interface: eth0 }
       drain: { file: { path: /run/drain, must: not-exist } }
       disk: { disk: /var, free: 10%, writable: false }
       port: { listener: 53/udp }

@@ -22,5 +22,5 @@ groups:
     vrrp: { checksum: message }
     virtual-addresses: [192.0.2.20/24 on eth0]
     priority: { alpha: 100, beta: 150 }
-    judge: { at-least: 1, of: [web, mail] }
+    require: { at-least: 1, of: [web, mail] }
     probes: { web: { tcp: 127.0.0.1:80 }, mail: { tcp: 127.0.0.1:25 } }
