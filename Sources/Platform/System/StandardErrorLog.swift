@@ -1,6 +1,7 @@
-// One line an event on standard error, with structured fields behind the message: made for journald, readable without.
+// One line for each event on standard error, with its fields behind the message. Where standard error is journald's, the
+// fields become journal fields.
 //
-//     <5>web: backup -> master (term 7): handed over by alpha: asked by the operator group=web kind=transition term=7
+//     2030-01-31T19:05:59.940Z info maintenance began kind=maintenance on=true
 
 import Base
 import Glibc
@@ -30,16 +31,28 @@ package struct StandardErrorLog: LogHandler {
   }
 
   package func log(event: LogEvent) {
+    let fields: [(key: String, value: String)] = metadata.merging(event.metadata ?? [:]) { _, new in new }
+      .mapValues { "\($0)" }.sorted { $0.key < $1.key }
+    // A message without fields stays on standard error, where journald knows its unit even if the process exits at once.
+    if isJournal, !fields.isEmpty {
+      let entry = JournaldEntry(
+        message: "\(event.message)",
+        priority: event.level.syslogPriority,
+        identifier: Self.identifier,
+        fields: fields
+      )
+      if entry.send(to: JournaldEntry.socketPath) { return }
+    }
     var line = isJournal ? "<\(event.level.syslogPriority)>" : "\(Self.time) \(event.level.word) "
     line += "\(event.message)"
-    let fields = metadata.merging(event.metadata ?? [:]) { _, new in new }
-    for (key, value) in fields.sorted(by: { $0.key < $1.key }) {
-      line += " \(key)=\(Self.quoted("\(value)"))"
-    }
+    for (key, value) in fields { line += " \(key)=\(Self.quoted(value))" }
     line += "\n"
     // One write a line, so that lines of several threads never mix. A reader that is gone is nobody's problem here.
     _ = line.withUTF8 { write(STDERR_FILENO, $0.baseAddress, $0.count) }
   }
+
+  /// What systemd calls the lines on standard error: the name of the executable.
+  private static let identifier: String = String(CommandLine.arguments.first?.split(separator: "/").last ?? "batond")
 
   private static var time: String {
     var now = timespec()

@@ -261,8 +261,10 @@ refuses_start() {
 
 logs() {
   local entries
-  entries=$(lab_on alpha journalctl --unit batond --priority notice --output json --output-fields PRIORITY,MESSAGE)
-  grep '"PRIORITY":"5"' <<<"$entries" | grep "group=web kind=transition"
+  entries=$(lab_on alpha journalctl --unit batond --identifier batond --priority notice --output json \
+    --output-fields PRIORITY,MESSAGE BATON_GROUP=web BATON_KIND=transition)
+  grep '"PRIORITY":"5"' <<<"$entries" | grep '"MESSAGE":"web: [a-z]* -> '
+  fails grep kind= <<<"$entries"
 }
 
 # What the unit forbids must not be in the way of what the configuration may ask for.
@@ -322,7 +324,7 @@ reloads() {
   agent=$(process agent)
   configure alpha "    preempt-delay: 1s"
   lab_on alpha systemctl reload batond
-  within 5 lab_on alpha sh -c "journalctl --unit batond --since @$since | grep kind=configuration"
+  within 5 lab_on alpha sh -c "journalctl --unit batond --since @$since BATON_KIND=configuration | grep reloaded"
   # systemd needs a moment to do harm.
   sleep 0.5
   is_whole
