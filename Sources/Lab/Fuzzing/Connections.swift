@@ -16,6 +16,8 @@ extension EmbeddedChannel {
     do {
       try configure(channel.pipeline.syncOperations)
       try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 80)).wait()
+      // HTTP/2 streams are opened by a task of the event loop.
+      channel.embeddedEventLoop.run()
     } catch {
       throw BrokenPromise("the connection was not set up: \(error)")
     }

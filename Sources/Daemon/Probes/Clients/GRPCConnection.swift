@@ -1,74 +1,53 @@
-// One connection of the gRPC probe: HTTP/2 with one call at a time, and watched while idle.
+// One connection of the gRPC probe: one call at a time, and watched while idle.
 //
-// The frames are NIO's. There is no multiplexer, since there never is a second stream at the same time: the handler
-// counts the streams, gives back the window that an answer took, and takes a GOAWAY for what it is, the server's word
-// that it is about to end this connection. Nothing is kept of an answer but its first few bytes, and all that comes from
-// the network is bounded.
+// A GOAWAY is the server's announcement that it will close, which tells a service that was stopped from one that died.
 
 import Base
 import Health
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
-import NIOPosix
-import NIOTLS
 
-/// A connection to a gRPC server (RFC 9113; github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). Lives on one event
-/// loop.
-package final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
-  package typealias InboundIn = HTTP2Frame
-  package typealias OutboundOut = HTTP2Frame
-
+/// Turns what happens on a gRPC connection into verdicts. Lives on one event loop.
+package final class GRPCConnection: ProbeConnection {
   /// The most bytes that one answer may take, with headers, certificates and whatever else the server says meanwhile.
-  private static let maximumAnswer = 256 * 1024
-  /// As much of an answer as the server may send at once.
-  private static let window = 16 * 1024
-  /// Client streams are odd and have 31 bits (RFC 9113, section 5.1.1); past this one a new connection is made.
-  private static let lastStream = 1 << 30
+  private static let maximumAnswer: Int = 256 * 1024
 
   private enum State {
     case connecting
     /// Connected, and TLS is not agreed yet.
     case agreeing
     /// The request is sent, nothing has come.
-    case waiting
-    case reading(Reading)
+    case waiting(GRPCCall)
+    case reading(GRPCCall, fault: ProbeOutcome?)
     case idle
     case over
   }
 
-  private struct Reading {
-    var fault: ProbeOutcome?
-    var message: [UInt8] = []
-  }
-
   private let probe: GRPCProbe
   private let deadline: TimeAmount
-  private let gate = SocketGate(limit: maximumAnswer)
-  private var tls: TLSLayer?
+  private let gate: SocketGate = SocketGate(limit: maximumAnswer)
+  private let client: GRPCClient
   private weak var owner: (any ProbeConnectionOwner)?
   package var onStep: ((String) -> Void)?
-  private var channel: (any Channel)?
-  private var state = State.connecting
+  private var state: State = .connecting
   private var lastError: (any Error)?
-  private var stream = -1
   /// Whether the server has said that it will take no further calls.
-  private var isGoingAway = false
-  package private(set) var answers = 0
-  package private(set) var lastAnswerWasGood = false
+  private var isGoingAway: Bool = false
+  package private(set) var answers: Int = 0
+  package private(set) var lastAnswerWasGood: Bool = false
 
   /// - Parameter deadline: How long the server is told to try, at most.
   package init(_ probe: GRPCProbe, deadline: TimeAmount, owner: any ProbeConnectionOwner) {
-    self.probe = probe
-    self.deadline = deadline
-    self.owner = owner
+    (self.probe, self.deadline, self.owner) = (probe, deadline, owner)
+    client = GRPCClient(to: probe.target, probe.tls, gate: gate, bufferedControlFrames: 100)
   }
 
   package var faultSoFar: ProbeOutcome? {
-    if case .reading(let reading) = state { reading.fault } else { nil }
+    if case .reading(_, let fault) = state { fault } else { nil }
   }
 
-  package var warning: String? { tls?.warning }
+  package var warning: String? { client.tls?.warning }
 
   package var saidGoodbye: Bool? { isGoingAway }
 
@@ -81,132 +60,94 @@ package final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
+  private var call: GRPCCall? {
+    switch state {
+    case .waiting(let call), .reading(let call, _): call
+    case .connecting, .agreeing, .idle, .over: nil
+    }
+  }
+
   package func open(on loop: any EventLoop, timeout: TimeAmount) {
-    do {
-      tls = try probe.tls.map { try TLSLayer($0, to: probe.target, protocols: ["h2"]) }
-    } catch {
-      return end(with: outcome(of: error))
-    }
-    Connecting.open(to: probe.target, on: loop, timeout: timeout) { [self] pipeline in
-      try configure(pipeline)
-    } failed: { [self] error in
-      end(with: outcome(of: error))
-    }
+    client.open(on: loop, timeout: timeout, report: handle)
+  }
+
+  /// Fills the pipeline of a channel that is not connected yet.
+  package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
+    try client.configure(pipeline, report: handle)
   }
 
   package func ask() {
-    guard let channel else { return }
-    state = .waiting
     gate.reset()
-    stream += 2
-    let id = HTTP2StreamID(stream)
-    var headers = HPACKHeaders.grpc(GRPCHealth.path, at: probe.authority, overTLS: tls != nil)
-    headers.add(name: "grpc-timeout", value: "\(min(max(deadline.nanoseconds / 1_000_000, 1), 99_999_999))m")
-    let request = IOData.byteBuffer(ByteBuffer(bytes: GRPCHealth.request(service: probe.service)))
-    let head = HTTP2Frame(streamID: id, payload: .headers(.init(headers: headers)))
-    channel.pipeline.syncOperations.write(NIOAny(head), promise: nil)
-    let last = HTTP2Frame(streamID: id, payload: .data(.init(data: request, endStream: true)))
-    Connecting.send(NIOAny(last), on: channel) { [self] result in
-      switch result {
-      case .success: onStep?("request sent")
-      // A connection that broke unnoticed shows it here first.
-      case .failure(let error): lastError = lastError ?? error
-      }
+    var head: HPACKHeaders = GRPCCall.head(GRPCHealth.path, at: probe.authority, overTLS: probe.tls != nil)
+    head.add(name: "grpc-timeout", value: "\(min(max(deadline.nanoseconds / 1_000_000, 1), 99_999_999))m")
+    let request: [UInt8] = GRPCHealth.request(service: probe.service)
+    let call: GRPCCall = GRPCCall(head, request, limit: GRPCHealth.maximumMessage) { [weak self] in
+      self?.handle($1, of: $0)
     }
+    state = .waiting(call)
+    client.start(call)
   }
 
   package func close() {
-    let isIdle = if case .idle = state { true } else { false }
+    let isIdle: Bool = if case .idle = state { true } else { false }
     state = .over
-    if isIdle { channel?.close(promise: nil) } else { gate.closeSocket() }
+    client.close(abruptly: !isIdle)
   }
 
-  /// Puts the connection and what stands before it into the pipeline of a channel that is not connected yet.
-  package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
-    var connection = NIOHTTP2Handler.ConnectionConfiguration.grpc(window: Self.window)
-    connection.maximumBufferedControlFrames = 100
-    try pipeline.addHandler(gate)
-    if let tls { try pipeline.addHandler(tls.handler) }
-    try pipeline.addHandlers(NIOHTTP2Handler(mode: .client, connectionConfiguration: connection), self)
-  }
-
-  package func handlerAdded(context: ChannelHandlerContext) {
-    channel = context.channel
-    if case .over = state { gate.closeSocket() }
-  }
-
-  package func handlerRemoved(context: ChannelHandlerContext) {
-    channel = nil
-  }
-
-  package func channelActive(context: ChannelHandlerContext) {
-    if Connecting.isConnectedToItself(context.channel) { return end(with: .refused) }
-    onStep?("connected")
-    if tls == nil { ask() } else { state = .agreeing }
-    context.fireChannelActive()
-  }
-
-  package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    if case .handshakeCompleted(let name)? = event as? TLSUserEvent, case .agreeing = state {
-      guard name == "h2" else { return end(with: .unexpected("the server offers no HTTP/2")) }
-      onStep?(tls?.agreement ?? "TLS agreed")
+  private func handle(_ event: GRPCClient.Event) {
+    switch event {
+    case .connectFailed(let error): end(with: client.outcome(of: error, at: stage))
+    case .connected:
+      onStep?("connected")
+      if probe.tls != nil { state = .agreeing }
+    case .ready:
+      if let tls = client.tls { onStep?(tls.agreement) }
       ask()
-    }
-    context.fireUserInboundEventTriggered(event)
-  }
-
-  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    let frame = unwrapInboundIn(data)
-    switch frame.payload {
-    case .headers(let headers) where isCurrent(frame):
-      read(headers.headers, isLast: headers.endStream)
-    case .data(let data) where isCurrent(frame):
-      read(data)
-    case .rstStream(let code) where isCurrent(frame):
-      refuse(.unexpected("the server broke the call off: \(code)"))
-    case .goAway(let last, let code, _):
-      goAway(after: last, code: code)
-    case .headers, .data, .rstStream, .priority, .settings, .pushPromise, .ping, .windowUpdate, .alternativeService,
-      .origin:
-      break
+    case .noHTTP2: end(with: .unexpected("the server offers no HTTP/2"))
+    case .goAway(let last, let code):
+      isGoingAway = true
+      guard let call else { return end(with: .closed) }
+      // A call that the server took before it said so is answered yet.
+      if let id = call.streamID, id <= last { return }
+      if code == .noError { end(with: .closed) } else { refuse(.unexpected("the server goes away: \(code)")) }
+    case .error(let error): handle(error: error)
+    case .closed:
+      if let faultSoFar { return refuse(faultSoFar) }
+      end(with: lastError.map { client.outcome(of: $0, at: stage) } ?? .closed)
     }
   }
 
-  private func isCurrent(_ frame: HTTP2Frame) -> Bool {
+  private func handle(error: any Error) {
+    lastError = lastError ?? error
     switch state {
-    case .waiting, .reading: frame.streamID == HTTP2StreamID(stream)
-    case .connecting, .agreeing, .idle, .over: false
+    case .waiting, .reading:
+      if error is AnswerTooLong {
+        refuse(faultSoFar ?? .malformed("longer than \(Self.maximumAnswer / 1024) KiB"))
+      } else if error is any NIOHTTP2Error {
+        refuse(faultSoFar ?? .malformed("not HTTP/2"))
+      } else {
+        gate.closeSocket()
+      }
+    case .agreeing:
+      end(with: error is AnswerTooLong ? .tls("the server says too much") : client.outcome(of: error, at: stage))
+    case .connecting, .idle: end(with: error is IOError ? client.outcome(of: error, at: stage) : .closed)
+    case .over: break
     }
   }
 
-  private func read(_ headers: HPACKHeaders, isLast: Bool) {
-    var reading: Reading
-    if case .reading(let old) = state {
-      reading = old
-    } else {
-      onStep?("answer began: status \(headers.first(name: ":status") ?? "missing")")
-      reading = Reading(fault: fault(inHead: headers))
-    }
-    state = .reading(reading)
-    guard isLast else { return }
-    if reading.fault == nil { reading.fault = fault(in: reading.message, trailers: headers) }
-    finish(reading)
-  }
-
-  private func read(_ data: HTTP2Frame.FramePayload.Data) {
-    guard case .reading(var reading) = state, case .byteBuffer(let bytes) = data.data else { return }
-    reading.message += bytes.readableBytesView.prefix(GRPCHealth.maximumMessage + 1 - reading.message.count)
-    state = .reading(reading)
-    if reading.message.count > GRPCHealth.maximumMessage {
-      return refuse(.malformed("longer than \(GRPCHealth.maximumMessage / 1024) KiB"))
-    }
-    if let update = HTTP2Frame.windowUpdate(after: data) {
-      channel?.pipeline.syncOperations.writeAndFlush(NIOAny(update), promise: nil)
-    }
-    // Giving the window back fails after the last call of a server that goes away, and then the owner has heard of the end.
-    if data.endStream, case .reading = state {
-      if reading.fault == nil { reading.fault = .malformed("no gRPC status") }
-      finish(reading)
+  private func handle(_ event: GRPCCall.Event, of call: GRPCCall) {
+    guard call === self.call else { return }
+    switch event {
+    case .sent: onStep?("request sent")
+    case .headers(let headers, let isLast):
+      if case .waiting = state {
+        onStep?("answer began: status \(headers.first(name: ":status") ?? "missing")")
+        state = .reading(call, fault: fault(inHead: headers))
+      }
+      if isLast { finish(faultSoFar ?? fault(in: call.answer, trailers: headers)) }
+    case .data(let isLast): if isLast { finish(faultSoFar ?? .malformed("no gRPC status")) }
+    case .tooLong: refuse(.malformed("longer than \(GRPCHealth.maximumMessage / 1024) KiB"))
+    case .reset(let code): refuse(.unexpected("the server broke the call off: \(code)"))
     }
   }
 
@@ -226,62 +167,15 @@ package final class GRPCConnection: ChannelInboundHandler, ProbeConnection {
     return GRPCHealth.fault(in: message)
   }
 
-  private func finish(_ reading: Reading) {
+  private func finish(_ faultOfAnswer: ProbeOutcome?) {
     onStep?("answer complete")
     answers += 1
-    let fault = reading.fault ?? tls?.fault
+    let fault: ProbeOutcome? = faultOfAnswer ?? client.tls?.fault
     lastAnswerWasGood = fault == nil
     state = .idle
-    let isStanding = !isGoingAway && tls?.fault == nil && stream < Self.lastStream
+    let isStanding: Bool = !isGoingAway && client.tls?.fault == nil && client.takesCalls
     if !isStanding { close() }
     owner?.connection(self, answeredWith: fault, isStanding: isStanding)
-  }
-
-  private func goAway(after last: HTTP2StreamID, code: HTTP2ErrorCode) {
-    isGoingAway = true
-    switch state {
-    case .waiting, .reading:
-      // A call that the server took before it said so is answered yet.
-      if last < HTTP2StreamID(stream) {
-        if code == .noError { end(with: .closed) } else { refuse(.unexpected("the server goes away: \(code)")) }
-      }
-    case .connecting, .agreeing, .idle: end(with: .closed)
-    case .over: break
-    }
-  }
-
-  package func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    lastError = lastError ?? error
-    switch state {
-    case .waiting, .reading:
-      if error is AnswerTooLong {
-        refuse(faultSoFar ?? .malformed("longer than \(Self.maximumAnswer / 1024) KiB"))
-      } else if isOfHTTP2(error) {
-        refuse(faultSoFar ?? .malformed("not HTTP/2"))
-      } else {
-        gate.closeSocket()
-      }
-    case .agreeing: end(with: error is AnswerTooLong ? .tls("the server says too much") : outcome(of: error))
-    case .connecting, .idle: end(with: error is IOError ? outcome(of: error) : .closed)
-    case .over: break
-    }
-  }
-
-  package func channelInactive(context: ChannelHandlerContext) {
-    if let fault = faultSoFar {
-      refuse(fault)
-    } else {
-      end(with: lastError.map(outcome) ?? .closed)
-    }
-  }
-
-  private func isOfHTTP2(_ error: any Error) -> Bool {
-    error is any NIOHTTP2Error
-  }
-
-  private func outcome(of error: any Error) -> ProbeOutcome {
-    if let error = error as? TLSUnusable { return error.outcome }
-    return tls?.outcome(of: error) ?? Connecting.outcome(of: error, on: probe.target, at: stage)
   }
 
   /// An answer that is not read any further.
