@@ -1,6 +1,7 @@
 // Small whole files, by system calls: the drill does without Foundation.
 
 import Glibc
+import System
 
 /// Reads and writes whole files, and directories.
 package enum Files {
@@ -54,19 +55,7 @@ package enum Files {
   }
 
   /// The names in a directory, without `.` and `..`; none when it cannot be read.
-  package static func names(in path: String) -> [String] {
-    guard let directory = opendir(path) else { return [] }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      let capacity = MemoryLayout.size(ofValue: entry.pointee.d_name)
-      let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-        pointer.withMemoryRebound(to: CChar.self, capacity: capacity) { String(cString: $0) }
-      }
-      if name != "." && name != ".." { names.append(name) }
-    }
-    return names.sorted()
-  }
+  package static func names(in path: String) -> [String] { Directories.names(in: path, areAll: true).sorted() }
 
   /// Removes a directory and all in it, as far as that is possible.
   package static func removeTree(_ path: String) {

@@ -1,5 +1,8 @@
 // Starting programs: posix_spawn with a clean signal mask, a process group of its own and no inherited descriptors
 // but the three that are meant.
+//
+// System's `Child` does not fit here. It drops the real-time priority that a drill's hosts inherit, and its process dies with the
+// thread that started it.
 
 import CLinux
 import Glibc

@@ -158,7 +158,7 @@ func whyText(_ report: WhyReport, on canvas: Canvas) -> String {
 func eventText(_ event: EventRecord, on canvas: Canvas) -> String {
   let level = event.level.rawValue
   let head = "\(event.time)  \(level)\(String(repeating: " ", count: max(7 - level.count, 0)))  "
-  let message = canvas.width.map { Canvas.cut(event.message, to: max($0 - head.count, 8)) } ?? event.message
+  let message = canvas.width.map { TextTable.cut(event.message, to: max($0 - head.count, 8)) } ?? event.message
   return canvas.paint(head, .faint) + canvas.paint(message, event.level.style) + "\n"
 }
 

@@ -1,5 +1,7 @@
 // Text for people: styles that become ANSI escapes on a terminal and nothing in a pipe, and tables that line up.
 
+import Base
+
 /// What a piece of text says by its colour. Colour only repeats what the words say.
 enum Style {
   case plain
@@ -33,11 +35,6 @@ struct Canvas: Equatable {
   func paint(_ text: String, _ style: Style) -> String {
     guard isColoured, let parameters = style.parameters, !text.isEmpty else { return text }
     return "\u{1b}[\(parameters)m\(text)\u{1b}[0m"
-  }
-
-  /// `text` cut to `columns`, with an ellipsis when something is missing.
-  static func cut(_ text: String, to columns: Int) -> String {
-    text.count <= columns ? text : text.prefix(max(columns - 1, 0)) + "…"
   }
 }
 
@@ -84,85 +81,47 @@ struct Cell {
   static let empty = Cell("")
 }
 
-/// Rows under a heading, each column as wide as its widest cell. On a narrow terminal the last column is cut, and left
-/// out where too little of it would remain; so what matters least stands last.
+/// A `TextTable` with styles and notes. A narrow terminal cuts the last column, so what matters least stands last.
 struct Table {
-  /// Which side of a column lines up.
-  enum Alignment { case left, right }
-
-  private enum Row {
-    case cells([Cell])
-    case note(Cell)
-  }
-
-  private let titles: [String]
-  private let alignments: [Alignment]
-  private var rows: [Row] = []
-  private var hidden: Set<String> = []
+  private var table: TextTable
+  /// By row and column; the heading is row 0.
+  private var styles: [[Style]]
+  private var notes: [Int: [Cell]] = [:]
 
   /// A table with these columns; titles that begin with `>` are right-aligned.
   init(_ titles: String...) {
-    alignments = titles.map { $0.hasPrefix(">") ? .right : .left }
-    self.titles = titles.map { $0.hasPrefix(">") ? String($0.dropFirst()) : $0 }
+    table = TextTable(
+      header: titles.map { $0.hasPrefix(">") ? String($0.dropFirst()) : $0 },
+      rightAligned: Set(titles.indices.filter { titles[$0].hasPrefix(">") })
+    )
+    styles = [titles.map { _ in .faint }]
   }
 
   /// Whether there are no rows.
-  var isEmpty: Bool { rows.isEmpty }
+  var isEmpty: Bool { styles.count == 1 && notes.isEmpty }
 
   /// Adds a row; missing cells at its end stay empty.
   mutating func add(_ cells: Cell...) {
-    rows.append(.cells(cells))
+    table.add(cells.map(\.text))
+    styles.append(cells.map(\.style))
   }
 
   /// Leaves out the columns with these titles.
-  mutating func hide(_ titles: String...) { hidden.formUnion(titles) }
+  mutating func hide(_ titles: String...) { table.hide(titles) }
 
   /// Adds a remark about the row above, on a line of its own that no column is widened for.
   mutating func note(_ text: String, _ style: Style = .faint) {
-    rows.append(.note(Cell(text, style)))
+    notes[styles.count - 1, default: []].append(Cell(text, style))
   }
 
   /// The table's lines, without trailing blanks.
   func lines(on canvas: Canvas) -> [String] {
-    let heading = titles.map { Cell($0, .faint) }
-    var widths = titles.map(\.count)
-    for case .cells(let cells) in rows {
-      for (column, cell) in cells.enumerated() { widths[column] = max(widths[column], cell.text.count) }
-    }
-    for (column, title) in titles.enumerated() where hidden.contains(title) { widths[column] = 0 }
-    while widths.last == 0 { widths.removeLast() }
-    if let width = canvas.width {
-      while let last = widths.last, widths.count > 1, width - Self.offset(of: widths.count - 1, widths) < min(last, 8) {
-        widths.removeLast()
-      }
-    }
-    return [line(heading, widths, canvas)]
-      + rows.map { row in
-        switch row {
-        case .cells(let cells): line(cells, widths, canvas)
-        case .note(let cell):
-          "  " + canvas.paint(canvas.width.map { Canvas.cut(cell.text, to: $0 - 2) } ?? cell.text, cell.style)
+    let lines: [String] = table.lines(within: canvas.width) { canvas.paint($0, styles[$1][$2]) }
+    return lines.enumerated().flatMap { row, line in
+      [line]
+        + notes[row, default: []].map { note in
+          "  " + canvas.paint(canvas.width.map { TextTable.cut(note.text, to: $0 - 2) } ?? note.text, note.style)
         }
-      }
-  }
-
-  /// Where a column begins: two blanks stand between columns, and one of width 0 is not shown.
-  private static func offset(of column: Int, _ widths: [Int]) -> Int {
-    widths[..<column].reduce(0) { $1 == 0 ? $0 : $0 + $1 + 2 }
-  }
-
-  private func line(_ cells: [Cell], _ widths: [Int], _ canvas: Canvas) -> String {
-    var line = ""
-    var column = 0
-    for (index, cell) in zip(widths.indices, cells) where !cell.text.isEmpty && widths[index] > 0 {
-      var text = cell.text
-      let start = Self.offset(of: index, widths)
-      if index == widths.count - 1, let width = canvas.width { text = Canvas.cut(text, to: width - start) }
-      let indent = alignments[index] == .right ? max(widths[index] - text.count, 0) : 0
-      // Blanks are put before a cell, not after it, so that no line ends in them.
-      line += String(repeating: " ", count: start + indent - column) + canvas.paint(text, cell.style)
-      column = start + indent + text.count
     }
-    return line
   }
 }
