@@ -24,7 +24,7 @@ func `a sample becomes what is beside it`(sample: Sample) throws {
 
 @Test(arguments: Sample.all)
 func `keys are spelt so that a node with release 0.1.0 reads them`(sample: Sample) {
-  let text: String = sample.read().text ?? ""
+  let text: String = sample.read().text
   #expect(!text.contains(/(require|min-weight|max-connections|concurrency):|method: (arp|icmp)/))
 }
 
