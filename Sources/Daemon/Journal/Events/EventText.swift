@@ -134,7 +134,7 @@ extension Event {
     case .stoodStill(let span, let node):
       "this host stood still for \(span.readable), and its clock with it, as the clock of \(node) shows"
     case .leaseLost(.expired): "the lease ran out before it was renewed"
-    case .leaseLost(.quorumExpired): "no majority answered before the mandate ran out"
+    case .leaseLost(.quorumExpired): "no majority answered before the quorum lease expired"
     case .leaseLost(.refused(let cause)): "the lease is lost: \(cause)"
     case .damped(let losses, let time):
       "the lease was lost \(losses) times in a row: no group is asked for before the agent has been in time for "
