@@ -280,7 +280,7 @@ package struct Claimant: Hashable, Sendable {
     }
     // Who is master already has the majority that the others count.
     if !claim.isMaster, let dissenter {
-      let holder = "\(Self.shown(dissenter)), whose file has other nodes"
+      let holder = "\(Self.shown(dissenter)), whose configuration lists different nodes"
       return tell(.withheld(group: claim.group, claim: claim.number, by: holder), of: claim)
     }
     let term = claim.isMaster ? claim.term : max(claim.term, record.term == .max ? .max : record.term + 1)

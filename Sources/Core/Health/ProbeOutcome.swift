@@ -73,7 +73,8 @@ extension ProbeOutcome: CustomStringConvertible {
     case .refused: "connection refused"
     case .gone(let saidGoodbye):
       saidGoodbye
-        ? "connection refused after the server said goodbye" : "connection refused after its connection broke off"
+        ? "connection refused after the server closed the connection"
+        : "connection refused after the connection was lost"
     case .timeout(let stage): "timeout \(stage.rawValue)"
     case .reset: "connection reset"
     case .closed: "connection closed"
@@ -86,8 +87,8 @@ extension ProbeOutcome: CustomStringConvertible {
     case .exited(let status, let said): "exited with status \(status)\(said.isEmpty ? "" : ": \(said)")"
     case .killed(let signal): "killed by signal \(signal)"
     case .unmet(let cause): cause
-    case .notAsked(let cause): "could not ask: \(cause)"
-    case .reported(let node, let verdict): "\(verdict), as \(node) finds it"
+    case .notAsked(let cause): "could not run: \(cause)"
+    case .reported(let node, let verdict): "\(verdict), as seen from \(node)"
     }
   }
 }

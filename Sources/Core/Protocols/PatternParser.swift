@@ -77,7 +77,7 @@ struct PatternParser {
       }
     }
     depth += 1
-    guard depth <= Self.deepest else { throw PatternError("more than \(Self.deepest) parentheses within each other") }
+    guard depth <= Self.deepest else { throw PatternError("more than \(Self.deepest) nested parentheses") }
     let node = try alternatives()
     guard skip(")") else { throw PatternError("a `(` without its `)`", "for the character itself write `\\(`") }
     depth -= 1
@@ -130,7 +130,10 @@ struct PatternParser {
   private mutating func escape() throws(PatternError) -> PatternNode {
     guard let character = rest.popFirst() else { throw PatternError("a `\\` at the end", "write `\\\\`") }
     if ("1"..."9").contains(character) {
-      throw PatternError("a back-reference such as `\\\(character)` can take for ever", "write out what is meant")
+      throw PatternError(
+        "a back-reference such as `\\\(character)` can take exponential time",
+        "write out what is meant"
+      )
     }
     if let set = Self.class(character) { return .take(set) }
     guard let byte = Self.escaped(character) else {
@@ -186,7 +189,7 @@ struct PatternParser {
     rest.removeFirst(name.unicodeScalars.count)
     guard skip(":"), skip("]"), let set = Self.classes[name] else {
       throw PatternError(
-        "`[:\(name)` is no class of characters",
+        "`[:\(name)` is not a character class",
         "known are " + Self.classes.keys.sorted().map { "`[:\($0):]`" }.joined(separator: ", ")
       )
     }
@@ -253,7 +256,7 @@ struct PatternCompiler {
 
   mutating func append(_ instruction: Pattern.Instruction) throws(PatternError) {
     guard program.count < Pattern.maximumSize else {
-      throw PatternError("too many repetitions within each other", "count less, or use `*` and `+`")
+      throw PatternError("too many nested repetitions", "count less, or use `*` and `+`")
     }
     program.append(instruction)
   }

@@ -55,7 +55,7 @@ package struct RedisReplyReader {
     if let length { return bytes.count == length ? endText() : .incomplete }
     if bytes.count == 1, !"+-$".utf8.contains(byte) { return .malformed("not Redis") }
     guard byte == UInt8(ascii: "\n") else {
-      return bytes.count < Self.longestLine ? .incomplete : .malformed("a line without end")
+      return bytes.count < Self.longestLine ? .incomplete : .malformed("line too long")
     }
     return endLine()
   }

@@ -15,12 +15,12 @@ extension Advertisement {
   package enum Refusal: String, Error, Hashable, Sendable, CaseIterable {
     case length = "its length is wrong"
     case version = "it is of an unknown version"
-    case type = "it is no advertisement"
+    case type = "it is not an advertisement"
     case checksum = "its checksum is wrong"
-    case router = "it names no virtual router"
-    case interval = "it names no interval"
-    case addresses = "it names no address"
-    case authentication = "it is authenticated in an unknown way"
+    case router = "its virtual router ID is 0"
+    case interval = "its interval is 0"
+    case addresses = "it lists no address"
+    case authentication = "its authentication type is unknown"
   }
 
   /// The message as it is sent.

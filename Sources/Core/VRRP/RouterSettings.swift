@@ -33,9 +33,10 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     package var description: String {
       switch self {
       case .version(let version): "it speaks version \(version.rawValue)"
-      case .password: "its password is another one"
-      case .interval(let interval): "its interval is \(DurationText.format(interval)), and version 2 has one for all"
-      case .stranger: "it is none of the `peers`"
+      case .password: "its password differs"
+      case .interval(let interval):
+        "its interval is \(DurationText.format(interval)), and version 2 requires the same on all routers"
+      case .stranger: "its sender is not in `peers`"
       }
     }
   }

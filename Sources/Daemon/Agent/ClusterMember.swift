@@ -87,7 +87,7 @@ final class ClusterMember {
     services.journal.inform(
       options.isWitness
         ? "\(settings.node.name) votes in cluster \(settings.cluster)"
-        : "\(settings.node.name) takes part in cluster \(settings.cluster)"
+        : "\(settings.node.name) joined cluster \(settings.cluster)"
     )
   }
 
@@ -111,7 +111,7 @@ final class ClusterMember {
   func reload(_ new: LoadedConfiguration) {
     let (journal, settings) = (services.journal, new.configuration.settings)
     if let obstacle = new.obstacle(inPlaceOf: configuration, node.heardNodes) {
-      return journal.warn("the new configuration is refused, the old one goes on: \(obstacle)")
+      return journal.warn("reload refused, keeping the old configuration: \(obstacle)")
     }
     for warning in new.configuration.warnings { journal.warn("\(warning)") }
     configuration = new.configuration

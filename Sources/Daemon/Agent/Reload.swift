@@ -47,7 +47,7 @@ struct LoadedConfiguration: Sendable {
           position: .wholeFile,
           severity: .warning,
           message: "up to \(configuration.openFiles) files may be open at once, and the limit is \(FileLimit.current)",
-          suggestion: "raise LimitNOFILE= of the service; probes that cannot ask have no verdict"
+          suggestion: "raise LimitNOFILE= of the service; probes that cannot run have no result"
         )
       )
     }
@@ -111,10 +111,10 @@ struct LoadedConfiguration: Sendable {
   func changeOfArbiter(from running: NodeConfiguration) -> String? {
     let (old, new) = (running.settings, configuration.settings)
     guard old.hasQuorum, new.hasQuorum, old.arbiter != nil || new.arbiter != nil else { return nil }
-    if old.arbiter?.prefix != new.arbiter?.prefix { return "the arbiter is another one" }
+    if old.arbiter?.prefix != new.arbiter?.prefix { return "the arbiter changes" }
     // Its members may be replaced one after the other.
     if let old = running.etcd, let new = configuration.etcd, Set(old.endpoints).isDisjoint(with: new.endpoints) {
-      return "all endpoints are new, and may be those of another etcd"
+      return "all endpoints are new, and may belong to a different etcd cluster"
     }
     // It knows a group by its name.
     let owners = old.owners
@@ -160,17 +160,17 @@ struct LoadedConfiguration: Sendable {
     let voters = votersChangedAtOnce(from: running)
     if !voters.isEmpty {
       return
-        "\(voters.joined(separator: ", ")) would come or go at once, and two majorities could each have a master; add or "
-        + "remove one node, reload every host, then do the next"
+        "this reload adds or removes several voters (\(voters.joined(separator: ", "))), which risks split brain; "
+        + "unless a name is mistyped, add or remove one node at a time, and reload every host after each step"
     }
     if let change = changeOfArbiter(from: running) {
       return
-        "\(change), and until all hosts have read this, two of them could each be given the same address; write `safety: available` in place "
+        "\(change), which risks split brain until all hosts have reloaded; write `safety: available` in place "
         + "of `arbiter` and reload every host, then make the change and reload every host, and then write `arbiter` again"
     }
     if let (count, interval) = tooManyRegrouped(from: running) {
       return
-        "\(count) groups get another name or another group's addresses at once, which may cost the master its lease; change "
+        "\(count) groups are renamed or exchange addresses in one reload, which may cost the master its lease; change "
         + "\(Self.mostRegrouped) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
     }
     let heard = heard()
@@ -178,18 +178,20 @@ struct LoadedConfiguration: Sendable {
     if !alive.isEmpty {
       let names = alive.joined(separator: " and ")
       return
-        "\(names) \(alive.count == 1 ? "is" : "are") alive and not in it, so two hosts could serve; end batond there first, or correct the name"
+        "\(names) \(alive.count == 1 ? "is" : "are") still running but no longer listed, which risks split brain; "
+        + "stop batond there first, or correct the name"
     }
     if losesMajority(of: running, heard) {
       return
-        "too few of its nodes are heard to be a majority, so nobody could answer; write `safety: available` and reload every host, then make "
+        "too few of its nodes are up to form a majority, so the VIPs would go down; write `safety: "
+        + "available` and reload every host, then make "
         + "the change, and write `quorum` again when all nodes run"
     }
     let behind = votersBehind(running, heard)
     if !behind.isEmpty {
       return
-        "a node comes or goes, and \(behind.joined(separator: " and ")) may not have read the last change, so two majorities could "
-        + "each have a master; reload batond there first, or remove a host that is gone for good"
+        "a node is added or removed, and \(behind.joined(separator: " and ")) may not have loaded the previous change, "
+        + "which risks split brain; reload batond there first, or remove a host that is gone for good"
     }
     do throws(InstanceLockError) { try InstanceLock.checkAddresses(of: configuration.settings) } catch {
       return "\(error)"

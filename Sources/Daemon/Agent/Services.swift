@@ -67,8 +67,8 @@ final class Services: Sendable {
     eventLoop = threads.control
     writer = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
     let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [writer] problem in
-      guard let problem else { return writer.log(.notice, "events can be kept on disk again") }
-      writer.log(.error, "\(problem); events are not kept on disk until it can be written")
+      guard let problem else { return writer.log(.notice, "events are written to disk again") }
+      writer.log(.error, "\(problem); events are not saved until it can be written")
     }
     journal = JournalService(writer, archive, on: eventLoop)
     store = StateStore(state, on: eventLoop, write: writer.save(_:completion:))

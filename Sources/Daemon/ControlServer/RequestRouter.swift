@@ -156,11 +156,11 @@ package final class RequestRouter: ControlHandler {
   private func record(_ reply: @escaping @Sendable (Response) -> Void) {
     ask(reply) { node in
       node.capture { [flights] flight in
-        guard let flight else { return reply(.failure(Failure(.refused, "nothing is recorded on this host"))) }
+        guard let flight else { return reply(.failure(Failure(.refused, "the flight recorder is off on this host"))) }
         do throws(SystemError) {
           reply(.recording(RecordingReport(path: try flights.keep(flight, because: "asked by the operator"))))
         } catch {
-          reply(.failure(Failure(.internal, "\(error)", hint: "see that the state directory can be written")))
+          reply(.failure(Failure(.internal, "\(error)", hint: "check that the state directory is writable")))
         }
       }
     }
@@ -182,8 +182,8 @@ package final class RequestRouter: ControlHandler {
         guard let runner = probes.value else {
           throw Failure(
             .refused,
-            "this host is a witness, and asks no service",
-            hint: "ask on a host that serves the group"
+            "this host is a witness, and runs no probes",
+            hint: "run the command on a host that serves the group"
           )
         }
         runner.attempt(wanted.specification) { trial in

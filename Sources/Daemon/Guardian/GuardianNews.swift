@@ -15,7 +15,7 @@ package enum GuardianNews: Sendable, CustomStringConvertible {
     switch self {
     case .replaced(let old, let end, let new, let took):
       "the guardian (pid \(old)) \(end); replaced by pid \(new) in \(took.readable)"
-    case .missing(let old, let end, let cause): "the guardian (pid \(old)) \(end), and there is none now: \(cause)"
+    case .missing(let old, let end, let cause): "the guardian (pid \(old)) \(end), and was not replaced: \(cause)"
     }
   }
 }

@@ -166,7 +166,7 @@ package final class GuardianProcess {
     do throws(SystemError) {
       release = try Release(plan, closeGate: plan.gate.map(Release.closer))
     } catch {
-      say(.error, "\(error); the guardian cannot take addresses away")
+      say(.error, "\(error); the guardian cannot remove VIPs")
     }
     if plan.isRealtime {
       // Where it is refused, the agent has said so already.
@@ -195,9 +195,9 @@ package final class GuardianProcess {
     case .release(let silence): releaseAll(silence)
     case .resumed:
       hungRelease = nil
-      say(.warning, "the agent (pid \(pid)) beats again")
+      say(.warning, "the agent (pid \(pid)) is responding again")
     case .kill:
-      say(.error, "the agent (pid \(pid)) still does not beat; killing it")
+      say(.error, "the agent (pid \(pid)) is still not responding; killing it")
       agent?.signal(SIGKILL)
     case .collect: handle(.ended(agent?.collect() ?? .unknown))
     case .restart(let end, let delay): recordDeath(end, delay)
@@ -215,13 +215,14 @@ package final class GuardianProcess {
     lastRelease = report
     guard let silence else { return }
     hungRelease = report
-    let trouble = report.failures.isEmpty ? "" : "; not all went well: " + report.failures.joined(separator: "; ")
+    let trouble = report.failures.isEmpty ? "" : "; errors: " + report.failures.joined(separator: "; ")
     // What was read only now lay there while the guardian slept as well.
-    let what = silence < .milliseconds(1) ? "slept past its lease" : "has not beaten for \(silence.readable)"
+    let what = silence < .milliseconds(1) ? "stalled past its lease" : "has not responded for \(silence.readable)"
     say(
       .error,
-      "the agent (pid \(pid)) \(what): its addresses were taken away in "
-        + "\(report.took.readable) and \(report.obituaries) obituaries sent" + trouble
+      "the agent (pid \(pid)) \(what): its VIPs were removed in \(report.took.readable) and \(report.obituaries) death "
+        + "notices sent"
+        + trouble
     )
   }
 
@@ -244,7 +245,7 @@ package final class GuardianProcess {
     }
     crashReport?.restarts = watch.restarts
     let wait = delay == .zero ? "at once" : "in \(delay.readable)"
-    say(.error, "the agent (pid \(pid)) \(end); starting another one \(wait)")
+    say(.error, "the agent (pid \(pid)) \(end); restarting it \(wait)")
     (agent, hungRelease, lastRelease, lastBeat) = (nil, nil, nil, nil)
     release = Release()
   }

@@ -72,10 +72,10 @@ extension End: CustomStringConvertible {
   /// What a sentence about the process goes on with: `was killed by signal 9 (SIGKILL)`.
   package var description: String {
     switch self {
-    case .status(let status): "ended with status \(status)"
+    case .status(let status): "exited with status \(status)"
     case .signal(let number):
       "was killed by signal \(number)" + (sigabbrev_np(number).map { " (SIG\(String(cString: $0)))" } ?? "")
-    case .silence(let span): "gave no sign of life for \(span.readable) and was killed"
+    case .silence(let span): "did not respond for \(span.readable) and was killed"
     case .unknown: "died"
     case .notStarted(let cause): "could not be started: \(cause)"
     }
@@ -128,10 +128,10 @@ package struct CrashReport: Hashable, Sendable {
 extension CrashReport: CustomStringConvertible {
   /// The crash report as a line of the log.
   package var description: String {
-    let what = held ? "its addresses were taken away" : "it held no address"
-    let peers = obituaries == 0 ? "no peer was told" : "\(obituaries) obituaries were sent"
-    let trouble = failures.isEmpty ? "" : "; not all went well: " + failures.joined(separator: "; ")
-    return "the agent before this one (pid \(pid)) \(end) at \(time); within \(took.readable) \(what) and \(peers)"
+    let what = held ? "its VIPs were removed" : "it held no VIP"
+    let peers = obituaries == 0 ? "no peer was notified" : "\(obituaries) death notices were sent"
+    let trouble = failures.isEmpty ? "" : "; errors: " + failures.joined(separator: "; ")
+    return "the previous agent (pid \(pid)) \(end) at \(time); within \(took.readable) \(what) and \(peers)"
       + trouble + (restarts > 1 ? "; this is restart \(restarts) in a row" : "")
   }
 }

@@ -82,7 +82,7 @@ package struct Release {
       if remaining.isEmpty {
         send(obituaries, &report)
       } else {
-        report.failures.append("the peers were not told, because \(remaining.count) addresses may still answer")
+        report.failures.append("the peers were not notified, because \(remaining.count) addresses may still answer")
       }
     }
     // Last, because no peer waits for that.
@@ -115,7 +115,7 @@ package struct Release {
 
   /// A socket that sends from one of the host's addresses.
   private static func socket(from origin: Origin) throws(SystemError) -> Int32 {
-    let operation = "send an obituary from \(origin.address)"
+    let operation = "send a death notice from \(origin.address)"
     let isV4 = origin.address.family == .v4
     let kind = Int32(origin.isVRRP ? SOCK_RAW.rawValue : SOCK_DGRAM.rawValue)
     let type = kind | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
@@ -141,7 +141,7 @@ package struct Release {
       sendto(socket, obituary.datagram, obituary.datagram.count, Int32(MSG_NOSIGNAL), address, length)
     }
     guard sent == obituary.datagram.count else {
-      throw SystemError.last("send an obituary to \(obituary.destination)")
+      throw SystemError.last("send a death notice to \(obituary.destination)")
     }
   }
 }

@@ -42,7 +42,7 @@ final class Allowlist: Sendable {
       if allows(request, isProber, names) { return }
       read(&names)
       if allows(request, isProber, names) { return }
-      throw Errno(code: EPERM, detail: names.refusal ?? "\(path) does not name it")
+      throw Errno(code: EPERM, detail: names.refusal ?? "\(path) does not allow it")
     }
   }
 

@@ -129,7 +129,7 @@ package final class HelperProcess: Sendable {
     while let (bytes, descriptors) = try? connection.receive(), !bytes.isEmpty {
       defer { for descriptor in descriptors { close(descriptor) } }
       guard let request = HelperRequest(bytes) else {
-        connection.answer(Errno(code: EPROTO, detail: "not understood; are both of the same release?"))
+        connection.answer(Errno(code: EPROTO, detail: "unknown request; are agent and helper of the same release?"))
         continue
       }
       do throws(Errno) {
@@ -167,7 +167,7 @@ package final class HelperProcess: Sendable {
       // Only what the agent has made: a link or another's file is none of its business.
       guard lstat(path, &status) == 0 else { throw .current }
       guard status.st_mode & S_IFMT == S_IFSOCK, status.st_uid == connection.peer?.user else {
-        throw Errno(code: EPERM, detail: "\(path) is no socket of the one who asks")
+        throw Errno(code: EPERM, detail: "\(path) is not a socket owned by the caller")
       }
       guard lchown(path, .max, group) == 0 else { throw .current }
       connection.answer()

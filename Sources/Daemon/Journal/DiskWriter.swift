@@ -42,7 +42,7 @@ package final class DiskWriter: Sendable {
     }
     thread.submit { [self] _ in
       let lost = dropped.exchange(0, ordering: .relaxed)
-      if lost > 0 { logger.warning("\(lost) log lines were dropped: nobody read them in time") }
+      if lost > 0 { logger.warning("\(lost) log lines were dropped: the log reader is too slow") }
       logger.log(level: level, "\(message)", metadata: metadata)
       waiting.subtract(1, ordering: .relaxed)
     }
@@ -64,7 +64,7 @@ package final class DiskWriter: Sendable {
       }
       if let refusal, refusal != former {
         logger.error(
-          "\(refusal); terms and maintenance may be forgotten by the next start, unless it can be written soon"
+          "\(refusal); until it can be written, a restart loses terms and maintenance mode"
         )
       } else if refusal == nil, former != nil {
         logger.notice("the state file can be written again")

@@ -39,7 +39,7 @@ struct RecentEvents {
           level: last.level,
           group: last.group,
           kind: last.kind,
-          message: "\(last.message) (the last of \(count) more like this)",
+          message: "\(last.message) (the last of \(count) similar events)",
           fields: last.fields.merging(["repeats": "\(count)"]) { old, _ in old }
         )
       )

@@ -80,7 +80,7 @@ struct Kernel {
     var failure: String?
     switch operation.kind {
     case .add where !isInTime, .refresh where !isInTime:
-      failure = "the lease ran out before the addresses were here"
+      failure = "the lease expired before the addresses were added"
     case .add where refusedAdditions > 0:
       refusedAdditions -= 1
       // Some of a batch may have been done.

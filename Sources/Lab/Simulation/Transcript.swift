@@ -124,7 +124,7 @@ package func text(of event: Event) -> String {
   case .peerAlive(let node): "hears \(node)"
   case .peerRestarted(let node): "the agent on \(node) restarted"
   case .peerDead(let node, let silence, let challenges):
-    "\(node) is dead: silent for \(silence.readable), \(challenges) challenges unanswered"
+    "\(node) is dead: silent for \(silence.readable), \(challenges) liveness checks unanswered"
   case .nearMiss(let node, let call): "\(node) answered after \(call.silence.readable) of silence"
   case .peerLeft(let node): "\(node) left"
   case .peerObituary(let node): "the guardian of \(node) says that its agent is gone"

@@ -40,7 +40,7 @@ struct Replay: ParsableCommand {
     switch isSame {
     case true?: print("\nthe node stands as it did when this was recorded")
     case false?:
-      print("\nthe node does not stand as it did: a defect of Baton, please report it")
+      print("\nthe node does not stand as it did: internal error, please report it")
       throw ExitCode.failure
     case nil: print("\nhere the agent died")
     }

@@ -59,7 +59,7 @@ final class DiagnosticCollector {
       file: file,
       position: last.position,
       severity: .error,
-      message: "and \(counted(unlisted, "more mistake"))",
+      message: "and \(counted(unlisted, "more error"))",
       suggestion: "is it the right file?"
     )
     return ConfigurationErrors(sorted + [rest])

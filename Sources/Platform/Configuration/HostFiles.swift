@@ -50,7 +50,7 @@ package enum HostFiles {
       file: path,
       position: .wholeFile,
       severity: isRefused && !weakness.isOfGroup ? .error : .warning,
-      message: "\(weakness), so others than root could change \(role)",
+      message: "\(weakness), so users other than root could modify \(role)",
       suggestion: "run `\(weakness.remedy(for: HelperLink.isThere ? 0 : geteuid()))`"
     )
   }

@@ -57,7 +57,7 @@ package enum KeyFile {
     let text = String(mode & 0o777, radix: 8)
     diagnostics.error(
       at: .wholeFile,
-      "\(others ? "others than its owner have access to the key file" : "the key file's group may change it")"
+      "\(others ? "users other than its owner have access to the key file" : "the key file's group may change it")"
         + " (mode 0\(text)), and whoever has the key can move the addresses",
       "run `chmod 600 \(path)`"
     )
@@ -96,7 +96,7 @@ package enum KeyFile {
       if let line = lines[id] {
         diagnostics.error(
           at: place(first),
-          "a key with the number \(id) stands in line \(line) already",
+          "a key with the number \(id) is already in line \(line)",
           "give each key a number of its own, the same on every node"
         )
         continue
@@ -139,7 +139,7 @@ package enum KeyFile {
     if let wrong = digits.firstIndex(of: nil) {
       diagnostics.error(
         at: SourcePosition(line: place.line, column: place.column + wrong),
-        "the secret contains a character that is no hexadecimal digit",
+        "the secret contains a character that is not a hexadecimal digit",
         "use 0-9 and a-f only; was it copied whole?"
       )
       return nil

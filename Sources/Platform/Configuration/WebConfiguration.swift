@@ -68,7 +68,7 @@ package struct WebConfiguration: Hashable, Sendable {
     guard file.permissions & (S_IROTH | S_IWOTH) == 0 else {
       diagnostics.error(
         at: position,
-        "everybody on this host can read or change \(quoted(path))",
+        "every user on this host can read or change \(quoted(path))",
         "run `chown root:baton \(path) && chmod 640 \(path)`"
       )
       return nil

@@ -13,7 +13,7 @@ package enum Directories {
   /// Gives a file or directory to a user. If that was another one's, what is in it goes along; links are not followed.
   package static func give(_ path: String, to user: uid_t, _ group: gid_t) throws(SystemError) {
     var status = stat()
-    guard lstat(path, &status) == 0 else { throw .last("look at \(path)") }
+    guard lstat(path, &status) == 0 else { throw .last("stat \(path)") }
     if status.st_mode & S_IFMT == S_IFDIR, status.st_uid != user {
       for name in names(in: path, areAll: true) { try give("\(path)/\(name)", to: user, group) }
     }

@@ -19,7 +19,7 @@ package struct FileContent {
     guard descriptor >= 0 else { throw FileError("cannot open it", code: errno) }
     defer { close(descriptor) }
     var information = stat()
-    guard fstat(descriptor, &information) == 0 else { throw FileError("cannot look at it", code: errno) }
+    guard fstat(descriptor, &information) == 0 else { throw FileError("cannot stat it", code: errno) }
     switch information.st_mode & S_IFMT {
     case S_IFREG: break
     case S_IFDIR: throw FileError("cannot read it", code: EISDIR)

@@ -73,7 +73,7 @@ package struct PathWalk: Hashable, Sendable {
 
   private static func look(at path: String) throws(SystemError) -> Place {
     var status = stat()
-    guard lstat(path, &status) == 0 else { throw .last("look at \(path)") }
+    guard lstat(path, &status) == 0 else { throw .last("stat \(path)") }
     return Place(path: path, owner: status.st_uid, group: status.st_gid, mode: status.st_mode)
   }
 

@@ -49,7 +49,7 @@ struct RecorderTests {
     recorder.finish()
     recorder.log(.info, "last")
     recorder.finish()
-    #expect(lines.all.contains("warning 7 log lines were dropped: nobody read them in time"))
+    #expect(lines.all.contains("warning 7 log lines were dropped: the log reader is too slow"))
     #expect(lines.all.count == DiskWriter.capacity + 2 && lines.all.last == "info last")
   }
 }

@@ -64,7 +64,7 @@ struct HookServiceTests {
     let began = ContinuousClock.now
     run(.beforePromote, 1, on: service)
     waitUntil("the hook is given up") { answers.all.count == 1 }
-    #expect(answers.all == ["1 stopped: it took longer than 200 ms"])
+    #expect(answers.all == ["1 timed out after 200 ms"])
     #expect(ContinuousClock.now - began < .seconds(5))
   }
 
@@ -86,7 +86,7 @@ struct HookServiceTests {
     // Nobody waits for the release any more, and the agent leaves.
     service.cancel(Self.web, 1)
     waitUntil("the release is left out") {
-      noted.contains("web: hook before-release of term 1 was left out: nobody waits for it any more")
+      noted.contains("web: hook before-release of term 1 was skipped: its result is no longer needed")
     }
   }
 
@@ -94,7 +94,7 @@ struct HookServiceTests {
     let service = service([.beforePromote: Self.shell("sleep 30")])
     run(.beforePromote, 1, on: service)
     service.cancel(Self.web, 1)
-    waitUntil("the hook is stopped") { answers.all == ["1 stopped: nobody waits for it any more"] }
+    waitUntil("the hook is stopped") { answers.all == ["1 stopped: its result is no longer needed"] }
   }
 
   @Test func `a departing agent waits for what is under way`() {

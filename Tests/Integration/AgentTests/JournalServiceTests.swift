@@ -29,7 +29,7 @@ struct JournalServiceTests {
     stage.journal.note(.defect("web does not settle"))
     stage.loop.run()
     stage.journal.writer.finish()
-    let line = "error a defect of Baton, please report it: web does not settle cause=web does not settle kind=defect"
+    let line = "error internal error, please report it: web does not settle cause=web does not settle kind=defect"
     #expect(stage.lines.all == [line])
   }
 

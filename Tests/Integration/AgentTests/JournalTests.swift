@@ -37,8 +37,8 @@ struct JournalTests {
     _ = journal.note([.transition(group: "mail", from: .backup, to: .master, term: 9, reason: reason)], at: time)
     #expect(
       journal.history(of: "web", limit: 10).map(\.message) == [
-        "alpha is dead: silent for 186 ms, 28 challenges unanswered",
-        "web: backup -> master (term 2): master alpha is dead: silent for 186 ms, 28 challenges unanswered",
+        "alpha is dead: silent for 186 ms, 28 liveness checks unanswered",
+        "web: backup -> master (term 2): master alpha is dead: silent for 186 ms, 28 liveness checks unanswered",
       ]
     )
   }
@@ -51,7 +51,7 @@ struct JournalTests {
     }
     let records = journal.note(changes + [.reconfigured], at: time)
     #expect(records.map(\.kind) == ["transition", "configuration"])
-    let message = "20 groups: backup -> master: master alpha is dead: silent for 186 ms, 28 challenges unanswered"
+    let message = "20 groups: backup -> master: master alpha is dead: silent for 186 ms, 28 liveness checks unanswered"
     #expect(records.first?.message == message)
     #expect(records.first?.group == nil && records.first?.groups?.count == 20)
     #expect(journal.history(of: "web7", limit: 10).map(\.kind) == ["transition", "configuration"])
@@ -62,10 +62,10 @@ struct JournalTests {
     var journal = RecentEvents()
     let lost = (1...20).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
     let one = journal.note(lost.map { .addressRepaired(group: "web", $0) }, at: time)
-    #expect(one.map(\.message) == ["web: somebody removed 20 addresses; they are put back"])
+    #expect(one.map(\.message) == ["web: another program removed 20 addresses; restored"])
     #expect(one.first?.group == "web" && one.first?.fields == ["addresses": "20"])
     let many = journal.note(lost.map { .addressRepaired(group: "web\($0.address.number % 10)", $0) }, at: time)
-    #expect(many.map(\.message) == ["10 groups: somebody removed addresses; they are put back"])
+    #expect(many.map(\.message) == ["10 groups: another program removed addresses; restored"])
     #expect(many.first?.fields == ["addresses": "20", "groups": "10"])
   }
 

@@ -41,8 +41,8 @@ struct OperatorRequestsTests {
   @Test func `a refusal says why`() {
     var requests = OperatorRequests()
     let number = requests.begin(group: "web", stage.driver.status, asker.take)
-    requests.answer(number, .refused("beta is not heard from here"), stage.driver.status)
-    #expect(asker.all == [.failure(Failure(.refused, "beta is not heard from here"))])
+    requests.answer(number, .refused("beta is unreachable from this node"), stage.driver.status)
+    #expect(asker.all == [.failure(Failure(.refused, "beta is unreachable from this node"))])
   }
 
   @Test func `maintenance is answered once no group moves any more`() throws {

@@ -102,7 +102,7 @@ struct ReloadTests {
     let running = try clusterOf(["alpha", "beta", "gamma"], .available).configuration
     let misspelt = try clusterOf(["alpha", "betta", "gamma"], .available)
     let refusal = misspelt.obstacle(inPlaceOf: running) { heard("beta", "gamma") }
-    #expect(refusal?.contains("beta is alive and not in it") == true)
+    #expect(refusal?.contains("beta is still running but no longer listed") == true)
     #expect(misspelt.obstacle(inPlaceOf: running) { heard("gamma", dead: "beta") }?.contains("alive") != true)
   }
 
@@ -131,7 +131,7 @@ struct ReloadTests {
     }
     let running = try many(renamed: 0).configuration
     let refusal = try #require(try many(renamed: 1_500).obstacle(inPlaceOf: running) { [:] })
-    #expect(refusal.hasPrefix("1500 groups get another name") && refusal.contains("interval to 180 ms"))
+    #expect(refusal.hasPrefix("1500 groups are renamed") && refusal.contains("interval to 180 ms"))
     #expect(try many(renamed: 700).tooManyRegrouped(from: running) == nil)
     let quick = try many(renamed: 0, interval: .milliseconds(10)).configuration
     #expect(try many(renamed: 100).tooManyRegrouped(from: quick) == nil, "small steps are never refused")
@@ -164,9 +164,9 @@ struct ReloadTests {
     let member = Endpoint(address: IPAddress(v4: 3), port: 2379)
     #expect(try decided { $0.etcd?.endpoints[0] = member }.changeOfArbiter(from: running) == nil)
     #expect(
-      try decided { $0.etcd?.endpoints = [member] }.changeOfArbiter(from: running)?.contains("another etcd") == true
+      try decided { $0.etcd?.endpoints = [member] }.changeOfArbiter(from: running)?.contains("different etcd") == true
     )
-    #expect(try decided { $0.settings.arbiter = nil }.changeOfArbiter(from: running) == "the arbiter is another one")
+    #expect(try decided { $0.settings.arbiter = nil }.changeOfArbiter(from: running) == "the arbiter changes")
     let moved = try decided { $0.settings.groups = [another] }
     #expect(moved.changeOfArbiter(from: running) == "192.0.2.10 moves from group `web` to `mail`")
     #expect(moved.obstacle(inPlaceOf: running, { [:] })?.contains("write `safety: available`") == true)

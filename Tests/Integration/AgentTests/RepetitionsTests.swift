@@ -27,16 +27,16 @@ struct RepetitionsTests {
     note(.late(.milliseconds(300)), times: 500)
     note(.peerAlive(node: "beta"))
     let late = "the agent woke up 300 ms late"
-    #expect(kept == [late: Repetitions.burst, "beta is heard": 1])
+    #expect(kept == [late: Repetitions.burst, "beta is up": 1])
     stage.loop.advanceTime(by: Self.window)
-    #expect(kept["\(late) (the last of \(500 - Repetitions.burst) more like this)"] == 1)
+    #expect(kept["\(late) (the last of \(500 - Repetitions.burst) similar events)"] == 1)
     #expect(stage.journal.last(1, after: nil).first?.fields["repeats"] == "\(500 - Repetitions.burst)")
 
     // It goes on, and is one line in each window.
     note(.late(.milliseconds(301)), times: 3)
     #expect(kept["the agent woke up 301 ms late"] == nil)
     stage.loop.advanceTime(by: Self.window)
-    #expect(kept["the agent woke up 301 ms late (the last of 3 more like this)"] == 1)
+    #expect(kept["the agent woke up 301 ms late (the last of 3 similar events)"] == 1)
 
     // Once it has been quiet, it is news again.
     stage.loop.advanceTime(by: Self.window)
@@ -52,8 +52,8 @@ struct RepetitionsTests {
     }
     stage.loop.run()
     stage.loop.advanceTime(by: Self.window)
-    #expect(kept["beta is heard"] == 1)
-    #expect(kept["g1500: hook master of term 1 was left out: odd"] == 1)
+    #expect(kept["beta is up"] == 1)
+    #expect(kept["g1500: hook master of term 1 was skipped: odd"] == 1)
     let held = 1999 - Repetitions.mostHooks - Repetitions.burst
     #expect(stage.journal.last(1, after: nil).first?.fields["repeats"] == "\(held)")
   }

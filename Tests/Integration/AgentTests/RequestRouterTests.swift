@@ -88,7 +88,7 @@ struct RequestRouterTests {
       Issue.record("no events")
       return
     }
-    #expect(records.map(\.message) == ["gamma is heard"])
+    #expect(records.map(\.message) == ["gamma is up"])
     #expect(stage.answer(.handover(group: "web", to: "beta")) == .failure(Failure(.refused, "web to beta")))
     #expect(stage.answer(.maintenance(on: true, forSeconds: 60)) == .failure(Failure(.refused, "true for 60 s")))
   }

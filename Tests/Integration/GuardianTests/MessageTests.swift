@@ -241,7 +241,7 @@ struct MessageTests {
     arguments: zip(
       ends,
       [
-        "ended with status 78", "was killed by signal 9 (SIGKILL)", "gave no sign of life for 1.9 s and was killed",
+        "exited with status 78", "was killed by signal 9 (SIGKILL)", "did not respond for 1.9 s and was killed",
         "died",
         "could not be started: no such file",
       ]

@@ -25,11 +25,11 @@ struct PairTests {
       #expect(second.parent == guardian && pair.guardian == guardian)
       #expect(
         second.crashReport.hasPrefix(
-          "the agent before this one (pid \(first.pid)) was killed by signal 9 (SIGKILL) at "
+          "the previous agent (pid \(first.pid)) was killed by signal 9 (SIGKILL) at "
         )
       )
       #expect(
-        second.crashReport.hasSuffix("its addresses were taken away and 1 obituaries were sent"),
+        second.crashReport.hasSuffix("its VIPs were removed and 1 death notices were sent"),
         "\(second.crashReport)"
       )
     }
@@ -56,7 +56,7 @@ struct PairTests {
       try pair.wait(for: "a new agent") { pair.agents.count == 2 }
       #expect(!pair.holdsAddress && pair.obituaries == ["dead"])
       #expect(pair.agents[1].parent == third)
-      #expect(pair.agents[1].crashReport.hasPrefix("the agent before this one (pid \(agent)) died at "))
+      #expect(pair.agents[1].crashReport.hasPrefix("the previous agent (pid \(agent)) died at "))
       kill(third, SIGTERM)
       try pair.wait(for: "the pair to end") { pair.processes.isEmpty }
     }
@@ -71,7 +71,7 @@ struct PairTests {
       #expect(!pair.holdsAddress && pair.obituaries == [] && pair.agents.count == 1)
       try pair.wait(for: "the supervisor to learn of it") { pair.status == 128 + Int(SIGKILL) }
       let news = try #require(pair.news.first)
-      #expect(news.hasPrefix("the guardian (pid \(guardian)) died, and there is none now: ") && pair.news.count == 1)
+      #expect(news.hasPrefix("the guardian (pid \(guardian)) died, and was not replaced: ") && pair.news.count == 1)
     }
   }
 
@@ -98,11 +98,11 @@ struct PairTests {
       try pair.wait(for: "a new agent") { pair.agents.count == 2 }
       #expect(!pair.obituaries.isEmpty)
       #expect(
-        pair.agents[1].crashReport.contains("(pid \(agent)) gave no sign of life for 2"),
+        pair.agents[1].crashReport.contains("(pid \(agent)) did not respond for 2"),
         "\(pair.agents[1].crashReport)"
       )
-      #expect(pair.log.contains("the agent (pid \(agent)) has not beaten for "))
-      #expect(pair.log.contains("the agent (pid \(agent)) still does not beat; killing it"))
+      #expect(pair.log.contains("the agent (pid \(agent)) has not responded for "))
+      #expect(pair.log.contains("the agent (pid \(agent)) is still not responding; killing it"))
     }
   }
 
@@ -113,7 +113,7 @@ struct PairTests {
       kill(agent, SIGSTOP)
       try pair.wait(for: "the address to be gone") { !pair.holdsAddress }
       kill(agent, SIGCONT)
-      try pair.wait(for: "the agent to be heard") { pair.log.contains("the agent (pid \(agent)) beats again") }
+      try pair.wait(for: "the agent to be heard") { pair.log.contains("the agent (pid \(agent)) is responding again") }
       #expect(pair.agents.count == 1)
     }
   }
@@ -181,7 +181,7 @@ struct PairTests {
         crashReport.contains("(pid \(first)) was killed by signal 9") && crashReport.hasSuffix("restart 3 in a row"),
         "\(crashReport)"
       )
-      #expect(pair.log.contains("ended with status 1; starting another one in 100 ms"))
+      #expect(pair.log.contains("exited with status 1; restarting it in 100 ms"))
     }
   }
 
@@ -190,7 +190,7 @@ struct PairTests {
     try GuardedPair.run(mode: "stumble 1000") { pair in
       let guardian = try #require(pair.guardian)
       kill(pair.agents[0].pid, SIGKILL)
-      try pair.wait(for: "a longer pause") { pair.log.contains("starting another one in 800 ms") }
+      try pair.wait(for: "a longer pause") { pair.log.contains("restarting it in 800 ms") }
       kill(guardian, SIGTERM)
       try pair.wait(for: "the end") { pair.status != nil }
       #expect(pair.status == 0 && pair.processes.isEmpty)

@@ -51,7 +51,7 @@ struct ReleaseTests {
     let release = try Self.release([Self.gone, Self.stubborn], gate: nil)
     let report = release.perform(peer.obituaries, noticed: BootClock.now)
     #expect(peer.heard == [] && report.obituaries == 0)
-    #expect(report.failures.last == "the peers were not told, because 1 addresses may still answer")
+    #expect(report.failures.last == "the peers were not notified, because 1 addresses may still answer")
   }
 
   @Test("A gate that does not close counts as none")
@@ -71,7 +71,7 @@ struct ReleaseTests {
     obituaries[0].source = IPAddress(v4: 0xc000_0201)
     let report = Release().perform(obituaries, noticed: BootClock.now)
     #expect(peer.heard == ["second"] && report.obituaries == 1)
-    #expect(report.failures == ["send an obituary from 192.0.2.1: EADDRNOTAVAIL (Cannot assign requested address)"])
+    #expect(report.failures == ["send a death notice from 192.0.2.1: EADDRNOTAVAIL (Cannot assign requested address)"])
   }
 
   @Test("Obituaries go out over IPv6 as well")

@@ -48,7 +48,9 @@ extension KernelTests.AddressTableTests {
     #expect(table.remove([v4, v6]) == [])
     #expect(try shown() == ["10.0.0.5/24", "2001:db8::5/64"])
     let failure = try #require(table.add([v6]).first)
-    #expect(failure.cause.code == EEXIST && failure.description.hasSuffix("this host has the address by itself"))
+    #expect(
+      failure.cause.code == EEXIST && failure.description.hasSuffix("the address is already configured outside Baton")
+    )
     #expect(table.add([v4]) == [] && table.remove([v4, v6]) == [])
     #expect(try shown() == ["10.0.0.5/24", "2001:db8::5/64"])
     #expect(try table.addresses().allSatisfy { !$0.isOurs })

@@ -119,7 +119,7 @@ extension KernelTests {
       try namespace.ip(["link set d0 up"])
       table.reviewRoutes()
       #expect(try shown() == before)
-      #expect(news() == ["route 10.1.0.0/16 via 10.0.0.3 is here now", "route 2001:db8:1::/48 dev d0 is here now"])
+      #expect(news() == ["route 10.1.0.0/16 via 10.0.0.3 was added", "route 2001:db8:1::/48 dev d0 was added"])
     }
 
     @Test func aNewConfigurationChangesThemInPlace() throws {

@@ -226,7 +226,7 @@ extension KernelTests {
       }
       #expect(
         table.takeRoutingNews().news.map { "\($0)" }
-          == Array(repeating: "mac \(mac4) on h0 was gone, and is put back", count: 3)
+          == Array(repeating: "mac \(mac4) on h0 was missing; restored", count: 3)
       )
       try host.ip(["link set h0 down", "link set h0 up"])
       table.reviewRoutes()

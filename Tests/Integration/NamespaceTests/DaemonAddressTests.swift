@@ -24,7 +24,7 @@ extension BatonTests {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
-        let complaint = "\(own), an address of this node, is on no interface"
+        let complaint = "\(own), an address of this node, is not configured on any interface"
         try pair.wait(for: "the status to say so") { problem(on: alpha, pair)?.hasPrefix(complaint) ?? false }
         #expect(try pair.baton(alpha, "status").output.contains(complaint))
         #expect(pair.events(of: alpha).filter { $0.kind == "path" }.map(\.message) == [problem(on: alpha, pair)])

@@ -17,7 +17,7 @@ extension BatonTests {
         try pair.expectToLast("only alpha has the address") {
           pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta)
         }
-        for host in pair.lab.hosts { #expect(pair.log(of: host).contains("in a group of another name")) }
+        for host in pair.lab.hosts { #expect(pair.log(of: host).contains("in a differently named group")) }
 
         try pair.write(plan, on: pair.beta)
         try pair.reload(pair.beta)

@@ -93,10 +93,10 @@ extension BatonTests {
         try pair.wait(for: "beta to take over") { pair.has(Lab.virtualAddress, beta) }
         try pair.wait(for: "beta's hook to hang") { pair.group(on: beta)?.hooks?[0].runningSince != nil }
         try pair.wait(for: "it to be given up") { pair.group(on: beta)?.hooks?[0].last != nil }
-        #expect(pair.group(on: beta)?.hooks?[0].last?.result == "stopped: it took longer than 2 s")
+        #expect(pair.group(on: beta)?.hooks?[0].last?.result == "timed out after 2 s")
         try pair.wait(for: "it to be gone") { pair.group(on: beta)?.hooks?[0].runningSince == nil }
         let (_, output) = try pair.baton(beta, "status", "web")
-        #expect(output.contains("stopped: it took longer than 2 s"), "\(output)")
+        #expect(output.contains("timed out after 2 s"), "\(output)")
         #expect(pair.log(of: beta).contains("hook master stopped"))
       }
     }
@@ -117,7 +117,7 @@ extension BatonTests {
         #expect(try pair.baton(beta, "handover", "web").status == 0)
         try pair.wait(for: "the next hook") { pair.group(on: beta)?.hooks?[1].last?.time != told }
         let hooks = try #require(pair.group(on: beta)?.hooks)
-        #expect(hooks[0].last?.result == "stopped: it took longer than 1 s")
+        #expect(hooks[0].last?.result == "timed out after 1 s")
         #expect(hooks[1].last?.result == "passed")
         hang.answer()
       }

@@ -22,7 +22,7 @@ extension BatonTests {
         try pair.wait(for: "beta to be master") { pair.group(on: beta)?.state == .master }
         try pair.wait(for: "alpha to say what bars it") {
           let group = pair.group(on: alpha)
-          return group?.state == .fault && group?.reason.contains("is on this host already") ?? false
+          return group?.state == .fault && group?.reason.contains("is already configured on this host") ?? false
         }
         #expect(pair.line(about: Self.address, on: alpha)?.contains(Self.address + "/24") == true)
         try pair.ip(alpha.namespace, "addr", "del", Self.address + "/24", "dev", "eth0")

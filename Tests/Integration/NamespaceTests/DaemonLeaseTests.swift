@@ -25,10 +25,10 @@ extension BatonTests {
         #expect(!pair.has(Self.address, alpha) && pair.has(Self.address, beta))
         #expect(pair.group(on: beta)?.reason.contains("its guardian released the group") == true)
         let (_, there) = try pair.baton(beta, "why", "web")
-        #expect(there.contains("the guardian on alpha says that its agent died or hung"), "\(there)")
+        #expect(there.contains("the guardian on alpha reports that its agent died or hung"), "\(there)")
         let (_, here) = try pair.baton(alpha, "why", "web")
         #expect(here.contains("(pid \(agent)) was killed by signal 9 (SIGKILL)"), "\(here)")
-        #expect(here.contains("its addresses were taken away and 1 obituar"), "\(here)")
+        #expect(here.contains("its VIPs were removed and 1 death notice"), "\(here)")
         let story = try #require(pair.events(of: alpha).first { $0.kind == "agent" })
         #expect(story.fields["pid"] == "\(agent)" && story.fields["obituaries"] == "1")
       }
@@ -70,7 +70,7 @@ extension BatonTests {
             ?? false
         }
         let (_, why) = try pair.baton(pair.alpha, "why", "web")
-        #expect(why.contains("gave no sign of life"), "\(why)")
+        #expect(why.contains("did not respond"), "\(why)")
       }
     }
 
@@ -152,7 +152,7 @@ extension BatonTests {
         var sameCluster = other
         sameCluster.cluster = DaemonPlan().cluster
         for (plan, reason) in [
-          (sameAddress, "belongs to baton-lab on this host"), (sameCluster, "takes part in cluster lab"),
+          (sameAddress, "belongs to baton-lab on this host"), (sameCluster, "is running for cluster lab"),
         ] {
           try second(plan) { directory in
             let refusal = try pair.batond(alpha, in: directory)

@@ -109,9 +109,9 @@ extension BatonTests {
         let question = ["ping", "-c", "1", "-W", "1", "-I", address, "10.77.0.77"]
         _ = try? Tool.run(["ip", "netns", "exec", client] + question)
         try pair.wait(for: "the log to say so") {
-          pair.log(of: pair.alpha).contains("\(address), an address of this node, belongs to another host as well")
+          pair.log(of: pair.alpha).contains("\(address), an address of this node, is also in use by another host")
         }
-        #expect(!pair.log(of: pair.beta).contains("belongs to another host"))
+        #expect(!pair.log(of: pair.beta).contains("is also in use by another host"))
       }
     }
 

@@ -64,9 +64,9 @@ extension BatonTests {
         #expect(try pair.baton(alpha, "probes").output.contains(note))
         #expect(try pair.baton(beta, "probes").output.contains("↳ probed from here: http: connection refused"))
         let said = pair.events(of: alpha).map(\.message)
-        #expect(said.contains("web: probe http here, asked from beta, fails: connection refused"), "\(said)")
+        #expect(said.contains("web: probe http of this node, run from beta, fails: connection refused"), "\(said)")
         let noted = pair.events(of: beta).map(\.message)
-        #expect(noted.contains { $0.hasPrefix("web: probe http of alpha, asked from here, fails") }, "\(noted)")
+        #expect(noted.contains { $0.hasPrefix("web: probe http of alpha, run from this node, fails") }, "\(noted)")
         try allow(over: "eth0", on: alpha, pair)
         try pair.waitUntilSettled(master: alpha)
       }

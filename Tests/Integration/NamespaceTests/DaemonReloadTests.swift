@@ -90,7 +90,7 @@ extension BatonTests {
         let lines = before.split(separator: "\n", omittingEmptySubsequences: false)
         let place = "\(lines.count):\((lines.last?.count ?? 0) + 1)"
         try refuse(pair, plan, saying: "\(pair.configurationPath(on: pair.alpha)):\(place): error:")
-        #expect(pair.log(of: pair.alpha).contains("the new configuration is refused; the old one goes on"))
+        #expect(pair.log(of: pair.alpha).contains("reload refused, keeping the old configuration"))
         #expect(pair.status(of: pair.alpha)?.intervalMilliseconds == 300)
         #expect(pair.has(Self.first, pair.alpha) && !pair.has(Self.second, pair.alpha))
         pair.expectSameMaster(since: mark)
@@ -126,7 +126,11 @@ extension BatonTests {
         var plan = DaemonPlan()
         plan.cluster = "elsewhere"
         plan.priorities = [10, 20]
-        try refuse(pair, plan, saying: "the old one goes on: cluster cannot change while batond runs; restart it")
+        try refuse(
+          pair,
+          plan,
+          saying: "keeping the old configuration: cluster cannot change while batond runs; restart it"
+        )
         let status = try #require(pair.status(of: pair.alpha))
         #expect(status.cluster == "lab")
         #expect(status.groups.first?.priority == 200)

@@ -27,7 +27,9 @@ extension BatonTests {
         #expect(!pair.has(Self.address, pair.beta))
         let (status, output) = try pair.baton(pair.alpha, "events", "--json")
         #expect(status == 0)
-        #expect(output.contains("somebody removed \(Self.address)/24") && output.contains(#""kind":"addresses""#))
+        #expect(
+          output.contains("another program removed \(Self.address)/24") && output.contains(#""kind":"addresses""#)
+        )
       }
     }
 
@@ -58,7 +60,7 @@ extension BatonTests {
         #expect(pair.has(Self.foreign, alpha))
         try pair.waitUntilSettled(master: beta)
         #expect(pair.group(on: beta)?.term == term)
-        #expect(pair.log(of: alpha).contains("removing what an earlier incarnation left behind: \(Self.dropped)/24"))
+        #expect(pair.log(of: alpha).contains("removing leftovers of a previous run: \(Self.dropped)/24"))
       }
     }
   }

@@ -109,7 +109,7 @@ extension BatonTests {
         try pair.start(on: alpha)
         // Another cluster's, for example.
         try expect(["10.9.0.0/16 via 10.77.0.9 dev eth0 proto 66"], pair, on: alpha)
-        #expect(pair.log(of: alpha).contains("left behind: route 2001:db8:1::/48 dev eth0"))
+        #expect(pair.log(of: alpha).contains("of a previous run: route 2001:db8:1::/48 dev eth0"))
       }
     }
 

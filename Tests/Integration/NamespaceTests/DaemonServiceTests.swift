@@ -60,7 +60,7 @@ extension BatonTests {
             ]
           )
           try pair.wait(for: "a word of what is missing") {
-            manager.heard.contains("STATUS=Waiting: no node is called `localhost`, as this host is")
+            manager.heard.contains("STATUS=Waiting: no node matches the host name `localhost`")
           }
         }
 
@@ -87,7 +87,7 @@ extension BatonTests {
         }
         // Once for each start.
         #expect(complaints.count == 2, "\(pair.log(of: alpha))")
-        #expect(!pair.log(of: alpha).contains("starting another one"))
+        #expect(!pair.log(of: alpha).contains("restarting it"))
 
         // Another mistake is not waited for.
         try pair.end(alpha, by: SIGTERM)
@@ -150,7 +150,7 @@ extension BatonTests {
         try pair.start(on: alpha, environment: ["prlimit", "--rtprio=0", "setpriv", "--bounding-set=-sys_nice"])
         try pair.wait(for: "alpha to be master") { pair.group(on: alpha)?.state == .master }
         #expect(pair.status(of: alpha)?.realtime == false)
-        #expect(pair.log(of: alpha).contains("realtime was asked for and is not permitted"))
+        #expect(pair.log(of: alpha).contains("real-time scheduling is configured but not permitted"))
       }
     }
 

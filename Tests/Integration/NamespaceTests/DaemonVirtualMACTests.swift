@@ -115,7 +115,7 @@ extension BatonTests {
         try pair.start(on: alpha)
         try pair.waitUntilSettled(master: beta)
         try expect(pair, on: beta)
-        #expect(pair.log(of: alpha).contains("left behind: mac \(Self.mac) on eth0"))
+        #expect(pair.log(of: alpha).contains("of a previous run: mac \(Self.mac) on eth0"))
       }
     }
 
@@ -129,7 +129,7 @@ extension BatonTests {
           #expect(try pair.ip(alpha.namespace, "link", "show", "vmac0").contains(Self.mac))
         }
         try pair.wait(for: "the journal") {
-          pair.events(of: alpha).contains { $0.message.contains("mac \(Self.mac) on eth0 was gone, and is put back") }
+          pair.events(of: alpha).contains { $0.message.contains("mac \(Self.mac) on eth0 was missing; restored") }
         }
         // The cable is pulled, and comes back.
         try pair.ip(alpha.namespace, "link", "set", "eth0", "down")

@@ -21,7 +21,7 @@ extension BatonTests {
     func flushedAddresses() throws {
       try inLab(groups: 300) { pair in
         try pair.ip(pair.alpha.namespace, "address", "flush", "dev", "eth0", "to", "10.88.0.0/16")
-        let lines = { pair.log(of: pair.alpha).split(separator: "\n").count { $0.contains("put back") } }
+        let lines = { pair.log(of: pair.alpha).split(separator: "\n").count { $0.contains("; restored") } }
         try pair.wait(for: "alpha to put them back") { lines() > 0 && held(in: pair) == [300, 0] }
         #expect(lines() < 100)
       }
@@ -48,7 +48,7 @@ extension BatonTests {
         try Tool.run(limit + ["net.ipv4.igmp_max_memberships=0"])
         try pair.start(on: pair.beta)
         let warnings = {
-          pair.log(of: pair.beta).split(separator: "\n").count { $0.contains("no other router is heard") }
+          pair.log(of: pair.beta).split(separator: "\n").count { $0.contains("no advertisements are received") }
         }
         try pair.wait(for: "beta to say so") { warnings() > 0 }
         try pair.expectToLast("it says so once", for: .seconds(3)) { warnings() == 1 }

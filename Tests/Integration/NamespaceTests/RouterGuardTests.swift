@@ -56,7 +56,7 @@ extension BatonTests {
         for host in pair.lab.hosts { try start(host, pair) }
         try waitForAlpha(pair)
         try pair.ip(beta.namespace, "address", "del", beta.addresses[0] + "/24", "dev", "eth0")
-        try waitForFault(of: beta, pair, "eth0 has no IPv4 address")
+        try waitForFault(of: beta, pair, "eth0 has no IPv4 source address")
         try pair.expectToLast("beta takes nothing", for: .seconds(2)) { !pair.has(Self.address, beta) }
         try pair.ip(beta.namespace, "address", "add", beta.addresses[0] + "/24", "dev", "eth0")
         try waitForAlpha(pair)
@@ -76,7 +76,7 @@ extension BatonTests {
       try DaemonPair.inLab { pair in
         try start(pair.alpha, pair, overlaps ? ["10.77.0.240", Self.address] : ["10.77.0.240"])
         try start(pair.beta, pair)
-        let warning: String = overlaps ? "advertises other addresses" : "names none of the group's addresses"
+        let warning: String = overlaps ? "advertises other addresses" : "lists none of the group's addresses"
         let isRight: () -> Bool = {
           guard let group = pair.group(on: pair.beta) else { return false }
           return group.state == (overlaps ? .backup : .master) && group.warnings.contains { $0.contains(warning) }

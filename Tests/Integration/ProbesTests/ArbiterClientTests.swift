@@ -156,7 +156,7 @@ extension ProbeTests {
         tls.identity = identity
         return Client(EtcdSettings(endpoints: [server.endpoint], tls: tls))
       }
-      #expect(await client(trusting: "unknown.pem", as: identity).fault(with: "of no authority in ca-file") != nil)
+      #expect(await client(trusting: "unknown.pem", as: identity).fault(with: "not issued by a CA in ca-file") != nil)
       #expect(await client(trusting: "ca.pem", as: nil).fault(with: "client certificate") != nil)
       let good = client(trusting: "ca.pem", as: identity)
       good.claim(1)
@@ -183,8 +183,8 @@ extension ProbeTests {
       let fill =
         "while ETCDCTL_API=3 etcdctl --endpoints \(server.endpoint) put full$((i += 1)) $(head -c 90000 /dev/zero | tr '\\0' x); do :; done"
       _ = run(["sh", "-c", "i=0; \(fill) >/dev/null 2>&1"])
-      #expect(await early.fault(with: "quota of disk space") != nil)
-      #expect(await Client(EtcdSettings(endpoints: [server.endpoint])).fault(with: "quota of disk space") != nil)
+      #expect(await early.fault(with: "storage quota") != nil)
+      #expect(await Client(EtcdSettings(endpoints: [server.endpoint])).fault(with: "storage quota") != nil)
     }
   }
 }

@@ -90,7 +90,7 @@ enum NameServer: String, CaseIterable, Sendable, CustomTestStringConvertible {
     case .hasNoRecord: .unexpected("no record of type A")
     case .saysAnotherAddress: .unexpected("192.0.2.2")
     case .echoes, .keepsSilent, .sendsGarbage: .timeout(.answer)
-    case .answersOthersWithoutEnd: .malformed("64 answers to something else")
+    case .answersOthersWithoutEnd: .malformed("64 unrelated answers")
     case .breaksOff: .malformed("not DNS")
     }
   }

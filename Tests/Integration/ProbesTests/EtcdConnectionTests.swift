@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test func `an answer is bounded`() {
-    #expect(call(answeredWith: message(of: 4 << 20).frame) == [.failure(EtcdFault(text: "an answer without end"))])
+    #expect(call(answeredWith: message(of: 4 << 20).frame) == [.failure(EtcdFault(text: "response too long"))])
   }
 
   @Test func `a call fails once if the connection ends before its stream is open`() {

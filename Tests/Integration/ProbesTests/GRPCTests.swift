@@ -154,7 +154,7 @@ extension ProbeTests {
     }
 
     @Test(arguments: [
-      ("plain", "nothing", "the server knows no service nothing (NOT_FOUND)"),
+      ("plain", "nothing", "the server has no service nothing (NOT_FOUND)"),
       ("bare", "", "the server has no health service (UNIMPLEMENTED)"),
       ("broken", "", "gRPC status UNAVAILABLE"),
     ])

@@ -242,12 +242,12 @@ struct AnswerCase: CustomTestStringConvertible, Sendable {
     AnswerCase(
       name: "endless reason phrase",
       steps: [.send("HTTP/1.1 200 "), .sendForever("OK")],
-      outcome: .malformed("no end after 1408 KiB, and little of it is the body")
+      outcome: .malformed("more than 1408 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless informational answers",
       steps: [.sendForever("HTTP/1.1 100 Continue\r\n\r\n")],
-      outcome: .malformed("no end after 1408 KiB, and little of it is the body")
+      outcome: .malformed("more than 1408 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless body",
@@ -258,7 +258,7 @@ struct AnswerCase: CustomTestStringConvertible, Sendable {
     AnswerCase(
       name: "endless chunks",
       steps: [.send("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"), .sendForever("1\r\nx\r\n")],
-      outcome: .malformed("no end after 1408 KiB, and little of it is the body")
+      outcome: .malformed("more than 1408 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless trailer",

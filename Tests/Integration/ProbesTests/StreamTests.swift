@@ -220,7 +220,7 @@ extension ProbeTests {
       let target = Target.endpoint(server.endpoint)
       try await withProbes([probe(.redis(RedisProbe(target: target)))]) { _, results in
         let found = try await results.next().outcome
-        #expect(found == .malformed("a line without end"))
+        #expect(found == .malformed("line too long"))
       }
       await server.stop()
     }

@@ -56,12 +56,12 @@ struct TLSCase: CustomTestStringConvertible, Sendable {
     TLSCase(
       name: "one that signed itself",
       server: "self.example.net",
-      outcome: .tls("certificate is signed by itself, and not one in ca-file")
+      outcome: .tls("certificate is self-signed, and not one in ca-file")
     ),
     TLSCase(
       name: "one of an authority that the system does not know",
       trustsTestAuthority: false,
-      outcome: .tls("certificate is of no authority that this host trusts")
+      outcome: .tls("certificate is not issued by a CA that this host trusts")
     ),
     TLSCase(
       name: "a client with its certificate",
@@ -185,7 +185,7 @@ extension ProbeTests {
       let probe = httpProbe(nginx.endpoint, tls: settings, interval: .milliseconds(50), timeout: .milliseconds(50))
       try await withProbes([probe]) { _, results in
         let before = try await results.next()
-        #expect(before.outcome == .tls("certificate is of no authority in ca-file"))
+        #expect(before.outcome == .tls("certificate is not issued by a CA in ca-file"))
         try #require(run(["cp", certificates["ca.pem"], trusted]) == 0)
         var result = try await results.next()
         for _ in 0..<200 where !result.outcome.isSuccess { result = try await results.next() }
@@ -206,7 +206,7 @@ extension ProbeTests {
       let settings = TLSSettings(serverName: "www.example.net")
       let probe = httpProbe(nginx.endpoint, tls: settings, interval: .milliseconds(50), timeout: .milliseconds(50))
       try await withProbes([probe], makes: host.inside) { _, results in
-        try await results.wait(for: .tls("certificate is of no authority that this host trusts"))
+        try await results.wait(for: .tls("certificate is not issued by a CA that this host trusts"))
         try #require(run(["cp", certificates["ca.pem"], store]) == 0)
         try await results.wait(for: .passed(.zero))
       }

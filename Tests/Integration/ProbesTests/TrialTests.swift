@@ -31,7 +31,7 @@ extension ProbeTests {
     @Test(
       arguments: [
         ("exit 3", ["ended"], .exited(3, said: "lag is 9 s")),
-        ("exec sleep 60", ["time is up, being stopped"], .timeout(.command)),
+        ("exec sleep 60", ["timed out, stopping it"], .timeout(.command)),
       ] as [(String, [String], ProbeOutcome)]
     )
     func whatAProgramWroteIsShown(_ end: String, _ steps: [String], _ outcome: ProbeOutcome) async throws {

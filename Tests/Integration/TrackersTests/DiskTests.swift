@@ -74,7 +74,7 @@ extension TrackerTests {
       let sightings = try stage.watch(.disk(DiskWatch(path: "/no/such/place", free: nil, isWritable: true)))
       #expect(
         try sightings.next().outcome
-          == .unmet("cannot look at /no/such/place: ENOENT (No such file or directory)")
+          == .unmet("cannot stat /no/such/place: ENOENT (No such file or directory)")
       )
       try sightings.stop()
       try stage.end()

@@ -65,7 +65,7 @@ extension TrackerTests {
       let spare = "\(directory.path)/spare"
       try #require(symlink(link, spare) == 0 && rename(spare, link) == 0)
       let result = try sightings.next()
-      #expect(result.outcome == .unmet("cannot look at \(link): ELOOP (Too many levels of symbolic links)"))
+      #expect(result.outcome == .unmet("cannot stat \(link): ELOOP (Too many levels of symbolic links)"))
       #expect(!result.isDecisive)
       try sightings.stop()
       try stage.end()

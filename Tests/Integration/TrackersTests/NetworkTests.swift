@@ -34,7 +34,7 @@ extension TrackerTests {
       try stage.command("ip link set v1 up")
       #expect(try sightings.next().outcome.isSuccess)
       try stage.command("ip link set v0 down")
-      #expect(try sightings.next().outcome == .unmet("v0 is set down"))
+      #expect(try sightings.next().outcome == .unmet("v0 is administratively down"))
       try stage.command("ip link del v0")
       try sightings.ask()
       #expect(try sightings.next().outcome == .unmet("there is no interface v0"))
@@ -65,7 +65,7 @@ extension TrackerTests {
       #expect(try sightings.next().outcome == .unmet("there is no interface nope"))
       try stage.command("ip link add nope type bridge")
       try waitUntil("it is told to be set down") {
-        sightings.all.last?.outcome == .unmet("nope is set down") || (try? sightings.ask()) == nil
+        sightings.all.last?.outcome == .unmet("nope is administratively down") || (try? sightings.ask()) == nil
       }
       try sightings.stop()
       try stage.end()

@@ -121,7 +121,7 @@ extension TrackerTests {
       #expect(
         result
           == ProbeResult(
-            outcome: .unmet("process \(second.number) of \(directory.path)/pid does not run"),
+            outcome: .unmet("process \(second.number) of \(directory.path)/pid is not running"),
             isDecisive: true
           )
       )
@@ -136,7 +136,7 @@ extension TrackerTests {
       #expect(try sightings.next().outcome == .unmet("there is no pid file \(path)"))
       try directory.write("soon\n", to: "pid")
       try sightings.ask()
-      #expect(try sightings.next().outcome == .unmet("\(path) holds no process number"))
+      #expect(try sightings.next().outcome == .unmet("\(path) contains no PID"))
       try directory.write("\(process.number)", to: "pid")
       try sightings.ask()
       #expect(try sightings.next().outcome == .unmet("process \(process.number) of \(path) is \(name), not nginx"))

@@ -56,7 +56,7 @@ reloads() {
   play
   [ "$(agents)" = "$before" ]
   fails has_moved
-  lab_on alpha journalctl --unit batond --since "@$SINCE" --grep "new configuration is in force"
+  lab_on alpha journalctl --unit batond --since "@$SINCE" --grep "configuration reloaded"
   changes_nothing
 }
 

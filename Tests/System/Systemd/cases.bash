@@ -145,7 +145,7 @@ survives_networkd() {
   lab_on alpha systemctl stop systemd-networkd.socket systemd-networkd
   lab_on alpha rm "$file"
 }
-puts_address_back() { lab_on alpha sh -c "journalctl --unit batond --since -10s | grep 'somebody removed 192.0.2.10'"; }
+puts_address_back() { lab_on alpha sh -c "journalctl --unit batond --since -10s | grep 'another program removed 192.0.2.10'"; }
 
 # Only root may read the key with which the service asks etcd. What it was last told counts for two seconds.
 asks_etcd() {
@@ -293,7 +293,7 @@ CHECK
   within 5 passes_probe
   lab_on alpha setpriv --reuid daemon --regid daemon --groups baton baton status
   fails lab_on alpha setpriv --reuid daemon --regid daemon --clear-groups baton status
-  fails lab_on alpha sh -c "journalctl --unit batond --since -5s | grep 'realtime was asked for'"
+  fails lab_on alpha sh -c "journalctl --unit batond --since -5s | grep 'real-time scheduling is configured'"
 }
 
 passes_probe() { [[ $(lab_on alpha baton probes) == *passing*passed* ]]; }

@@ -98,7 +98,7 @@ private let badNodes: [BadFile] = [
     """
     7:24: error: address 1: expected an IP address, found the name `alpha.example.org`; write its address: \
     heartbeats must not depend on DNS
-    7:43: error: address 2: `fe80::1` is a link-local address, which means nothing without an interface; use a \
+    7:43: error: address 2: `fe80::1` is a link-local address, which needs an interface; use a \
     global or unique local (fd00::/8) address
     """
   ),

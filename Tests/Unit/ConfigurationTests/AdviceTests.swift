@@ -98,7 +98,7 @@ func `very short intervals ask for realtime`(interval: String, realtime: Bool, i
   let text = file().replacing("192.0.2.11", with: "127.0.0.1")
   #expect(
     complaints(about: text) == [
-      "baton.yaml:5:28: warning: `127.0.0.1` is a loopback address, which no other host reaches; "
+      "baton.yaml:5:28: warning: `127.0.0.1` is a loopback address, which no other host can reach; "
         + "write the address that the other nodes see"
     ]
   )
@@ -123,12 +123,12 @@ func `very short intervals ask for realtime`(interval: String, realtime: Bool, i
   }
   let (first, second) = try #require(pair)
   let nodes = file().replacing("alpha", with: first).replacing("beta", with: second)
-  let way = "by bad luck the hashes of the two names are equal: rename one"
+  let way = "the hashes of the two names collide: rename one"
   let error = #expect(throws: ConfigurationErrors.self) {
     try NodeConfiguration.parse(text: nodes, fileName: "baton.yaml", hostName: first)
   }
   #expect(
-    error?.diagnostics.map(\.message) == ["node `\(second)` has the same identity on the wire as `\(first)`"]
+    error?.diagnostics.map(\.message) == ["node `\(second)` has the same wire ID as `\(first)`"]
   )
   #expect(error?.diagnostics.first?.suggestion == way)
   let groups =
@@ -136,7 +136,7 @@ func `very short intervals ask for realtime`(interval: String, realtime: Bool, i
     + "\n  \(second): { virtual-addresses: [192.0.2.20/24 on eth0], priority: { alpha: 200, beta: 100 } }\n"
   #expect(
     complaints(about: groups) == [
-      "baton.yaml:11:3: error: group `\(second)` has the same identity on the wire as `\(first)`; \(way)"
+      "baton.yaml:11:3: error: group `\(second)` has the same wire ID as `\(first)`; \(way)"
     ]
   )
 }

@@ -84,7 +84,7 @@ struct AliasTests {
     ("x-a: &a [1, *a]", "1:13: error: the alias `*a` is inside its own anchor"),
     ("x-a: &a 1\nx-b: &a { <<: *a }", "2:15: error: the alias `*a` is inside its own anchor"),
     ("x-a: &a [1]\n<<: *a", "2:1: error: `<<`: expected a mapping to merge, found `1`"),
-    ("x-a: &a {}\n<<: *a\n<<: *a", "3:1: error: `<<` appears a second time"),
+    ("x-a: &a {}\n<<: *a\n<<: *a", "3:1: error: `<<` is a duplicate"),
     ("\"<<\": {}", "1:1: error: unknown key `<<`"),
     ("x-gate: off", "1:1: error: unknown key `x-gate` in the configuration;"),
     ("defaults: &a { fall: 2 }", "1:1: error: unknown key `defaults` in the configuration; a template for aliases"),
@@ -131,7 +131,7 @@ struct AliasTests {
       text += "    routes: [10.9.0.0/16 via 10.0.1.\(group)] }\n"
     }
     let said: [String] = complaints(about: text + "safety: quorum\n")
-    #expect(said.count == 101 && said.last?.contains("warning: two nodes are no majority") == true)
+    #expect(said.count == 101 && said.last?.contains("warning: with two nodes, `quorum` needs both") == true)
     #expect(try parse(text + "safety: quorum\n").settings.groups.count == 102)
   }
 }

@@ -30,8 +30,8 @@ private let badGroups: [BadFile] = [
     "priority: { alpha: 200, beta: 100 }",
     "priority: { alpha: 200 }",
     """
-    8:3: warning: node `beta` takes part in no group; give it a `priority` in one, or remove it
-    14:17: warning: only `alpha` takes part in group `web`: there is nobody to fail over to; give a second node \
+    8:3: warning: node `beta` has no priority in any group; give it a `priority` in one, or remove it
+    14:17: warning: only `alpha` takes part in group `web`: there is no node to fail over to; give a second node \
     a `priority`
     """
   ),
@@ -47,7 +47,7 @@ private let badGroups: [BadFile] = [
     "priority: { alpha: 100, beta: 100 }",
     """
     14:29: warning: `beta` and `alpha` have the same priority in group `web`: `beta` wins, because its address \
-    192.0.2.12 is the greater one; give the one that shall win a higher priority
+    192.0.2.12 is the greater one; give the preferred node a higher priority
     """
   ),
   BadFile(
@@ -68,8 +68,8 @@ private let badGroups: [BadFile] = [
     "preempt: false",
     "requires-listener: 5432",
     """
-    15:5: error: `requires-listener` in group `web`: that the address is only taken where something listens is said \
-    by a probe; write `probes: { listens: { listener: 5432 } }`
+    15:5: error: `requires-listener` in group `web`: use a probe to require a listening port; write `probes: { \
+    listens: { listener: 5432 } }`
     """
   ),
 ]
@@ -102,17 +102,17 @@ private let badProbes: [BadFile] = [
     "tcp: 127.0.0.1:5432",
     "tcp: 127.0.0.1:5432, user: nobody",
     """
-    18:36: error: `user` in probe `port`: only a probe with `redis`, `postgres` or `exec` has it; remove it, or ask \
-    with `redis: 127.0.0.1:6379`
+    18:36: error: `user` in probe `port`: only a probe with `redis`, `postgres` or `exec` has it; remove it, or \
+    use `redis: 127.0.0.1:6379`
     """
   ),
   BadFile(
     "http: \"http://127.0.0.1:80/health\",",
     "tcp: 127.0.0.1:80,",
     """
-    17:34: error: `host` in probe `http`: only a probe with `http` or `grpc` has it; remove it, or ask with `http: \
+    17:34: error: `host` in probe `http`: only a probe with `http` or `grpc` has it; remove it, or use `http: \
     "http://127.0.0.1:8080/health"`
-    17:53: error: `expect-status` in probe `http`: only a probe with `http` has it; remove it, or ask with `http: \
+    17:53: error: `expect-status` in probe `http`: only a probe with `http` has it; remove it, or use `http: \
     "http://127.0.0.1:8080/health"`
     """
   ),
@@ -120,14 +120,15 @@ private let badProbes: [BadFile] = [
     "http: \"http://127.0.0.1:80/health\",",
     "http: \"http://127.0.0.1:80/health\", tcp: 127.0.0.1:80,",
     """
-    17:51: error: probe `http` asks for both `http` and `tcp`; make it two probes
+    17:51: error: probe `http` has both `http` and `tcp`; make it two probes
     """
   ),
   BadFile(
     "http://127.0.0.1:80/health",
     "ftp://127.0.0.1/",
     """
-    17:21: error: `http`: an HTTP probe cannot ask `ftp://`; probe the service over `http://` or `https://`, or its \
+    17:21: error: `http`: an HTTP probe does not support `ftp://`; probe the service over `http://` or \
+    `https://`, or its \
     port with `tcp`
     """
   ),
@@ -246,7 +247,8 @@ private let badProbes: [BadFile] = [
     "fall: 2",
     "on-failure: reboot",
     """
-    17:118: error: `on-failure`: expected `ineligible` or `ignore`, found `reboot`; to lower the priority instead, write \
+    17:118: error: `on-failure`: expected `ineligible` or `ignore`, found `reboot`; to lower the priority \
+    instead, write \
     `weight: -60`
     """
   ),

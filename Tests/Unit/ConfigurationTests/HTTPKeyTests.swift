@@ -101,7 +101,7 @@ import Testing
     ("{ grpc: 127.0.0.1:50051, verify: false }", "only a probe with TLS has it"),
     ("{ tcp: 127.0.0.1:1, server-name: a }", "only a probe with `http` or `grpc` has it"),
     ("{ http: \"https://127.0.0.1/\", client-key: /k }", "`client-key` without `client-certificate`"),
-    ("{ http: \"https://127.0.0.1/\", verify: false, ca-file: /ca }", "`ca-file` means nothing"),
+    ("{ http: \"https://127.0.0.1/\", verify: false, ca-file: /ca }", "`ca-file` has no effect"),
     ("{ http: \"https://127.0.0.1/\", ca-file: ca.pem }", "beginning with `/`"),
     ("{ http: \"https://127.0.0.1/\", server-name: 192.0.2.1 }", "expected a host name"),
     ("{ http: \"http://127.0.0.1/\", body-matches: \"(a)\\\\1\" }", "back-reference"),

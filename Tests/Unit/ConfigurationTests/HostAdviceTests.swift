@@ -31,13 +31,13 @@ import Testing
     (
       "[192.0.2.11,", "[192.0.2.13,",
       "no interface of this host has `192.0.2.13`, an address of node `alpha`; it has `192.0.2.11` and `198.51.100.11`; "
-        + "correct it, write the host's own one into `bind` if a router translates it, or use `--node` to check a file "
+        + "correct it, set `bind` to the local address if the host is behind NAT, or use `--node` to check a file "
         + "for another host"
     ),
     (
       "192.0.2.10/24", "203.0.113.10/24",
       "`203.0.113.10` is in no network of `eth0`, which has `192.0.2.11/24` and `198.51.100.11/24`; check the address, "
-        + "or write `prefix-route: true` if its network is on that wire"
+        + "or write `prefix-route: true` if its network is on that link"
     ),
     (
       "interface: eth0 }",
@@ -48,7 +48,7 @@ import Testing
     (
       "preempt: false", "routes: [ default via 203.0.113.1 table 100 ]",
       "the router `203.0.113.1` is in no network of this host, so the kernel will refuse the route; correct it, or add "
-        + "`onlink` if it is on the wire all the same"
+        + "`onlink` if it is directly reachable"
     ),
     ("preempt: false", "routes: [ 10.0.0.0/8 dev eth1 ]", "this host has no interface `eth1`; did you mean `eth0`?"),
     ("tcp: 127.0.0.1:5432", "interface: eth1", "this host has no interface `eth1`; did you mean `eth0`?"),

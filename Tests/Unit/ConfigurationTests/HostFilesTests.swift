@@ -31,7 +31,7 @@ import Testing
     let path = "\(directory.path)/baton.yaml"
     #expect(
       try diagnostics(hook: "/bin/true", mode: 0o666).map(\.description) == [
-        "\(path): error: everybody may write to \(path) (mode 0666), so others than root could change the "
+        "\(path): error: everybody may write to \(path) (mode 0666), so users other than root could modify the "
           + "configuration; run `chmod go-w \(path)`"
       ]
     )
@@ -48,7 +48,7 @@ import Testing
       unlink("\(directory.path)/baton.yaml")
       unlink("\(directory.path)/key")
       #expect(found.map(\.severity) == [.error])
-      #expect(found.first?.message.contains("could change hook `master` of group `web`, which runs as") == true)
+      #expect(found.first?.message.contains("could modify hook `master` of group `web`, which runs as") == true)
     }
   }
 
@@ -65,7 +65,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("#!/bin/sh\r\ntrue\r\n", "has the line ends of Windows"),
+    ("#!/bin/sh\r\ntrue\r\n", "has Windows line endings"),
     ("true\n", "does not begin with `#!`"),
     ("#!/usr/bin/python9\n", "needs /usr/bin/python9, which is not there"),
     ("#!/usr/bin/env -S A=1 python9 -u\n", "needs python9, which is in none of /usr/local/sbin:"),

@@ -33,7 +33,7 @@ func `a rule is read, and its probes forbid nothing by themselves`(text: String,
   ("judge: { all: [htp] }", "16:20: error: entry 1: there is no probe `htp` in this group; did you mean `http`?"),
   (
     "judge: { at-least: 3, of: [http, port] }",
-    "16:24: error: at least 3 of 2 can never hold; write `2` or less, or name more probes"
+    "16:24: error: at least 3 of 2 can never pass; write `2` or less, or name more probes"
   ),
   ("judge: { any: [http, http] }", "16:26: error: `http` is listed twice; keep one of them"),
   (
@@ -52,8 +52,8 @@ func `a rule is read, and its probes forbid nothing by themselves`(text: String,
   ),
   (
     "when-all-fail: panic",
-    "16:20: error: `when-all-fail`: expected `keep` or `drop`, found `panic`; `keep` leaves the addresses where they are, "
-      + "`drop` has nobody answer"
+    "16:20: error: `when-all-fail`: expected `keep` or `drop`, found `panic`; `keep` leaves the VIPs on the master, "
+      + "`drop` removes them"
   ),
 ])
 func `what is wrong with a rule is said with its place and a way out`(line: String, expected: String) {
@@ -64,7 +64,8 @@ func `what is wrong with a rule is said with its place and a way out`(line: Stri
   let text = file("judge: { all: [port] }", port: "tcp: 127.0.0.1:5432, on-failure: ignore")
   #expect(
     complaints(about: text) == [
-      "baton.yaml:19:36: error: probe `port` has `on-failure`, and `judge` mentions it as well; remove one of the two: "
+      "baton.yaml:19:36: error: probe `port` has `on-failure`, and `require` mentions it as well; "
+        + "remove one of the two: "
         + "the rule says what its failure leads to"
     ]
   )
@@ -96,7 +97,7 @@ func `what is wrong with a rule is said with its place and a way out`(line: Stri
   ),
   (
     "hold-down-max: 2s",
-    "19:43: error: `hold-down-max` means nothing without `hold-down`; add, for example, `hold-down: 1s`"
+    "19:43: error: `hold-down-max` has no effect without `hold-down`; add, for example, `hold-down: 1s`"
   ),
   (
     "hold-down: 5s, hold-down-max: 2s",

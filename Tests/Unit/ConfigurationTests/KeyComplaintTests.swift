@@ -43,7 +43,7 @@ private let badKeys: [BadFile] = [
     "cluster: web",
     "cluster: web\ncluster: x",
     """
-    2:1: error: `cluster` appears a second time; it stands in line 1 already; keep one of them
+    2:1: error: `cluster` is a duplicate; it first appears in line 1; keep one of them
     """
   ),
   BadFile(

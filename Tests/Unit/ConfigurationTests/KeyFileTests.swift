@@ -57,7 +57,7 @@ private func keyComplaints(about text: String) -> String {
   ),
   (
     "  1 00g\(secretA.dropFirst(3))",
-    "key:1:7: error: the secret contains a character that is no hexadecimal digit; "
+    "key:1:7: error: the secret contains a character that is not a hexadecimal digit; "
       + "use 0-9 and a-f only; was it copied whole?"
   ),
   (
@@ -67,7 +67,7 @@ private func keyComplaints(about text: String) -> String {
   (
     "1 \(secretA)\n1 \(secretB)\n0x2 \(secretB)",
     """
-    key:2:1: error: a key with the number 1 stands in line 1 already; give each key a number of its own, the same on \
+    key:2:1: error: a key with the number 1 is already in line 1; give each key a number of its own, the same on \
     every node
     key:3:1: error: expected the key's number, 0 to 255; begin the line with `1`
     """
@@ -98,9 +98,9 @@ func `a key file that only its owner and group can read is accepted`(mode: mode_
 
 @Test(
   arguments: [
-    (0o644, "others than its owner have access to the key file (mode 0644)"),
-    (0o602, "others than its owner have access to the key file (mode 0602)"),
-    (0o601, "others than its owner have access to the key file (mode 0601)"),
+    (0o644, "users other than its owner have access to the key file (mode 0644)"),
+    (0o602, "users other than its owner have access to the key file (mode 0602)"),
+    (0o601, "users other than its owner have access to the key file (mode 0601)"),
     (0o660, "the key file's group may change it (mode 0660)"),
   ] as [(mode_t, String)]
 )

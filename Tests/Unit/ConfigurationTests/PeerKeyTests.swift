@@ -29,8 +29,8 @@ func `what only this host can see is not asked by others`(kind: String) {
   let complaint = complaints(about: file("\(kind), peers: both"))
   #expect(
     complaint == [
-      "baton.yaml:18:\(17 + kind.count): error: `peers` in probe `port`: other nodes can only ask what answers over the "
-        + "network; remove it, or ask a port of `127.0.0.1`"
+      "baton.yaml:18:\(17 + kind.count): error: `peers` in probe `port`: other nodes can only probe a network service; "
+        + "remove it, or probe a port of `127.0.0.1`"
     ],
     "\(complaint)"
   )
@@ -39,8 +39,8 @@ func `what only this host can see is not asked by others`(kind: String) {
 @Test(arguments: [
   (
     "tcp: 192.0.2.20:80, peers: both",
-    "18:35: error: `peers` in probe `port`: `192.0.2.20` is the same service whoever asks; write `127.0.0.1`, in whose "
-      + "place the others ask the node's own address"
+    "18:35: error: `peers` in probe `port`: `192.0.2.20` is the same target from every node; write `127.0.0.1`, "
+      + "which other nodes replace with this node's address"
   ),
   (
     "tcp: '[::1]:80', peers: either",
@@ -49,8 +49,8 @@ func `what only this host can see is not asked by others`(kind: String) {
   ),
   (
     "tcp: 127.0.0.1:80, peers: all",
-    "18:41: error: `peers`: expected `both` or `either`, found `all`; with `both` the service is sick when the others "
-      + "agree, with `either` when one side finds it so"
+    "18:41: error: `peers`: expected `both` or `either`, found `all`; with `both` the probe fails only if the peers "
+      + "agree, with `either` if this node or its peers see it fail"
   ),
 ])
 func `what is wrong with peers is said with its place and a way out`(port: String, expected: String) {

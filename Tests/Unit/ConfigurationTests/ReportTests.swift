@@ -168,9 +168,10 @@ func `the old holder's last answer comes before a backup's first`(interval: Stri
   #expect(complaints(1, "", "100ms") == [])
   #expect(
     complaints(0, "\ngate: off", "100ms") == [
-      "baton.yaml:5:9: error: two nodes are no majority without each other, so `quorum` would serve less than either alone; "
+      "baton.yaml:5:9: error: with two nodes, `quorum` needs both, so the failure of either takes the VIPs down; "
         + "add a third node with `role: witness` or an `arbiter`, or write `safety: available`",
-      "baton.yaml:5:9: error: `quorum` needs the gate: without it, an agent that hangs goes on answering on the wrong side; "
+      "baton.yaml:5:9: error: `quorum` needs the gate: without it, "
+        + "a host whose agent hangs keeps answering on the minority side; "
         + "remove `gate: off`",
     ]
   )
@@ -182,7 +183,8 @@ func `the old holder's last answer comes before a backup's first`(interval: Stri
   )
   #expect(
     complaints(2, "", "100ms") == [
-      "baton.yaml:5:9: warning: 4 nodes bear the loss of 1, which 3 bear as well; add one more as a witness, or remove one"
+      "baton.yaml:5:9: warning: 4 nodes tolerate the loss of 1, no more than 3 nodes do; add one more as a witness, "
+        + "or remove one"
     ]
   )
 }

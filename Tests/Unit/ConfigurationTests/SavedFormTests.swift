@@ -107,7 +107,8 @@ struct SavedFormTests {
     #expect(configuration.keyFile == "“key”")
     #expect(
       configuration.warnings.map(\.description) == [
-        "baton.yaml:2:11: warning: this is a curly quote (U+201C), which YAML does not read as what it looks like "
+        "baton.yaml:2:11: warning: this is a curly quote (U+201C), "
+          + "which YAML does not treat like the character it resembles "
           + "(also in line 17); replace it with `\"`; if it is meant, write `\\u201c` in double quotes"
       ]
     )

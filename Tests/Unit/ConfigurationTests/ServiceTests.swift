@@ -133,34 +133,36 @@ private func `a probe asks each server`(probe: String, target: String) throws {
   ),
   (
     "{ port: 80, servers: [10.0.0.11, 10.0.0.11] }",
-    "17:45: error: service `web`: `10.0.0.11:80` is there twice; remove one"
+    "17:45: error: service `web`: `10.0.0.11:80` is listed twice; remove one"
   ),
   (
     "{ port: 80, forwarding: dr, servers: [10.0.0.11:8080] }",
-    "17:50: error: server 1: `dr` brings packets as they are, so the server cannot have a port of its own, such as 8080; "
+    "17:50: error: server 1: `dr` forwards packets unchanged, so the server cannot have a port of its own, "
+      + "such as 8080; "
       + "remove the port, or write `forwarding: nat`"
   ),
   (
     #"{ port: 80, servers: [10.0.0.11, "2001:db8::1"] }"#,
-    "17:45: error: service `web`: `2001:db8::1` is no IPv4 address like that of the first server; make a service for each "
-      + "family: connections can only be carried over to another host within one"
+    "17:45: error: service `web`: `2001:db8::1` is not an IPv4 address, unlike that of the first server; "
+      + "make a service for each "
+      + "family: IPVS connection sync does not work across address families"
   ),
   (
     "{ port: 80, address: 192.0.2.9, servers: [10.0.0.11] }",
-    "17:33: error: service `web`: `192.0.2.9` is no address of the group; it has `192.0.2.10` and `2001:db8::10`"
+    "17:33: error: service `web`: `192.0.2.9` is not a VIP of the group; it has `192.0.2.10` and `2001:db8::10`"
   ),
   (
     "{ port: 80, servers: [{ address: 10.0.0.11, most-connections: 10, resume-below: 20 }] }",
-    "17:92: error: `resume-below` is 20, more than `most-connections`, 10; write `10` or less"
+    "17:92: error: `resume-below` is 20, more than `max-connections`, 10; write `10` or less"
   ),
   (
     "{ port: 80, servers: [{ address: 10.0.0.11, resume-below: 20 }] }",
-    "17:70: error: `resume-below` means nothing without `most-connections`; add, for example, `most-connections: 40`"
+    "17:70: error: `resume-below` has no effect without `max-connections`; add, for example, `max-connections: 40`"
   ),
   (
     "{ port: 80, servers: [10.0.0.11], quorum: 2 }",
-    "17:54: error: service `web`: the servers have a weight of 1 together, and 2 would be needed to serve; lower `quorum` or "
-      + "`hysteresis`, or raise the weights"
+    "17:54: error: service `web`: the servers have a weight of 1 together, and 2 would be needed to serve; "
+      + "lower `min-weight` or `hysteresis`, or raise the weights"
   ),
   (
     "{ port: 80, servers: [10.0.0.11], scheduler: wlr }",
@@ -168,12 +170,13 @@ private func `a probe asks each server`(probe: String, target: String) throws {
   ),
   (
     "{ port: 80, servers: [10.0.0.11], scheduler: rr, slow-start: 1m }",
-    "17:73: error: `slow-start` in service `web`: a share grows by its weight, and `rr` has no weights; write `scheduler: "
+    "17:73: error: `slow-start` in service `web`: it ramps up a server's weight, and `rr` has no weights; "
+      + "write `scheduler: "
       + "wlc` or `wrr`, or remove it"
   ),
   (
     "{ port: 80, servers: [10.0.0.11 weight 2, 10.0.0.12], scheduler: rr }",
-    "17:34: warning: service `web`: `rr` gives all servers the same, whatever their weight; write `scheduler: wrr`"
+    "17:34: warning: service `web`: `rr` ignores the weights of the servers; write `scheduler: wrr`"
   ),
   (
     "{ port: 80, servers: [10.0.0.11, 10.0.0.12], probe: { http: \"http://127.0.0.1/\" } }",
@@ -194,20 +197,22 @@ private func `a probe asks each server`(probe: String, target: String) throws {
   ),
   (
     "{ mark: 7, port: 80, servers: [10.0.0.11] }",
-    "17:23: error: `port` in service `web`: what has the `mark` belongs to the service, and nothing else; remove one of the two"
+    "17:23: error: `port` in service `web`: a service with a `mark` matches packets by that mark alone; "
+      + "remove one of the two"
   ),
   (
     "{ port: 80, servers: [10.0.0.11], sorry-server: { address: 10.0.0.9, weight: 2 } }",
-    "17:81: error: `weight` in `sorry-server`: the sorry server gets all connections or none, and nobody asks it; remove it"
+    "17:81: error: `weight` in `sorry-server`: the sorry server gets all connections or none, and is not probed; "
+      + "remove it"
   ),
   (
     "{ port: 80, servers: [{ address: 127.0.0.1, forwarding: nat }] }",
-    "17:34: error: server 1: `nat` cannot send what comes from elsewhere to a loopback address; leave `forwarding` out: this "
+    "17:34: error: server 1: `nat` cannot forward external traffic to a loopback address; leave `forwarding` out: this "
       + "host then answers itself, at the port of the service"
   ),
   (
     "{ port: 80, servers: [10.0.0.11], persistence-prefix: 24 }",
-    "17:66: error: `persistence-prefix` means nothing without `persistence`; add, for example, `persistence: 5m`"
+    "17:66: error: `persistence-prefix` has no effect without `persistence`; add, for example, `persistence: 5m`"
   ),
 ])
 private func `each mistake in a service has its place and a way out`(entry: String, expected: String) {

@@ -46,19 +46,22 @@ private func complaints(_ text: String) -> [String] {
   (["protocol: carp"], "`protocol`: expected `baton` or `vrrp`, found `carp`"),
   (["protocol: vrrp", "virtual-router: 256"], "`virtual-router`: expected a whole number from 1 to 255, found `256`"),
   (["protocol: vrrp", "virtual-router: 1", "vrrp: { password: x }"], "version 3 has no password"),
-  (["protocol: vrrp", "virtual-router: 1", "vrrp: { version: 2, interval: 1500ms }"], "version 2 cannot say `1500ms`"),
-  (["protocol: vrrp", "virtual-router: 1", "vrrp: { interval: 50s }"], "version 3 cannot say `50s`"),
+  (
+    ["protocol: vrrp", "virtual-router: 1", "vrrp: { version: 2, interval: 1500ms }"],
+    "version 2 cannot encode the interval `1500ms`"
+  ),
+  (["protocol: vrrp", "virtual-router: 1", "vrrp: { interval: 50s }"], "version 3 cannot encode the interval `50s`"),
   (
     ["protocol: vrrp", "virtual-router: 1", "vrrp: { interval: 80ms }"],
     "a host that dies could answer for 179 ms, and another router takes over after 160 ms"
   ),
   (
     ["protocol: vrrp", "virtual-router: 1", "safety: available"],
-    "`safety` in group `web`: VRRP cannot ask for a majority"
+    "`safety` in group `web`: VRRP has no quorum"
   ),
   (
     ["protocol: vrrp", "virtual-router: 1", "on-conflict: keep"],
-    "`on-conflict` in group `web`: VRRP itself decides between two that have an address"
+    "`on-conflict` in group `web`: VRRP resolves address conflicts itself"
   ),
 ])
 private func `what does not go together is named`(lines: [String], message: String) {
@@ -82,7 +85,7 @@ private func `what VRRP cannot honour is a warning`(top: String, line: String, p
 @Test func `a quorum for the whole cluster is said not to hold with VRRP`() throws {
   let nodes: String = "{ alpha: { address: 192.0.2.11 }, b: { address: 192.0.2.12 }, c: { address: 192.0.2.13 } }"
   let text: String = "safety: quorum\n" + file("protocol: vrrp", "virtual-router: 1", nodes: nodes)
-  #expect(try parse(text).warnings.contains { $0.message.hasPrefix("`safety: quorum` does not hold") })
+  #expect(try parse(text).warnings.contains { $0.message.hasPrefix("`safety: quorum` does not apply") })
 }
 
 @Test func `keys of VRRP without it are refused`() {

@@ -51,7 +51,8 @@ private func `one of somebody's own is for both families`(text: String) throws {
   ),
   (
     ["virtual-mac: \"01:00:5e:10:00:01\""],
-    "16:18: error: `virtual-mac`: `01:00:5e:10:00:01` can be no host's MAC address; the first byte must be even, such as in "
+    "16:18: error: `virtual-mac`: `01:00:5e:10:00:01` is not a unicast MAC address; the first byte must be even, "
+      + "such as in "
       + "\"02:00:5e:10:00:01\""
   ),
   (

@@ -85,14 +85,14 @@ private let badWatches: [(probe: String, expected: String)] = [
   (
     "gateway: [192.0.2.1, 192.0.2.1], at-least: 3",
     """
-    18:36: error: gateway `192.0.2.1` is there twice; remove one
+    18:36: error: gateway `192.0.2.1` is listed twice; remove one
     18:58: error: `at-least`: there are only 2 gateways, so 3 can never answer; write `2` or less
     """
   ),
   (
     "gateway: \"fe80::1\"",
-    "18:24: error: `gateway`: `fe80::1` is a link-local address, which means nothing without an interface; add, for "
-      + "example, `through: eth0`"
+    "18:24: error: `gateway`: `fe80::1` is a link-local address, which needs an interface; add, for example, "
+      + "`interface: eth0`"
   ),
   ("gateway: 192.0.2.1, by: ping", "18:39: error: `by`: expected `arp` or `icmp`, found `ping`"),
   (
@@ -102,11 +102,11 @@ private let badWatches: [(probe: String, expected: String)] = [
   ("disk: /var, free: 100%", "18:33: error: `free`: expected `1%` to `99%`, found `100%`"),
   (
     "disk: /var, free: 2GB",
-    "18:33: error: `free`: expected a share or a size, found `2GB`; write, for example, `5%` or `2GiB`"
+    "18:33: error: `free`: expected a percentage or a size, found `2GB`; write, for example, `5%` or `2GiB`"
   ),
   (
     "disk: /var, writable: false",
-    "18:27: error: probe `port` looks for neither room nor a read-only file system; add `free: 5%`, or remove "
+    "18:27: error: probe `port` checks neither free space nor writability; add `free: 5%`, or remove "
       + "`writable: false`"
   ),
   (
@@ -116,8 +116,8 @@ private let badWatches: [(probe: String, expected: String)] = [
   ("listener: 0", "18:25: error: `listener`: expected a port from 1 to 65535, found `0`"),
   (
     "disk: /var, debounce: 1s",
-    "18:27: error: `debounce` in probe `port`: only a probe with `process` or `interface` has it; remove it, or ask "
-      + "with `process: nginx`"
+    "18:27: error: `debounce` in probe `port`: only a probe with `process` or `interface` has it; remove it, "
+      + "or use `process: nginx`"
   ),
 ]
 

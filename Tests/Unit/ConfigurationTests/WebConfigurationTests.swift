@@ -33,7 +33,7 @@ struct WebConfigurationTests {
     ("port: 80\n", "1:1", "unknown key `port`"),
     ("tls: { certificate: web.crt }\n", "1:6", "`key` is missing"),
     ("token-file: nothing\n", "1:13", "cannot open it"),
-    ("token-file: open\n", "1:13", "everybody on this host can read or change"),
+    ("token-file: open\n", "1:13", "every user on this host can read or change"),
     ("token-file: short\n", "1:13", "expected one word of at least 20 ASCII characters"),
     ("listen: [\n", "2:1", "expected a value"),
   ])

@@ -136,7 +136,7 @@ private let hostEvents: [HostEvent] = [
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .withHost)),
   .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
   .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: nil)),
-  .strayEndpoints("the etcd endpoints are of different clusters"),
+  .strayEndpoints("the etcd endpoints belong to different clusters"),
   .strayEndpoints(nil),
   .clockSet(by: .seconds(1)),
   .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),

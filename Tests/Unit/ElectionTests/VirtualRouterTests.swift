@@ -204,7 +204,7 @@ struct VirtualRouterTests {
     _ = node.run(for: .seconds(4))
     _ = node.handle(.handover(request: 1, group: Self.group, to: nil))
     let answers = node.run(for: .seconds(5)).filter { if case .answer = $0 { true } else { false } }
-    #expect(answers == [.answer(request: 1, .refused("no other router took web over; it is served from here again"))])
+    #expect(answers == [.answer(request: 1, .refused("no other router took web over; this node is master again"))])
     #expect(state(node) == .master)
   }
 

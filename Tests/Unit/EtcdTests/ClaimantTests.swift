@@ -158,7 +158,7 @@ struct ClaimantTests {
     beta = claimant("gamma", 20, nodes)
     _ = run(\.alpha, at: 0)
     beta.claim([claim(7, term: 5)])
-    let withheld = ArbiterNews.withheld(group: "web", claim: 7, by: "alpha, whose file has other nodes")
+    let withheld = ArbiterNews.withheld(group: "web", claim: 7, by: "alpha, whose configuration lists different nodes")
     #expect(run(\.beta, at: 10).last == (isGranted ? .granted(group: "web", claim: 7, lease: 2, term: 5) : withheld))
     // Who is master already goes on while one host after the other reads a new file.
     beta.claim([claim(8, term: 5, isMaster: true)])

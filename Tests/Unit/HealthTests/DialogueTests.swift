@@ -91,7 +91,7 @@ private func hear(_ bytes: [UInt8], by dialogue: inout some Dialogue, portion: I
     Talk("$99999999999999999999\r\n", .complete(fault: .malformed("invalid length"), said: "")),
     Talk("$65537\r\n", .complete(fault: .malformed("invalid length"), said: "")), Talk("$65536\r\n", nil),
     Talk("$\r\n", .complete(fault: .malformed("invalid length"), said: "")),
-    Talk([0x2b] + [UInt8](repeating: 0x41, count: 5000), .complete(fault: .malformed("a line without end"), said: "")),
+    Talk([0x2b] + [UInt8](repeating: 0x41, count: 5000), .complete(fault: .malformed("line too long"), said: "")),
   ])
   func aReplyToPing(_ talk: Talk) { expect(RedisDialogue(), talk) }
 
@@ -111,7 +111,7 @@ private func hear(_ bytes: [UInt8], by dialogue: inout some Dialogue, portion: I
     ),
     Talk(
       "+OK\r\n+PONG\r\n-NOPERM no\r\n",
-      .complete(fault: .unexpected("the user may not do that: NOPERM no"), said: "")
+      .complete(fault: .unexpected("permission denied: NOPERM no"), said: "")
     ),
   ])
   func repliesToAllThatCanBeAsked(_ talk: Talk) {
@@ -153,12 +153,12 @@ private func hear(_ bytes: [UInt8], by dialogue: inout some Dialogue, portion: I
   private static let malformed = DialogueProgress.complete(fault: .malformed("not PostgreSQL"), said: "")
 
   @Test(arguments: [
-    Talk(message("R", [0, 0, 0, 10] + Array("SCRAM-SHA-256\0\0".utf8)), good("asks who is there")),
-    Talk(message("R", [0, 0, 0, 5, 1, 2, 3, 4]), good("asks who is there")),
-    Talk(message("R", [0, 0, 0, 0]), good("lets anybody in")),
+    Talk(message("R", [0, 0, 0, 10] + Array("SCRAM-SHA-256\0\0".utf8)), good("requests authentication")),
+    Talk(message("R", [0, 0, 0, 5, 1, 2, 3, 4]), good("requests authentication")),
+    Talk(message("R", [0, 0, 0, 0]), good("accepts the connection without authentication")),
     Talk(
       message("N", Array("SNOTICE\0C01000\0Mhello\0\0".utf8)) + message("R", [0, 0, 0, 3]),
-      good("asks who is there")
+      good("requests authentication")
     ),
     Talk(error("28000", "no pg_hba.conf entry"), good("28000 no pg_hba.conf entry")),
     Talk(error("28P01", "no such role"), good("28P01 no such role")),

@@ -26,7 +26,7 @@ import Testing
         .malformed("not a message")
       ),
       ([0, 0, 0, 0, 21, 16, 7, 25, 1, 2, 3, 4, 5, 6, 7, 8, 34, 1, 0, 45, 1, 2, 3, 4, 8, 1], nil),
-      ([], .malformed("no whole")), ([0, 0, 0], .malformed("no whole")),
+      ([], .malformed("incomplete")), ([0, 0, 0], .malformed("incomplete")),
       ([1, 0, 0, 0, 2, 8, 1], .malformed("a compressed")),
       ([0, 0, 0, 0, 3, 8, 1], .malformed("not exactly")), ([0, 0, 0, 0, 1, 8, 1], .malformed("not exactly")),
       ([0, 0xff, 0xff, 0xff, 0xff, 8, 1], .malformed("not exactly")),

@@ -79,7 +79,7 @@ struct Belief: CustomTestStringConvertible, Sendable {
     let news = health.hear(UInt64(ProbeVerdict.refused.rawValue), from: "beta")
     #expect(news.news == [GroupHealth.News(probe: "web", verdict: .refused)])
     #expect(news.changesBelief)
-    #expect(health.fault.map { "\($0)" } == "web: connection refused, as beta finds it")
+    #expect(health.fault.map { "\($0)" } == "web: connection refused, as seen from beta")
     // Its own finding is what a heartbeat says of it.
     #expect(health.packedVerdicts == UInt64(ProbeVerdict.passed.rawValue))
     #expect(health.hear(UInt64(ProbeVerdict.refused.rawValue), from: "beta").news.isEmpty, "the same is no news")

@@ -75,7 +75,7 @@ private func `any setting in which hosts differ is named`(setting: String) throw
 @Test(arguments: ["test ! -f ", "/bin/sh -c 'cat <", "/bin/up --state="], ["/tmp", "/var/tmp", "/root"])
 private func `a path that the service cannot see is named`(start: String, folder: String) throws {
   let script: String = start + folder + "/pause" + (start.contains("'") ? "'" : "")
-  #expect(try ImportedPair(script: script).says("`\(folder)/pause` is where"))
+  #expect(try ImportedPair(script: script).says("`\(folder)/pause` is not visible"))
 }
 
 @Test func `a tracked file without a weight is a fault`() throws {

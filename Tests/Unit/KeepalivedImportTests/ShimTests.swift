@@ -18,8 +18,8 @@ private func run(to state: String, because reason: String) throws -> String {
 }
 
 @Test(arguments: [
-  ("master", "no live node held the group", "MASTER"),
-  ("backup", "every peer was heard", "BACKUP"),
+  ("master", "the group had no master", "MASTER"),
+  ("backup", "startup complete, all peers are up", "BACKUP"),
   ("fault", "probe `nginx` fails", "FAULT"),
   ("fault", "the agent is shutting down", "STOP"),
   ("fault", "handed over to alpha: the agent is shutting down", "STOP"),

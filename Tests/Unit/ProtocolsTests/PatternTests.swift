@@ -33,7 +33,8 @@ import Testing
     ("*a", "nothing"),
     ("a**", "repetition of a repetition"), ("a{2,1}", "expected"), ("a{300}", "expected"), ("a{x}", "expected"),
     ("(?=a)", "look-around"), ("\\b", "not known"), ("\\", "at the end"), ("[b-a]", "backwards"), ("[é]", "ASCII"),
-    ("[[:foo:]]", "no class"), ("((((a{9}){9}){9}){9}){9}", "too many"), ("{2}", "nothing"), ("a|*", "nothing"),
+    ("[[:foo:]]", "not a character class"), ("((((a{9}){9}){9}){9}){9}", "too many"), ("{2}", "nothing"),
+    ("a|*", "nothing"),
   ])
   func refuses(_ pattern: String, _ cause: String) throws {
     let error = #expect(throws: PatternError.self) { try Pattern(pattern) }

@@ -12,7 +12,7 @@ package struct AddressConflict: Hashable, Sendable, CustomStringConvertible, Cod
 
   package init(address: IPAddress, owner: String) { (self.address, self.owner) = (address, owner) }
 
-  package var description: String { "\(owner) answers for \(address), too" }
+  package var description: String { "\(owner) also answers for \(address)" }
 }
 
 /// The other hosts that answer for the VIPs of a master, and when each last did.

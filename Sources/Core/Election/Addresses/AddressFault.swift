@@ -13,9 +13,9 @@ extension AddressFault: CustomStringConvertible {
   package var description: String {
     switch self {
     case .ownAddress:
-      "is on this host already, and Baton did not put it there: take it out of the host's network configuration, "
-        + "or out of the group"
-    case .noIPv6: "cannot be here: IPv6 is switched off on the interface (sysctl disable_ipv6, or an MTU below 1280)"
+      "is already configured on this host, outside Baton: "
+        + "remove it from the host's network configuration or from the group"
+    case .noIPv6: "is unavailable: IPv6 is disabled on the interface (sysctl disable_ipv6, or an MTU below 1280)"
     }
   }
 }

@@ -33,21 +33,21 @@ extension Group {
   /// Why a handover cannot be begun; nil when it can.
   private func refusal(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
-    let busy: String = "a handover of \(name) is already under way; ask again when it has ended"
+    let busy: String = "a handover of \(name) is already in progress; try again when it has finished"
     if handovers.request != nil { return busy }
     if case .native = election, let handover, handover.phase != .request { return busy }
-    if isMaster, !isHolding { return "\(name) is changing hands just now; ask again" }
+    if isMaster, !isHolding { return "\(name) is changing master; try again" }
     switch election {
     case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
     case .vrrp:
-      guard isHolding else { return "VRRP has no way to ask a master for \(name); hand it over there" }
-      return target == nil ? nil : "VRRP elects who takes \(name) over; leave out the node"
+      guard isHolding else { return "VRRP cannot request \(name) from its master; run the handover on the master" }
+      return target == nil ? nil : "VRRP elects the next master of \(name); do not name a node"
     }
   }
 
   private func refusalAsMaster(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
-    if target == context.here { return "\(context.names[context.here]) already is master of \(name)" }
+    if target == context.here { return "\(context.names[context.here]) is already master of \(name)" }
     guard let target = target ?? peers.bestSuccessor(context) else {
       return "no other node is ready to take \(name) over; `baton status \(name)` says why"
     }
@@ -60,9 +60,9 @@ extension Group {
       return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
     }
     let target = target ?? context.here
-    if target == master { return "\(context.names[master]) already is master of \(name)" }
+    if target == master { return "\(context.names[master]) is already master of \(name)" }
     if target == context.here, let ineligibility = ineligibility(context) {
-      return "\(context.names[context.here]) may not hold \(name): \(ineligibility)"
+      return "\(context.names[context.here]) is not eligible for \(name): \(ineligibility)"
     }
     return inability(of: target, inPlaceOf: master, context)
   }
@@ -74,12 +74,12 @@ extension Group {
         + "`baton status \(settings.name)` on \(name) says why"
     }
     guard node != context.here else { return nil }
-    if !context.peers[node].isAlive { return "\(name) is not heard from here" }
-    if !context.peers[node].isTwoWay { return "\(name) does not hear this node" }
-    guard let record = peers[node].record else { return "\(name) takes no part in \(settings.name)" }
+    if !context.peers[node].isAlive { return "\(name) is unreachable from this node" }
+    if !context.peers[node].isTwoWay { return "\(name) does not receive this node's heartbeats" }
+    guard let record = peers[node].record else { return "\(name) has no priority in \(settings.name)" }
     if !record.isEligible {
-      let why = Reason.summary(code: record.reason).map { " (\($0))" } ?? ""
-      return "\(name) may not hold \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
+      let why = Reason.text(code: record.reason).map { " (\($0))" } ?? ""
+      return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
     }
     return nil
   }
@@ -104,7 +104,7 @@ extension Group {
       if !isMaster, let master = vrrp.router.master(at: context.now) {
         handovers.answer(.done(master: context.members.name(ofRouter: master)), &outbox)
       } else if isHolding || !alarms.wait(for: .request, until: request.deadline, context) {
-        handovers.answer(.refused("no other router took \(settings.name) over; it is served from here again"), &outbox)
+        handovers.answer(.refused("no other router took \(settings.name) over; this node is master again"), &outbox)
       }
     }
   }

@@ -48,7 +48,7 @@ extension Group {
       handovers.disownRequest()
       hooks.disown()
     } else {
-      handovers.answer(.refused("the configuration has changed, and the group has another name"), &outbox)
+      handovers.answer(.refused("the configuration has changed, and the group was renamed"), &outbox)
       abandonMove()
     }
     (handovers.current, promotion.permits) = (nil, Permits())
@@ -69,7 +69,7 @@ extension Group {
   ///
   /// - Returns: The operation that removes its addresses.
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ context: Context, _ outbox: inout Outbox) -> UInt64 {
-    handovers.answer(.refused("the configuration has changed, and the group is gone"), &outbox)
+    handovers.answer(.refused("the configuration has changed, and the group was removed"), &outbox)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
     election.stop(settings, at: context.now, &outbox)
     (handovers.current, promotion.permits) = (nil, Permits())

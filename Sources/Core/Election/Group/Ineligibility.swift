@@ -80,20 +80,39 @@ package enum Ineligibility: Hashable, Codable, Sendable {
 extension Ineligibility: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .notParticipating: "the configuration gives this node no priority"
+    case .notParticipating: "this node has no priority in the group"
     case .leaving: "the agent is shutting down"
     case .ownAddressLost: "this host has lost its own address"
     case .vrrpUnavailable(let cause): "VRRP is unavailable: \(cause)"
     case .linkDown(let interface): "interface \(interface) has no carrier"
-    case .linkFading(let interface): "interface \(interface) has no carrier at the moment"
+    case .linkFading(let interface): "interface \(interface) has no carrier (waiting for carrier-delay)"
     case .addressBarred(let address, let bar): "\(address) \(bar)"
-    case .probePending(let name): "probe \(name) has no verdict yet"
+    case .probePending(let name): "probe \(name) has no result yet"
     case .probeFailing(let name, let outcome): "probe \(name) fails: \(outcome)"
     case .addressFailure(let cause): cause
-    case .heldElsewhere(let node): "\(node) has the addresses in a group of another name, and answers for them"
+    case .heldElsewhere(let node): "\(node) serves the VIPs in a differently named group"
     case .maintenance: "the node is in maintenance"
-    case .promotionRefused(let cause): "the hook before-promote refused: \(cause)"
-    case .selfDoubt: "the agent was late and waits until it has been in time for one detection time"
+    case .promotionRefused(let cause): "hook before-promote refused: \(cause)"
+    case .selfDoubt: "hold-down after the agent woke up late"
+    }
+  }
+
+  /// Says that it has ended.
+  var recovery: String {
+    switch self {
+    case .notParticipating: "this node now has a priority in the group"
+    case .leaving: "the shutdown was cancelled"
+    case .ownAddressLost: "this host has its own address again"
+    case .vrrpUnavailable: "VRRP is available again"
+    case .linkDown(let interface), .linkFading(let interface): "interface \(interface) has a carrier again"
+    case .addressBarred(let address, _): "\(address) is available again"
+    case .probePending(let name): "probe \(name) is no longer pending"
+    case .probeFailing(let name, _): "probe \(name) recovered"
+    case .addressFailure(let cause): "retrying after an error: \(cause)"
+    case .heldElsewhere(let node): "\(node) no longer serves the VIPs in a differently named group"
+    case .maintenance: "maintenance ended"
+    case .promotionRefused: "retrying after hook before-promote refused"
+    case .selfDoubt: "the hold-down after a late wake-up ended"
     }
   }
 }

@@ -71,34 +71,35 @@ extension Reason {
 extension Reason: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .started: "the agent started and listens"
-    case .peersHeard: "every peer was heard"
-    case .listened: "listened for a detection time"
-    case .noMaster: "no live node held the group"
+    case .started: "the agent started and is listening for peers"
+    case .peersHeard: "startup complete, all peers are up"
+    case .listened: "startup complete, not all peers answered"
+    case .noMaster: "the group had no master"
     case .masterDead(let node, let silence, let challenges):
-      "master \(node) is dead: silent for \(silence.readable), \(challenges) challenges unanswered"
+      "master \(node) is dead: silent for \(silence.readable), \(challenges) liveness checks unanswered"
     case .masterDied(let node): "the agent on master \(node) died or hung, and its guardian released the group"
-    case .masterReleased(let node): "master \(node) gave the group up"
+    case .masterReleased(let node): "master \(node) released the group"
     case .masterSilent(let node, let silence): "no advertisement from master \(node) for \(silence.readable)"
     case .tookPrecedence(let node): "master \(node) has a lower priority"
-    case .givenUp(let cause): "given up, to whom VRRP elects: \(cause)"
+    case .givenUp(let cause): "released for a new VRRP election: \(cause)"
     case .masterRestarted(let node): "the agent on master \(node) restarted"
     case .handedOverBy(let node, let cause): "handed over by \(node): \(cause)"
     case .handedOverTo(let node, let cause): "handed over to \(node): \(cause)"
     case .successorFailed(let node): "\(node) did not take over, so the group was taken back"
-    case .yielded(let node): "yielded to \(node), which is master too and ranks higher"
-    case .yieldedToIncumbent(let node): "yielded to \(node), which is master too and has served longer"
-    case .yieldedUnheard(let node): "yielded to \(node), which is master too and does not hear this node"
+    case .yielded(let node): "yielded to \(node), which is also master and ranks higher"
+    case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
+    case .yieldedUnheard(let node):
+      "yielded to \(node), which is also master and does not receive this node's heartbeats"
     case .late(let lateness): "the agent woke up \(lateness.readable) late, longer than its lease"
-    case .stoodStill(let span): "this host stood still for \(span.readable), longer than its lease"
-    case .leaseExpired: "the lease ran out before the agent renewed it"
+    case .stoodStill(let span): "this host was paused for \(span.readable), longer than its lease"
+    case .leaseExpired: "the lease expired before the agent renewed it"
     case .noMajority([], _): "no majority answered in time"
     case .noMajority(let missing, let count):
       "no majority: \(missing.joined(separator: " and ")) \(missing.count == 1 ? "does" : "do") not vote for it; "
         + "\(count - missing.count) of \(count) do"
     case .ineligible(let ineligibility): "\(ineligibility)"
-    case .recovered(let ineligibility): "over: \(ineligibility)"
-    case .keptThough(let ineligibility): "kept, since no live node may hold it: \(ineligibility)"
+    case .recovered(let ineligibility): ineligibility.recovery
+    case .keptThough(let ineligibility): "still master, because no live node is eligible: \(ineligibility)"
     }
   }
 
@@ -148,7 +149,19 @@ extension Reason: CustomStringConvertible {
     }
   }
 
-  /// What a peer's reason code says, in short; nil for a code from a newer version.
+  /// What a peer's reason code says, for a message; nil for a code from a newer version.
+  static func text(code: UInt8) -> String? {
+    switch code {
+    case 20: "no priority"
+    case 21: "shutting down"
+    case 27: "hold-down after a late wake-up"
+    case 29: "address unavailable"
+    case 35: "no carrier"
+    default: summary(code: code)
+    }
+  }
+
+  /// The `reason` label of the metrics, whose values never change; nil for a code from a newer version.
   package static func summary(code: UInt8) -> String? {
     switch code {
     case 1: "started"

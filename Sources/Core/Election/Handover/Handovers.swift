@@ -81,7 +81,7 @@ struct Handovers: Hashable, Codable, Sendable {
     if let target = request.flatMap({ position($0.target) }) {
       request?.target = target
     } else {
-      answer(.refused("the configuration has changed, and the wanted node is gone"), &outbox)
+      answer(.refused("the configuration has changed, and the target node was removed"), &outbox)
     }
     lastMaster = lastMaster.flatMap(position)
   }

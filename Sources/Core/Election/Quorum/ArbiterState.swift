@@ -21,12 +21,13 @@ package struct ArbiterDispute: Hashable, Codable, Sendable, CustomStringConverti
     let remedy: String = "give all hosts endpoints of one cluster and reload"
     guard let theirs else {
       return
-        "etcd's vote does not count: the endpoints are of different clusters, and \(node) has not said which it uses; \(remedy)"
+        "etcd's vote does not count: the endpoints belong to different clusters, "
+        + "and \(node) has not reported which it uses; \(remedy)"
     }
     let cause: String =
       theirs == own
       ? "this host changed to etcd cluster \(own) after it last heard \(node)"
-      : "\(node) last used another etcd cluster (\(theirs)) than this host (\(own))"
+      : "\(node) last used a different etcd cluster (\(theirs)) than this host (\(own))"
     return
       "etcd's vote does not count: \(cause); \(remedy), or, if etcd was rebuilt and \(node) is off, restart batond here"
   }

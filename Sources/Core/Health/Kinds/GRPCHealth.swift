@@ -24,7 +24,7 @@ package enum GRPCHealth {
       content = try ProtobufMessage.content(ofFrame: frame)
     } catch {
       switch error {
-      case .incomplete: return .malformed("no whole message")
+      case .incomplete: return .malformed("incomplete message")
       case .compressed: return .malformed("a compressed message, which was not asked for")
       case .several: return .malformed("not exactly one message")
       }
@@ -44,7 +44,7 @@ package enum GRPCHealth {
   /// What a gRPC status other than OK says about the service.
   package static func fault(ofStatus code: Int, service: String) -> ProbeOutcome {
     switch code {
-    case 5: .unexpected("the server knows no service \(service) (NOT_FOUND)")
+    case 5: .unexpected("the server has no service \(service) (NOT_FOUND)")
     case 12: .unexpected("the server has no health service (UNIMPLEMENTED)")
     default: .unexpected("gRPC status \(GRPCStatus.name(of: code))")
     }

@@ -47,10 +47,10 @@ package struct PostgresDialogue: Dialogue {
   }
 
   private mutating func authentication(demanded method: UInt32) -> DialogueProgress {
-    guard method == 0 else { return .complete(fault: nil, said: "asks who is there") }
+    guard method == 0 else { return .complete(fault: nil, said: "requests authentication") }
     // It lets us in as we are, so we take leave: Terminate.
     farewell = PostgresRequest.terminate
-    return .complete(fault: nil, said: "lets anybody in")
+    return .complete(fault: nil, said: "accepts the connection without authentication")
   }
 
   /// Only an error that says something about the service is a fault: one about who asks is an answer.

@@ -121,7 +121,7 @@ package struct RedisDialogue: Dialogue {
     case "LOADING": .unexpected("the server is loading its data")
     case "NOAUTH": .unexpected("the server demands a password")
     case "WRONGPASS": .unexpected("the server does not accept the password")
-    case "NOPERM": .unexpected("the user may not do that: \(ReceivedText.shown(text))")
+    case "NOPERM": .unexpected("permission denied: \(ReceivedText.shown(text))")
     case "BUSY": .unexpected("the server is busy with a script")
     case "MASTERDOWN": .unexpected("the replica has lost its master")
     default: .unexpected(ReceivedText.shown(text))

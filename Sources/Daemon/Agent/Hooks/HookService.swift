@@ -119,7 +119,7 @@ final class HookService: Sendable {
       guard let group = state.value.groups[group] else { return }
       for name in [QueueName(group.name, .beforeRelease), QueueName(group.name, .beforePromote)] {
         if let run = state.value.queues[name]?.running, run.job.operation == operation { stop(run.command) }
-        if let job = state.value.queues[name]?.remove(operation) { skipped(job, "nobody waits for it any more") }
+        if let job = state.value.queues[name]?.remove(operation) { skipped(job, "its result is no longer needed") }
       }
       callIfIdle()
     }
@@ -162,7 +162,7 @@ final class HookService: Sendable {
   private func add(_ job: HookJob) {
     let name = QueueName(job.message.group, job.hook)
     if let oldest = state.value.queues[name, default: HookQueue()].add(job) {
-      skipped(oldest, "changes come faster than hooks run")
+      skipped(oldest, "state changes arrive faster than the hooks finish")
       oldest.whenOver?("left out")
     }
     startNext(in: name)

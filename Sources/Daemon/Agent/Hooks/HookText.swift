@@ -15,7 +15,7 @@ extension HookReport.Run {
       case .exited(0): "passed"
       case .exited(let status): "exited with status \(status)" + (result.words.map { ": \($0)" } ?? "")
       case .killed(let signal): "killed by signal \(signal)"
-      case .stopped: "stopped: nobody waits for it any more"
+      case .stopped: "stopped: its result is no longer needed"
       case .notStarted(let cause), .noMeans(let cause): cause
       }
     let milliseconds = result.took.nanoseconds / 1_000_000
@@ -27,7 +27,7 @@ extension HookReport.Run {
     self.init(
       time: since,
       succeeded: false,
-      result: "stopped: it took longer than \(timeout.readable)",
+      result: "timed out after \(timeout.readable)",
       tookMilliseconds: timeout.nanoseconds / 1_000_000
     )
   }

@@ -155,7 +155,7 @@ package final class GuardianLink: Sendable {
     guard !isResting else { return }
     let end = old.collect()
     guard !isSupervised else {
-      let cause = "this agent hands over and ends, for its supervisor to start both anew"
+      let cause = "the agent hands over and exits, so that its supervisor restarts both"
       report(.missing(old: old.pid, end: end, cause: cause))
       // As if somebody had asked for it.
       kill(getpid(), SIGTERM)

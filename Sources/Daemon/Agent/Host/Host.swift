@@ -13,9 +13,10 @@ enum Host {
     let weaknesses = try PathWalk(to: path).weaknesses(trusting: [0, geteuid()])
     if let weakness = weaknesses.first(where: { !$0.isOfGroup }) {
       let detail =
-        "\(weakness), so others could change what is kept there; run `\(weakness.remedy(for: geteuid()))`, or name another one"
+        "\(weakness), so other users could modify its contents; run `\(weakness.remedy(for: geteuid()))`, "
+        + "or name another one"
       throw SystemError("use the directory \(path)", cause: Errno(code: EPERM, detail: detail))
     }
-    return weaknesses.map { "\($0), so it could change what is kept in \(path); run `\($0.remedy(for: geteuid()))`" }
+    return weaknesses.map { "\($0), so it could modify the contents of \(path); run `\($0.remedy(for: geteuid()))`" }
   }
 }

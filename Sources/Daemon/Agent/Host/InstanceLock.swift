@@ -29,7 +29,8 @@ enum InstanceLockError: Error, CustomStringConvertible {
   var description: String {
     switch self {
     case .sameCluster(let cluster, let process):
-      "another batond\(process == 0 ? "" : " (process \(process))") takes part in cluster \(cluster) on this host: stop it, or give "
+      "another batond\(process == 0 ? "" : " (process \(process))") is running for cluster \(cluster) on this host: "
+        + "stop it, or give "
         + "the clusters different names"
     case .sameStateDirectory(let directory):
       "another batond keeps its state in \(directory): give this one a --state-directory of its own"
@@ -107,7 +108,9 @@ struct InstanceLock: ~Copyable {
       }
       if let holder { throw .sameCluster(settings.cluster, process: holder) }
       // Any user may have taken the name. That must not keep the addresses from answering.
-      logger.warning("cannot tell whether another batond takes part in cluster \(settings.cluster) here: \(error)")
+      logger.warning(
+        "cannot tell whether another batond is running for cluster \(settings.cluster) on this host: \(error)"
+      )
       return nil
     }
   }

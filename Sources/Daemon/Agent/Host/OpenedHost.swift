@@ -57,7 +57,7 @@ struct OpenedHost: Sendable {
     let refusals = [
       (try? loop.submit { Realtime.raiseThread() }.wait()) ?? nil, Realtime.lockMemory(),
     ].compactMap { $0 }
-    for refusal in refusals { logger.warning("realtime was asked for and is not permitted: \(refusal)") }
+    for refusal in refusals { logger.warning("real-time scheduling is configured but not permitted: \(refusal)") }
     return refusals.isEmpty
   }
 
@@ -75,7 +75,7 @@ struct OpenedHost: Sendable {
       here.contains(former.address) && !configured.contains(former.identity)
     }
     guard !stale.isEmpty else { return }
-    logger.warning("removing what an earlier incarnation left behind: \(stale.map { "\($0)" }.joined(separator: ", "))")
+    logger.warning("removing leftovers of a previous run: \(stale.map { "\($0)" }.joined(separator: ", "))")
     kernel.change(stale, present: false, for: .zero) { failure in
       if let failure { logger.error("\(failure)") }
     }
@@ -94,7 +94,7 @@ struct OpenedHost: Sendable {
       if let cause {
         logger.error("remove \(entry): \(cause)")
       } else {
-        logger.warning("removed what an earlier incarnation left behind: \(entry)")
+        logger.warning("removed a leftover of a previous run: \(entry)")
       }
     }
   }

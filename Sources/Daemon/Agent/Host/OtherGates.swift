@@ -43,7 +43,8 @@ struct OtherGates {
       do throws(LeaseGateError) {
         try gate.remove(other)
         journal.warn(
-          "removed the tables \(other) from nf_tables: they closed \(shared.address), and their batond is gone"
+          "removed the tables \(other) from nf_tables: they blocked \(shared.address), "
+            + "and their batond is no longer running"
         )
       } catch {
         journal.warn("\(error)")

@@ -20,8 +20,8 @@ struct ProbeLoadWatch {
           reported.value = load.heldBack
           guard more > 0 else { return }
           journal.warn(
-            "\(more) probes had to wait for their turn within a minute, \(load.underWay) are under way; ask less often, "
-              + "or raise `at-once` of `probes`"
+            "\(more) probes were queued within a minute, and \(load.underWay) are running; raise their `interval`, "
+              + "or `concurrency` in `probes`"
           )
         }
       }

@@ -61,7 +61,7 @@ struct Startup {
       """
     )
     manager.ready()
-    manager.status("Waiting: no node is called \(quoted(name)), as this host is")
+    manager.status("Waiting: no node matches the host name \(quoted(name))")
   }
 
   /// Waits for another host name, or for the order to read the files again.

@@ -60,7 +60,7 @@ final class HostLease {
       others = OtherGates(gate)
     } catch {
       (state, gate) = (.unavailable("\(error)"), nil)
-      journal.warn("there is no lease gate: \(error); should agent and guardian both hang, two hosts may answer")
+      journal.warn("there is no lease gate: \(error); split brain is possible if both agent and guardian hang")
     }
   }
 

@@ -191,7 +191,7 @@ final class HostNetwork {
       } catch  where error.code == EAGAIN {
         // Somebody is changing many addresses just now. They are read when he is done.
         if attempt == Self.quietAttempts {
-          journal.warn("\(error); addresses keep changing, and what else changes goes unnoticed until they rest")
+          journal.warn("\(error); addresses keep changing, and other network changes go unnoticed until they settle")
         }
         bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
           bound.value.network.reading = .none

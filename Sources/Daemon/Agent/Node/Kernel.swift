@@ -167,7 +167,7 @@ final class Kernel: Sendable {
     guard let first = changes.first else { return }
     let addresses = changes.count == 1 ? first.addresses : changes.flatMap(\.addresses)
     guard let failures = first.isToBePresent ? add(addresses, for: first.lifetime) : table.remove(addresses) else {
-      for change in changes { change.completion("the lease ran out before the addresses were here") }
+      for change in changes { change.completion("the lease expired before the addresses were added") }
       return
     }
     defer {

@@ -90,7 +90,7 @@ final class Neighbours {
       }
       conflicts = watch
     } catch {
-      journal.warn("\(error): another host that has a virtual address will not be noticed")
+      journal.warn("\(error): address conflicts will not be detected")
     }
   }
 

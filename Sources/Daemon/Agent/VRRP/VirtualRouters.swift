@@ -109,7 +109,7 @@ final class VirtualRouters {
     routers[id]?.advertised = Set(group.advertisedAddresses)
     routers[id]?.virtualMAC = group.virtualMAC
     routers[id]?.virtualInterfaces = group.virtualAddresses.compactMap(group.virtualInterface).uniqued()
-    routers[id]?.lack = "\(interface) has no \(kind) address of this host's own to send from; give it one"
+    routers[id]?.lack = "\(interface) has no \(kind) source address; add one"
   }
 
   /// Closes what belongs to groups that are gone.
@@ -225,7 +225,7 @@ final class VirtualRouters {
       return socket
     } catch {
       if failed.updateValue("\(error)", forKey: place) == nil {
-        journal.warn("\(error); no other router is heard there")
+        journal.warn("\(error); no advertisements are received there")
       }
       return nil
     }
@@ -269,8 +269,8 @@ final class VirtualRouters {
       warn("\(source) advertises other addresses for virtual router \(router.settings.number); \(advice)", group)
       return true
     case .disjoint:
-      let advice: String = "if it is somebody else's virtual router, choose another `virtual-router`"
-      report("it names none of the group's addresses; \(advice)", of: source, group)
+      let advice: String = "if it is an unrelated virtual router, choose another `virtual-router`"
+      report("it lists none of the group's addresses; \(advice)", of: source, group)
       return false
     }
   }

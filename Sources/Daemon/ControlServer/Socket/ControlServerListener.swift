@@ -134,7 +134,7 @@ final class ControlListener: Sendable {
   private static func removeStale(_ path: String, _ runtimeDirectory: String) throws(ControlServerError) {
     var status = stat()
     guard lstat(path, &status) == 0 else {
-      guard errno == ENOENT else { throw .last("look at \(path)") }
+      guard errno == ENOENT else { throw .last("stat \(path)") }
       return
     }
     guard status.st_mode & S_IFMT == S_IFSOCK else { throw .notASocket(path: path) }

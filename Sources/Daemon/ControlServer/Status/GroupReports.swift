@@ -96,15 +96,16 @@ extension Snapshot {
     guard let fault = arbiter?.fault else {
       if let dispute = node.arbiterDispute {
         return [
-          words.map { "no majority: \($0), and \(dispute)" } ?? "if a node fails now, nobody may answer: \(dispute)"
+          words.map { "no majority: \($0), and \(dispute)" }
+            ?? "a node failure now would take the VIPs down: \(dispute)"
         ]
       }
-      return words.map { ["\($0), and the arbiter decides; if that fails as well, nobody may answer"] } ?? slowArbiter
+      return words.map { ["\($0), and the arbiter decides; if that fails as well, the VIPs go down"] } ?? slowArbiter
     }
     let span = arbiter?.failsSince.map { node.time - $0 } ?? .zero
     let problem = "the arbiter has not answered for \(span.readable): \(fault)"
     if let words { return ["no majority: \(words), and \(problem)"] }
-    return [loss == .drop ? "no majority: \(problem)" : "if a node fails now, nobody may answer: \(problem)"]
+    return [loss == .drop ? "no majority: \(problem)" : "a node failure now would take the VIPs down: \(problem)"]
   }
 
   private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
@@ -116,8 +117,8 @@ extension Snapshot {
     var warnings = arbiter?.warning.map { ["the arbiter's \($0)"] } ?? []
     if let latency = arbiter?.latency, latency > time {
       warnings.append(
-        "the arbiter takes \(latency.readable) to answer; above \(time.readable) nobody may answer for a moment when a node dies: "
-          + "make it quicker, or the heartbeat interval longer"
+        "the arbiter takes \(latency.readable) to answer; above \(time.readable) a node failure briefly takes the VIPs "
+          + "down: reduce its latency, or raise the heartbeat interval"
       )
     }
     return warnings
@@ -138,17 +139,17 @@ extension Snapshot {
     }
     if votes.isSuspended {
       return [
-        "this host does not vote: it was started with other nodes in its file than the cluster had, and waits until all that are still in it "
-          + "run the same configuration"
+        "this host does not vote: it was started with a different node list than the cluster had, "
+          + "and waits until all listed nodes run the same configuration"
       ]
     }
     let (unaware, silent) = (names(.unaware), names(.silent))
     if !votes.isInForce {
       let causes =
-        (unaware.isEmpty ? [] : [sentence(unaware, "runs", "run") + " a release or a configuration without one"])
-        + (silent.isEmpty ? [] : [sentence(silent, "was not heard", "were not heard")])
+        (unaware.isEmpty ? [] : [sentence(unaware, "runs", "run") + " a release or a configuration without quorum"])
+        + (silent.isEmpty ? [] : [sentence(silent, "has not been seen", "have not been seen")])
       guard !causes.isEmpty else { return [] }
-      return ["no quorum yet: \(causes.joined(separator: ", ")), so a split network can still leave two masters"]
+      return ["no quorum yet: \(causes.joined(separator: ", ")), so a network partition can still cause split brain"]
     }
     let count = settings.nodes.count
     let missing = silent + unaware
@@ -157,7 +158,7 @@ extension Snapshot {
     let words = abstention(of: missing)
     let (rest, spare) = (count - missing.count, count - missing.count - settings.majority)
     if spare < 0 { return ["no majority: \(words); \(rest) of \(count) do"] }
-    return ["\(words); " + (spare == 0 ? "if one more fails, nobody may answer" : "\(spare) more may fail")]
+    return ["\(words); " + (spare == 0 ? "if one more fails, the VIPs go down" : "\(spare) more may fail")]
   }
 
   /// What keeps a backup from taking over that nothing else on the page tells.

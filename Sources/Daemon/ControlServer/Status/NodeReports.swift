@@ -66,7 +66,7 @@ extension Snapshot {
 
   private static func problem(of size: PathSize) -> String? {
     guard size.carriesLarge == false else { return nil }
-    return "packets of more than 576 bytes get lost on this path, so heartbeats are cut into small ones; "
+    return "packets of more than 576 bytes are lost on this path, so heartbeats are split into smaller packets; "
       + "look for a wrong MTU or a firewall that drops ICMP"
   }
 

@@ -69,9 +69,9 @@ package struct FormerRun: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String {
     switch end {
-    case .inOrder: "the one before had left at \(aliveUntil)"
-    case .alone: "the one before died; its last sign of life is of \(aliveUntil)"
-    case .withHost: "the host had gone down without a farewell; its last sign of life is of \(aliveUntil)"
+    case .inOrder: "the previous run stopped cleanly at \(aliveUntil)"
+    case .alone: "the previous run crashed; last known alive at \(aliveUntil)"
+    case .withHost: "the host went down without a clean shutdown; last known alive at \(aliveUntil)"
     }
   }
 }

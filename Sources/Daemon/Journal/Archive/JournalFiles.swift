@@ -91,7 +91,7 @@ struct JournalFiles {
     let size = (content.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
     guard size == content.count || ftruncate(descriptor, off_t(size)) == 0 else {
       defer { Glibc.close(descriptor) }
-      throw .last("mend \(path)")
+      throw .last("repair \(path)")
     }
     return File(descriptor: descriptor, began: began, size: size)
   }

@@ -36,7 +36,7 @@ struct EventDigest {
     let groups = events.compactMap(\.group).uniqued()
     if case .addressRepaired(let group, _) = events[0] {
       record.fields = ["addresses": "\(events.count)"]
-      record.message = "\(group): somebody removed \(events.count) addresses; they are put back"
+      record.message = "\(group): another program removed \(events.count) addresses; restored"
       if groups.count == 1 { return record }
     }
     record.group = nil
@@ -56,7 +56,7 @@ extension Event {
     case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
     case .masterSeen(_, let node, _): "\(node) is master"
     case .vipUnanswered(_, let node, _): "\(node) no longer answers pings of the VIP"
-    case .addressRepaired: "somebody removed addresses; they are put back"
+    case .addressRepaired: "another program removed addresses; restored"
     default: String(message.dropFirst((group ?? "").count + 2))
     }
   }

@@ -92,59 +92,61 @@ extension Event {
     case .transition(let group, let from, let to, let term, let reason):
       "\(group): \(from) -> \(to) (term \(term)): \(reason)"
     case .handoverBegan(let group, let to, let cause): "\(group): offered to \(to): \(cause)"
-    case .handoverFailed(let group, _, let cause): "\(group): the handover came to nothing: \(cause)"
+    case .handoverFailed(let group, _, let cause): "\(group): handover failed: \(cause)"
     case .kept(let group, let ineligibility):
-      "\(group): stays here, since no live node may hold it: \(ineligibility)"
+      "\(group): still master, because no live node is eligible: \(ineligibility)"
     case .masterSeen(let group, let node, let term): "\(group): \(node) is master (term \(term))"
-    case .vacant(let group, _): "\(group): no node holds it"
-    case .rivalSeen(let group, let node): "\(group): \(node) is master too"
+    case .vacant(let group, _): "\(group): no master"
+    case .rivalSeen(let group, let node): "\(group): split brain: \(node) is also master"
     case .heartbeatsBlocked(let group, let node): "\(group): \(GroupReport.blockedHeartbeats(of: node))"
     case .vipUnanswered(let group, let node, let span):
       "\(group): \(node) has not answered pings of the VIP for \(span.readable)"
     case .termRefused(let group, let node, let term):
-      "\(group): \(node) names term \(term), which no changes of masters can have led to; it is ignored"
+      "\(group): \(node) announces the implausible term \(term); ignored"
     case .addressRepaired(let group, let address):
-      "\(group): somebody removed \(address); it is put back"
+      "\(group): another program removed \(address); restored"
     case .addressClaimed(let group, let claim, let yields):
       "\(group): address conflict: \(claim)"
-        + (yields ? "; the group is given up" : "")
+        + (yields ? "; releasing the group" : "")
     case .addressBarred(let group, let address, let bar):
-      "\(group): \(address) \(bar.map(String.init(describing:)) ?? "can be here again")"
+      "\(group): \(address) \(bar.map(String.init(describing:)) ?? "is available again")"
     case .addressesFailed(let group, let cause): "\(group): \(cause)"
-    case .promotionRefused(let group, let cause): "\(group): the hook before-promote refused: \(cause)"
-    case .peerAlive(let node): "\(node) is heard"
+    case .promotionRefused(let group, let cause): "\(group): hook before-promote refused: \(cause)"
+    case .peerAlive(let node): "\(node) is up"
     case .peerRestarted(let node): "the agent on \(node) restarted"
     case .peerDead(let node, let silence, let challenges):
-      "\(node) is dead: silent for \(silence.readable), \(challenges) challenges unanswered"
+      "\(node) is dead: silent for \(silence.readable), \(challenges) liveness checks unanswered"
     case .nearMiss(let node, let call):
-      "\(node) answered after \(call.silence.readable) of silence, and after \(call.detectionTime.readable) it would have "
-        + "counted as dead"
-    case .peerLeft(let node): "\(node) left"
-    case .peerObituary(let node): "the guardian on \(node) says that its agent died or hung; nothing is held there"
+      "\(node) answered after \(call.silence.readable) of silence, "
+        + "close to the detection time of \(call.detectionTime.readable)"
+    case .peerLeft(let node): "\(node) shut down"
+    case .peerObituary(let node):
+      "the guardian on \(node) reports that its agent died or hung, and has released its VIPs"
     case .probeChanged(let group, let probe, let node, let isPassing, let detail):
-      "\(group): probe \(probe)\(node.map { " of \($0), asked from here," } ?? "") "
+      "\(group): probe \(probe)\(node.map { " of \($0), run from this node," } ?? "") "
         + (isPassing ? "passes" : "fails: \(detail)")
     case .probeSeen(let group, let probe, let node, let verdict):
-      "\(group): probe \(probe) here, asked from \(node), " + (verdict == .passed ? "passes" : "fails: \(verdict)")
+      "\(group): probe \(probe) of this node, run from \(node), "
+        + (verdict == .passed ? "passes" : "fails: \(verdict)")
     case .probeWeighs(let group, let probe, let weight):
       "\(group): probe \(probe) adds \(weight == 0 ? "nothing" : "\(weight)") to the priority"
     case .linkChanged(let interface, let isUp): "interface \(interface) \(isUp ? "has a carrier" : "lost its carrier")"
     case .maintenance(let on): on ? "maintenance began" : "maintenance ended"
     case .late(let lateness): "the agent woke up \(lateness.readable) late"
     case .stoodStill(let span, let node):
-      "this host stood still for \(span.readable), and its clock with it, as the clock of \(node) shows"
-    case .leaseLost(.expired): "the lease ran out before it was renewed"
+      "this host and its clock were paused for \(span.readable) (VM pause or suspend), according to the clock of \(node)"
+    case .leaseLost(.expired): "the lease expired before it was renewed"
     case .leaseLost(.quorumExpired): "no majority answered before the quorum lease expired"
     case .leaseLost(.refused(let cause)): "the lease is lost: \(cause)"
     case .damped(let losses, let time):
-      "the lease was lost \(losses) times in a row: no group is asked for before the agent has been in time for "
+      "the lease was lost \(losses) times in a row: no takeover until the agent has run without delays for "
         + time.readable
     case .arbiterDisputed(let dispute): dispute?.description ?? "etcd's vote counts again"
-    case .reconfigured: "a new configuration is in force"
+    case .reconfigured: "configuration reloaded"
     case .configurationsDisagree(let disagreement, let node):
-      "\(disagreement.group): \(node) has \(disagreement.addresses) in a group of another name; until the configurations "
-        + "agree, each address stays with the node that answers for it"
-    case .defect(let what): "a defect of Baton, please report it: \(what)"
+      "\(disagreement.group): \(node) has \(disagreement.addresses) in a differently named group; "
+        + "until the configurations agree, each VIP stays on the node that serves it"
+    case .defect(let what): "internal error, please report it: \(what)"
     }
   }
 

@@ -108,28 +108,28 @@ package enum HostEvent: Sendable {
     case .hookRan(let group, let hook, let run):
       "\(group): hook \(hook) \(run.result)\(run.succeeded ? " in \(Duration.milliseconds(run.tookMilliseconds).readable)" : "")"
     case .hookSkipped(let group, let hook, let term, let cause):
-      "\(group): hook \(hook) of term \(term) was left out: \(cause)"
-    case .gateRestored: "somebody removed or changed the lease gate in nf_tables; it is put back"
+      "\(group): hook \(hook) of term \(term) was skipped: \(cause)"
+    case .gateRestored: "another program removed or changed the lease gate in nf_tables; restored"
     case .ownAddress(let address, let fault?): fault.description(of: address)
-    case .ownAddress(let address, nil): "\(address), an address of this node, is here now"
+    case .ownAddress(let address, nil): "\(address), an address of this node, is usable now"
     case .heartbeats(let from, let to, .began(let cause)):
-      "heartbeats from \(from) to \(to) do not leave this host: \(cause)"
+      "cannot send heartbeats from \(from) to \(to): \(cause)"
     case .heartbeats(let from, let to, .ended(let count)):
-      "heartbeats from \(from) to \(to) leave this host again; \(count) did not"
+      "heartbeats from \(from) to \(to) are being sent again, after \(count) failures"
     case .routing(.refused(let entry, let cause)):
-      "add \(entry): \(cause); the addresses are served without it, and it is tried again"
+      "add \(entry): \(cause); serving the VIPs without it, and retrying"
     case .routing(let news): "\(news)"
     case .service(let event): event.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
-    case .strayEndpoints(let text): text ?? "the etcd endpoints are of one cluster again"
+    case .strayEndpoints(let text): text ?? "the etcd endpoints belong to one cluster again"
     case .shortage(let cause):
-      "a probe could not ask its service, of which nothing is known now: \(cause)"
+      "a probe could not run for lack of resources, so its service's health is unknown: \(cause)"
         + (cause.hasPrefix("EMFILE") ? "; raise LimitNOFILE= of the service" : "")
-    case .started(let version, let former): "the agent began, version \(version)" + (former.map { "; \($0)" } ?? "")
+    case .started(let version, let former): "agent started, version \(version)" + (former.map { "; \($0)" } ?? "")
     case .clockSet(let step):
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"
-    case .recorded(let path, let cause): "the last minutes are kept in \(path): \(cause)"
+    case .recorded(let path, let cause): "flight recording saved to \(path): \(cause)"
     }
   }
 

@@ -38,8 +38,8 @@ extension OwnAddresses.Fault {
   /// What is wrong with an address, as a sentence.
   package func description(of address: IPAddress) -> String {
     switch self {
-    case .missing: "\(address), an address of this node, is on no interface of this host"
-    case .duplicate: "\(address), an address of this node, belongs to another host as well"
+    case .missing: "\(address), an address of this node, is not configured on any interface"
+    case .duplicate: "\(address), an address of this node, is also in use by another host"
     }
   }
 }

@@ -62,5 +62,5 @@ package struct SendingFaults: Sendable {
 }
 
 extension SendingFaults.Fault: CustomStringConvertible {
-  package var description: String { "heartbeats do not leave this host: \(cause); \(count) so far" }
+  package var description: String { "cannot send heartbeats: \(cause); \(count) failures so far" }
 }

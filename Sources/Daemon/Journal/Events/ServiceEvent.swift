@@ -46,20 +46,21 @@ extension ServiceEvent {
   private var what: String {
     let service = name.service
     return switch change {
-    case .serverUp(let server): "server \(server.name) of \(service) is well again"
+    case .serverUp(let server): "server \(server.name) of \(service) recovered"
     case .serverDown(let server, let outcome): "server \(server.name) of \(service) fails: \(outcome)"
     case .quorumLost(let weight, let quorum, let sorryServer?):
-      "\(service) has only a weight of \(weight) left, and needs \(quorum): the sorry server \(sorryServer.name) gets all "
+      "\(service) has a total weight of \(weight), below the minimum of \(quorum): "
+        + "the sorry server \(sorryServer.name) gets all "
         + "new connections"
     case .quorumLost(0, _, nil):
-      "no server of \(service) is fit: those that failed get connections as before, since there is nobody else"
+      "all servers of \(service) fail, and there is no sorry server: they keep getting connections"
     case .quorumLost(let weight, let quorum, nil):
-      "\(service) has only a weight of \(weight) left, and should have \(quorum)"
+      "\(service) has a total weight of \(weight), below the minimum of \(quorum)"
     case .quorumRegained(let weight, _): "\(service) has enough servers again, with a weight of \(weight)"
     case .drainBegan(let server, let span):
       "server \(server.name) of \(service) gets no new connections" + (span.map { " for \($0.readable)" } ?? "")
     case .drained(let server, let span):
-      "server \(server.name) of \(service) has no connections any more, after \(span.readable)"
+      "server \(server.name) of \(service) has drained after \(span.readable)"
     case .drainEnded(let server): "server \(server.name) of \(service) gets new connections again"
     }
   }

@@ -136,7 +136,7 @@ extension StateFile {
       let (file, damaged) = try load(directory: directory)
       if !damaged.isEmpty {
         let fields = damaged.prefix(8).joined(separator: ", ") + (damaged.count > 8 ? ", …" : "")
-        logger.warning("\(directory)/\(name) is damaged in part, and that part is left out: \(fields)")
+        logger.warning("\(directory)/\(name) is partly damaged; ignoring: \(fields)")
       }
       return file
     } catch {

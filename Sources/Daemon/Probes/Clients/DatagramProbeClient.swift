@@ -172,9 +172,9 @@ private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner
     guard !isOver, stream == nil else { return }
     switch question.judge(unwrapInboundIn(data).data.readableBytesView) {
     case .foreign:
-      onStep?("an answer to something else")
+      onStep?("ignored an unrelated answer")
       foreign += 1
-      if foreign == Self.maximumForeign { finish(.malformed("\(foreign) answers to something else")) }
+      if foreign == Self.maximumForeign { finish(.malformed("\(foreign) unrelated answers")) }
     case .answer(let fault):
       onStep?("answer complete")
       finish(fault: fault)

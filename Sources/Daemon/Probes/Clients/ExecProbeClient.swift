@@ -47,7 +47,7 @@ final class ExecProbeClient: ProbeClient {
       return
     }
     attempt = Attempt(number: count, timer: timer, isRunning: running == nil)
-    if running == nil { start() } else { onStep?("waiting for the end of the run before") }
+    if running == nil { start() } else { onStep?("waiting for the previous run to end") }
   }
 
   func stop() {
@@ -70,7 +70,7 @@ final class ExecProbeClient: ProbeClient {
     self.attempt = nil
     if attempt.isRunning, let running {
       noteWords(running.written)
-      onStep?("time is up, being stopped")
+      onStep?("timed out, stopping it")
       running.stop()
     }
     finish(.timeout(.command))

@@ -109,7 +109,7 @@ package final class GRPCConnection: ProbeConnection {
       guard let call else { return end(with: .closed) }
       // A call that the server took before it said so is answered yet.
       if let id = call.streamID, id <= last { return }
-      if code == .noError { end(with: .closed) } else { refuse(.unexpected("the server goes away: \(code)")) }
+      if code == .noError { end(with: .closed) } else { refuse(.unexpected("the server sent GOAWAY: \(code)")) }
     case .error(let error): handle(error: error)
     case .closed:
       if let faultSoFar { return refuse(faultSoFar) }
@@ -129,7 +129,7 @@ package final class GRPCConnection: ProbeConnection {
         gate.closeSocket()
       }
     case .agreeing:
-      end(with: error is AnswerTooLong ? .tls("the server says too much") : client.outcome(of: error, at: stage))
+      end(with: error is AnswerTooLong ? .tls("the handshake is too long") : client.outcome(of: error, at: stage))
     case .connecting, .idle: end(with: error is IOError ? client.outcome(of: error, at: stage) : .closed)
     case .over: break
     }
@@ -147,7 +147,7 @@ package final class GRPCConnection: ProbeConnection {
       if isLast { finish(faultSoFar ?? fault(in: call.answer, trailers: headers)) }
     case .data(let isLast): if isLast { finish(faultSoFar ?? .malformed("no gRPC status")) }
     case .tooLong: refuse(.malformed("longer than \(GRPCHealth.maximumMessage / 1024) KiB"))
-    case .reset(let code): refuse(.unexpected("the server broke the call off: \(code)"))
+    case .reset(let code): refuse(.unexpected("the server reset the stream: \(code)"))
     }
   }
 

@@ -224,7 +224,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     case is HTTPParserError, is NIOHTTPDecoderError, is AnswerTooLong:
       switch state {
       case .waiting, .reading: refuse(faultSoFar ?? .malformed(words(for: error)))
-      case .agreeing: end(with: .tls("the server says too much"))
+      case .agreeing: end(with: .tls("the handshake is too long"))
       case .connecting, .idle: end(with: .closed)
       case .over: break
       }
@@ -273,7 +273,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   private func words(for error: any Error) -> String {
     switch error {
     // Tiny chunks, answers before the answer, or a line without an end: a body would have been too long before.
-    case is AnswerTooLong: "no end after \(maximumAnswer / 1024) KiB, and little of it is the body"
+    case is AnswerTooLong: "more than \(maximumAnswer / 1024) KiB, mostly outside the body"
     case is NIOHTTPDecoderError: "more than one answer"
     case HTTPParserError.headerOverflow:
       "more than \(Self.maximumHeaders / 1024) KiB or \(Self.maximumHeaderFields) header fields"

@@ -243,7 +243,7 @@ final class ArbiterClient {
     let text: String? =
       strays.isEmpty
       ? nil
-      : "the etcd endpoints are of different clusters: this host uses \(chosen), but \(strays.joined(separator: " and ")); "
+      : "the etcd endpoints belong to different clusters: this host uses \(chosen), but \(strays.joined(separator: " and ")); "
         + "list members of one cluster only, and reload"
     guard text != state.strayEndpoints else { return }
     state.strayEndpoints = text

@@ -82,7 +82,7 @@ package final class EtcdConnection {
     case .connectFailed(let error), .error(let error):
       close(because: EtcdFault(text: "\(client.outcome(of: error, at: client.isReady ? .answer : .connecting))"))
     case .noHTTP2: close(because: EtcdFault(text: "the server offers no HTTP/2"))
-    case .goAway: close(because: EtcdFault(text: "the server goes away"))
+    case .goAway: close(because: EtcdFault(text: "the server sent GOAWAY"))
     case .closed: close(because: EtcdFault(text: "closed"))
     }
   }
@@ -95,7 +95,7 @@ package final class EtcdConnection {
     case .headers(let headers, let isLast):
       if let status = headers.first(name: ":status"), status != "200" {
         let shown: String = ReceivedText.shown(status)
-        pending[index].fault = EtcdFault(text: "HTTP status \(shown): this is no etcd, or a proxy before it")
+        pending[index].fault = EtcdFault(text: "HTTP status \(shown): this is not etcd, or a proxy is in the way")
       }
       if isLast { finish(pending[index].fault.map { .failure($0) } ?? Self.result(of: call, trailers: headers)) }
     case .data(isLast: true): finish(.failure(EtcdFault(text: "an answer without a status")))
@@ -107,8 +107,8 @@ package final class EtcdConnection {
       let completion: Completion = pending.remove(at: index).completion
       call.endRequest()
       completion(.success(content))
-    case .tooLong: close(because: EtcdFault(text: "an answer without end"))
-    case .reset(let code): finish(.failure(EtcdFault(text: "the server broke a call off: \(code)")))
+    case .tooLong: close(because: EtcdFault(text: "response too long"))
+    case .reset(let code): finish(.failure(EtcdFault(text: "the server reset the stream: \(code)")))
     }
   }
 
@@ -119,7 +119,7 @@ package final class EtcdConnection {
       return .failure(EtcdFault(status: status, message: message))
     }
     guard let content = try? ProtobufMessage.content(ofFrame: call.answer) else {
-      return .failure(EtcdFault(text: "an answer that is none"))
+      return .failure(EtcdFault(text: "malformed response"))
     }
     return .success(content)
   }
@@ -135,11 +135,14 @@ extension EtcdFault {
     let text = message.isEmpty ? name : ReceivedText.shown(message, atMost: Self.longestMessage)
     switch message {
     case let text where text.contains("database space exceeded"):
-      self.init(text: "its quota of disk space is used up: compact and defragment it, then disarm its alarm")
+      self.init(text: "its storage quota is exceeded: compact and defragment it, then disarm its alarm")
     case let text where text.contains("permission denied"):
       self.init(text: "its user may not read and write below `prefix`: grant it a role that may", isRefusal: true)
     case let text where text.contains("user name is empty") || text.contains("invalid auth token"):
-      self.init(text: "it wants to know who asks: give `client-certificate` the certificate of a user", isRefusal: true)
+      self.init(
+        text: "it requires authentication: set `client-certificate` to the certificate of an etcd user",
+        isRefusal: true
+      )
     case let text where text.contains("no leader"):
       self.init(text: "its members have no leader: a majority of them is gone or cut off")
     case let said where said.contains("timed out") || said.contains("too many requests"):

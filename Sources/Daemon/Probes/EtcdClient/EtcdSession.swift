@@ -112,7 +112,7 @@ final class EtcdSession {
       case .failure(let fault): completion(.failure(fault))
       case .success(let content):
         guard let answer = request.etcdAnswer(content) else {
-          return completion(.failure(EtcdFault(text: "an answer that is none")))
+          return completion(.failure(EtcdFault(text: "malformed response")))
         }
         completion(.success(Reply(answer: answer, cluster: StoreAnswer.etcdCluster(in: content))))
       }

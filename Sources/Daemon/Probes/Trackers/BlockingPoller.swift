@@ -129,7 +129,7 @@ struct PollError: Error, Hashable {
   /// It took too long.
   static let timeout = PollError(outcome: .timeout(.answer))
   /// The system would not give one more thread.
-  static let noThread = PollError(outcome: .notAsked("no thread to look with"))
+  static let noThread = PollError(outcome: .notAsked("no thread available"))
 }
 
 /// Raised once, seen from every thread.

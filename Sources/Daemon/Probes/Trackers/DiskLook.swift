@@ -14,11 +14,11 @@ func look(at watch: DiskWatch) -> ProbeOutcome {
   timed {
     // No permission to read is needed, and whatever is asked next is asked of the same file system.
     let number = openFile(watch.path, O_PATH)
-    guard number >= 0 else { return .unseen("cannot look at \(watch.path)") }
+    guard number >= 0 else { return .unseen("cannot stat \(watch.path)") }
     let file = OwnedDescriptor(owning: number)
     var status = statvfs()
     guard fstatvfs(file.number, &status) == 0 else {
-      return .unseen("cannot look at \(watch.path)")
+      return .unseen("cannot stat \(watch.path)")
     }
     if watch.isWritable {
       switch Mount.isReadOnly(file.number) {

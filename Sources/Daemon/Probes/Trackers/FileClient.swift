@@ -149,7 +149,7 @@ func look(at watch: FileWatch) -> ProbeResult {
       let isThere = place >= 0
       if isThere { close(place) }
       guard isThere || errno == ENOENT || errno == ENOTDIR else {
-        return .unseen("cannot look at \(watch.path)")
+        return .unseen("cannot stat \(watch.path)")
       }
       guard isThere != (watch.rule == .exists) else { return nil }
       isDecisive = true

@@ -52,7 +52,7 @@ final class InterfaceClient: ProbeClient {
   static func fault(of link: Link?, named name: String) -> String? {
     guard let link else { return "there is no interface \(name)" }
     if link.isUp { return nil }
-    if !link.isAdministrativelyUp { return "\(name) is set down" }
+    if !link.isAdministrativelyUp { return "\(name) is administratively down" }
     return link.hasCarrier ? "\(name) is not operational" : "\(name) has no carrier"
   }
 

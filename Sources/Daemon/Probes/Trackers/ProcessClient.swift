@@ -47,7 +47,7 @@ final class ProcessClient: ProbeClient {
 
   func ask() {
     if case .name(_, let minimum) = watch.source, running.count >= minimum {
-      onStep?("the processes that are known run")
+      onStep?("the known processes are running")
       return report(ProbeResult(outcome: .passed(.zero)))
     }
     poller?.tick()

@@ -78,10 +78,10 @@ enum ProcessLook {
     guard let text else { return Reading(fault: "there is no pid file \(path)") }
     // A pid file may have more lines than the first (PostgreSQL's has).
     let line = text.prefix { $0 != "?" && $0 != " " }
-    guard let number = Int32(line), number > 0 else { return Reading(fault: "\(path) holds no process number") }
+    guard let number = Int32(line), number > 0 else { return Reading(fault: "\(path) contains no PID") }
     let held = known[number].flatMap { $0.runs ? $0 : nil }
     guard let process = held ?? ProcessHandle(number) else {
-      return Reading(fault: "process \(number) of \(path) does not run")
+      return Reading(fault: "process \(number) of \(path) is not running")
     }
     guard let name else { return Reading(processes: [process]) }
     guard let actual = process.name else { return Reading(fault: "process \(number) of \(path) is not seen in /proc") }

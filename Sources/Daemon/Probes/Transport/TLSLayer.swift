@@ -25,7 +25,7 @@ struct TLSLayer {
     do {
       handler = try NIOSSLClientHandler(context: context, serverHostname: settings.serverName)
     } catch {
-      throw TLSUnusable(cause: "\(settings.serverName ?? "") cannot be asked for: \(error)")
+      throw TLSUnusable(cause: "\(settings.serverName ?? "") is not a valid server name: \(error)")
     }
     self.settings = settings
     self.target = target
@@ -117,8 +117,8 @@ struct TLSLayer {
       "TLSV1_ALERT_ACCESS_DENIED":
       return "the server does not accept the client certificate"
     case "TLSV1_UNRECOGNIZED_NAME", "TLSV1_ALERT_UNRECOGNIZED_NAME":
-      return "the server knows no \(settings.serverName ?? "such name")"
-    case "NO_RENEGOTIATION": return "the server wants to negotiate again"
+      return "the server does not recognise \(settings.serverName ?? "the server name")"
+    case "NO_RENEGOTIATION": return "the server requests renegotiation"
     case "EXCESSIVE_MESSAGE_SIZE": return "a handshake message that is too long"
     case "": return text.isEmpty ? "unknown cause" : text
     default: return String(name.lowercased().map { $0 == "_" ? " " : $0 })
@@ -127,7 +127,7 @@ struct TLSLayer {
 
   /// Why the server's certificate is not believed.
   private var distrust: String {
-    guard let certificate = handler.peerCertificate else { return "certificate is not to be trusted" }
+    guard let certificate = handler.peerCertificate else { return "certificate is not trusted" }
     if certificate.notValidAfter <= Self.now { return "certificate expired on \(Self.date(certificate.notValidAfter))" }
     if certificate.notValidBefore > Self.now {
       return "certificate is not valid before \(Self.date(certificate.notValidBefore))"
@@ -135,7 +135,7 @@ struct TLSLayer {
     let trust = settings.authorities == nil ? "that this host trusts" : "in ca-file"
     let isSelfIssued = (try? certificate.toDERBytes()).map(CertificateNames.areEqual(inDER:)) ?? false
     return isSelfIssued
-      ? "certificate is signed by itself, and not one \(trust)" : "certificate is of no authority \(trust)"
+      ? "certificate is self-signed, and not one \(trust)" : "certificate is not issued by a CA \(trust)"
   }
 
   private static var now: Int { time(nil) }

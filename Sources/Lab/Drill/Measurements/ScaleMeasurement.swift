@@ -169,7 +169,7 @@ package struct ScaleMeasurement: Sendable {
       try agent.configure(host, in: pair.lab, plan: plan)
       kill(process.pid, SIGHUP)
       let isRead = MonotonicClock.wait(atMost: .seconds(60), every: .milliseconds(100)) {
-        log(of: host).contains { $0.contains("a new configuration is in force") }
+        log(of: host).contains { $0.contains("configuration reloaded") }
       }
       guard isRead else { throw DrillError("reload", host.name, "the new configuration did not come into force") }
     }

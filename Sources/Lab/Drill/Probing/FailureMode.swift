@@ -36,8 +36,8 @@ enum FailureMode: String, CaseIterable {
   /// How what is said of it must begin where it befalls a real server.
   func expectation(of kind: ProbeKind) -> String {
     switch self {
-    case .stop: kind.hasGoodbye ? "connection refused after the server said goodbye" : "connection refused"
-    case .kill: kind.hasGoodbye ? "connection refused after its connection broke off" : "connection refused"
+    case .stop: kind.hasGoodbye ? "connection refused after the server closed the connection" : "connection refused"
+    case .kill: kind.hasGoodbye ? "connection refused after the connection was lost" : "connection refused"
     // The connection that stood times out waiting for the answer, those that follow do not get that far.
     case .hang: kind.speaksTLS ? "timeout in the TLS handshake" : "timeout waiting for the answer"
     case .wrongStatus: "unexpected status 500"

@@ -116,11 +116,13 @@ final class MixedCluster {
       let logged = bench.logLengths
       try agent.configure(host, in: bench.lab, plan: bench.plan, adding: line)
       bench.agents[host.number].signal(SIGHUP)
-      let answer =
+      // The second wording is that of release 0.1.0.
+      let answers: [[String]] =
         isRefused
-        ? [agent.configurationPath(on: host) + ":", "the old one goes on"] : ["a new configuration is in force"]
-      bench.expect("\(host.name) to say: \(answer.joined(separator: " … "))") {
-        answer.allSatisfy(bench.logs(since: logged)[host.number].contains)
+        ? ["reload refused", "the old one goes on"].map { [agent.configurationPath(on: host) + ":", $0] }
+        : [["configuration reloaded"], ["a new configuration is in force"]]
+      bench.expect("\(host.name) to say: \(answers[0].joined(separator: " … "))") {
+        answers.contains { $0.allSatisfy(bench.logs(since: logged)[host.number].contains) }
       }
     }
   }

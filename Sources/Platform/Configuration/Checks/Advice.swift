@@ -59,7 +59,7 @@ struct Advice {
       for address in node.addresses ?? [] where address.value.isLoopback {
         diagnostics.warning(
           at: address.position,
-          "\(quoted(address.value.description)) is a loopback address, which no other host reaches",
+          "\(quoted(address.value.description)) is a loopback address, which no other host can reach",
           "write the address that the other nodes see"
         )
       }
@@ -71,7 +71,8 @@ struct Advice {
         let isWitness = node.role != nil
         diagnostics.warning(
           at: node.name.position,
-          "node \(quoted(node.name.value)) \(isWitness ? "is a witness, and no group asks it" : "takes part in no group")",
+          "node \(quoted(node.name.value)) "
+            + "\(isWitness ? "is a witness, but no group uses quorum" : "has no priority in any group")",
           isWitness ? "write `safety: quorum`, or remove it" : "give it a `priority` in one, or remove it"
         )
       }
@@ -83,7 +84,7 @@ struct Advice {
     guard let position = draft.quorumPositions.first, count.isMultiple(of: 2) else { return }
     diagnostics.warning(
       at: position,
-      "\(count) nodes bear the loss of \(count / 2 - 1), which \(count - 1) bear as well",
+      "\(count) nodes tolerate the loss of \(count / 2 - 1), no more than \(count - 1) nodes do",
       "add one more as a witness, or remove one"
     )
   }
@@ -95,7 +96,7 @@ struct Advice {
       diagnostics.warning(
         at: only.node.position,
         "only \(quoted(only.node.value)) takes part in group \(quoted(group.name.value)): "
-          + "there is nobody to fail over to",
+          + "there is no node to fail over to",
         "give a second node a `priority`"
       )
     }
@@ -105,7 +106,7 @@ struct Advice {
         at: later?.node.position ?? group.name.position,
         "\(quoted(better.node)) and \(quoted(worse.node)) have the same priority in group \(quoted(group.name.value)): "
           + "\(quoted(better.node)) wins, because its address \(better.address) is the greater one",
-        "give the one that shall win a higher priority"
+        "give the preferred node a higher priority"
       )
     }
   }

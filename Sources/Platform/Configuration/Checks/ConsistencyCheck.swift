@@ -315,8 +315,8 @@ struct ConsistencyCheck {
       if let other = owners[id], other != name.value {
         diagnostics.error(
           at: name.position,
-          "\(noun) \(quoted(name.value)) has the same identity on the wire as \(quoted(other))",
-          "by bad luck the hashes of the two names are equal: rename one"
+          "\(noun) \(quoted(name.value)) has the same wire ID as \(quoted(other))",
+          "the hashes of the two names collide: rename one"
         )
       }
       owners[id] = name.value

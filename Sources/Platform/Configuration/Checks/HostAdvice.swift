@@ -63,7 +63,7 @@ struct HostAdvice {
       at: address.position,
       "no interface of this host has \(quoted("\(address.value)")), an address of node \(quoted(settings.node.name)); it "
         + "has \(present)",
-      "correct it, write the host's own one into `bind` if a router translates it, or use `--node` to check a file for "
+      "correct it, set `bind` to the local address if the host is behind NAT, or use `--node` to check a file for "
         + "another host"
     )
   }
@@ -123,7 +123,7 @@ struct HostAdvice {
       at: virtual.position,
       "\(quoted("\(address)")) is in no network of \(quoted(interface))"
         + (networks.isEmpty ? "" : ", which has \(alternatives(networks, "and"))"),
-      "check the address, or write `prefix-route: true` if its network is on that wire"
+      "check the address, or write `prefix-route: true` if its network is on that link"
     )
   }
 
@@ -140,7 +140,7 @@ struct HostAdvice {
     diagnostics.warning(
       at: route.position,
       "the router \(quoted("\(router)")) is in no network of this host, so the kernel will refuse the route",
-      "correct it, or add `onlink` if it is on the wire all the same"
+      "correct it, or add `onlink` if it is directly reachable"
     )
   }
 }

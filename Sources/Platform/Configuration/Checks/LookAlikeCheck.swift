@@ -43,7 +43,7 @@ struct LookAlikeCheck {
     let escape: String = "\\u" + digits.dropFirst()
     diagnostics.warning(
       at: first.position,
-      "this is \(first.value), which YAML does not read as what it looks like\(also)",
+      "this is \(first.value), which YAML does not treat like the character it resembles\(also)",
       "\(first.value.suggestion); if it is meant, write `\(escape)` in double quotes"
     )
   }

@@ -29,14 +29,14 @@ struct SafetyCheck {
     if draft.nodes.count < 3, draft.arbiter == nil {
       diagnostics.error(
         at: position,
-        "two nodes are no majority without each other, so `quorum` would serve less than either alone",
+        "with two nodes, `quorum` needs both, so the failure of either takes the VIPs down",
         "add a third node with `role: witness` or an `arbiter`, or write `safety: available`"
       )
     }
     if !draft.gate {
       diagnostics.error(
         at: position,
-        "`quorum` needs the gate: without it, an agent that hangs goes on answering on the wrong side",
+        "`quorum` needs the gate: without it, a host whose agent hangs keeps answering on the minority side",
         "remove `gate: off`"
       )
     }
@@ -53,7 +53,7 @@ struct SafetyCheck {
   private func checkArbiter() {
     guard let arbiter = draft.arbiter else {
       if let loss = draft.arbiterLoss {
-        diagnostics.error(at: loss.position, "`on-arbiter-loss` means nothing without `arbiter`", "remove it")
+        diagnostics.error(at: loss.position, "`on-arbiter-loss` has no effect without `arbiter`", "remove it")
       }
       return
     }
@@ -80,7 +80,7 @@ struct SafetyCheck {
         guard let priority = group.priorities?.first(where: { $0.node.value == node.name.value }) else { continue }
         diagnostics.error(
           at: priority.node.position,
-          "\(quoted(node.name.value)) is a witness, which votes and serves nothing",
+          "\(quoted(node.name.value)) is a witness, which only votes and holds no VIP",
           "remove its `priority`, or its `role`"
         )
       }

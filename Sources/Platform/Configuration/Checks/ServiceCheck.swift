@@ -23,7 +23,7 @@ struct ServiceCheck {
       guard let position = map.keyPosition(key) else { continue }
       diagnostics.error(
         at: position,
-        "\(quoted(key)) in \(name): what has the `mark` belongs to the service, and nothing else",
+        "\(quoted(key)) in \(name): a service with a `mark` matches packets by that mark alone",
         "remove one of the two"
       )
     }
@@ -50,14 +50,14 @@ struct ServiceCheck {
     if !addresses.contains(address.value) {
       diagnostics.error(
         at: address.position,
-        "\(name): \(quoted("\(address.value)")) is no address of the group",
+        "\(name): \(quoted("\(address.value)")) is not a VIP of the group",
         addresses.isEmpty ? nil : "it has \(alternatives(addresses.map { "\($0)" }, "and"))"
       )
     } else if address.value.family != family {
       diagnostics.error(
         at: address.position,
-        "\(name): \(quoted("\(address.value)")) is no \(family.word) address, and the servers have such",
-        "make a service for each family: connections can only be carried over to another host within one"
+        "\(name): \(quoted("\(address.value)")) is not an \(family.word) address, unlike those of the servers",
+        "make a service for each family: IPVS connection sync does not work across address families"
       )
     }
   }
@@ -70,8 +70,8 @@ struct ServiceCheck {
       if address.family != family, let family {
         diagnostics.error(
           at: draft.position,
-          "\(name): \(quoted("\(address)")) is no \(family.word) address like that of the first server",
-          "make a service for each family: connections can only be carried over to another host within one"
+          "\(name): \(quoted("\(address)")) is not an \(family.word) address, unlike that of the first server",
+          "make a service for each family: IPVS connection sync does not work across address families"
         )
       }
       if addresses.contains(address) {
@@ -82,7 +82,7 @@ struct ServiceCheck {
         )
       }
       if !known.insert(draft.server.endpoint).inserted {
-        diagnostics.error(at: draft.position, "\(name): \(quoted(draft.server.name)) is there twice", "remove one")
+        diagnostics.error(at: draft.position, "\(name): \(quoted(draft.server.name)) is listed twice", "remove one")
       }
     }
   }
@@ -99,7 +99,7 @@ struct ServiceCheck {
     if !map.has("persistence") {
       diagnostics.error(
         at: prefix.position,
-        "`persistence-prefix` means nothing without `persistence`",
+        "`persistence-prefix` has no effect without `persistence`",
         "add, for example, `persistence: 5m`"
       )
     }
@@ -137,7 +137,7 @@ struct ServiceCheck {
       if weights.count > 1, let position = servers.lazy.compactMap(\.weightPosition).first {
         diagnostics.warning(
           at: position,
-          "\(name): `\(scheduler.rawValue)` gives all servers the same, whatever their weight",
+          "\(name): `\(scheduler.rawValue)` ignores the weights of the servers",
           "write `scheduler: w\(scheduler.rawValue)`"
         )
       }
@@ -155,7 +155,7 @@ struct ServiceCheck {
     if let span {
       diagnostics.error(
         at: span.position,
-        "`slow-start` in \(name): a share grows by its weight, and \(quoted(scheduler.rawValue)) "
+        "`slow-start` in \(name): it ramps up a server's weight, and \(quoted(scheduler.rawValue)) "
           + ([.rr, .lc].contains(scheduler) ? "has no weights" : "would move clients to other servers each time"),
         "write `scheduler: wlc` or `wrr`, or remove it"
       )

@@ -12,7 +12,7 @@ extension Advice {
     if draft.safety?.value == .quorum {
       diagnostics.warning(
         at: position,
-        "`safety: quorum` does not hold for group \(name): VRRP cannot ask for a majority",
+        "`safety: quorum` does not apply to group \(name): VRRP has no quorum",
         "remove `protocol: vrrp`, or write `safety` in the other groups only"
       )
     }
@@ -36,7 +36,7 @@ extension Advice {
       if let peers = probe.peersPosition, group.priorities?.count == 1 {
         diagnostics.warning(
           at: peers,
-          "`peers` has no effect: only nodes ask each other, and no other node takes part in group \(name)",
+          "`peers` has no effect: only Baton nodes probe each other, and no other node takes part in group \(name)",
           "remove it until a second host runs Baton"
         )
       }

@@ -96,7 +96,7 @@ struct VRRPCheck {
 
   private func checkVersion(_ group: DraftGroup, _ router: RouterSettings, _ family: IPAddress.Family) {
     if router.version == .v2, family == .v6, let version = group.vrrp?.value.version {
-      diagnostics.error(at: version.position, "version 2 knows no IPv6", "remove `version: 2`")
+      diagnostics.error(at: version.position, "version 2 does not support IPv6", "remove `version: 2`")
     }
     guard let password = group.vrrp?.value.password else { return }
     if router.version == .v3 {
@@ -113,7 +113,7 @@ struct VRRPCheck {
     if !range.contains(router.interval) || router.interval.nanoseconds % step.nanoseconds != 0 {
       diagnostics.error(
         at: position,
-        "version \(router.version.rawValue) cannot say \(quoted(text))",
+        "version \(router.version.rawValue) cannot encode the interval \(quoted(text))",
         "use \(DurationText.format(range.lowerBound)) to \(DurationText.format(range.upperBound)) in steps of "
           + DurationText.format(step)
       )

@@ -17,7 +17,7 @@ extension ProbeKind {
         .scalar("a domain name", example: "example.org", DNSText.name),
         example: "query: example.org"
       )
-      let type = map.optional("type", .scalar("a type of records", example: "AAAA", DNSText.type)) ?? .a
+      let type = map.optional("type", .scalar("a record type", example: "AAAA", DNSText.type)) ?? .a
       let code = map.optional("expect-rcode", .scalar("a response code", example: "NXDOMAIN", DNSText.code))
       let address = Reader<IPAddress>.scalar("an address", example: "192.0.2.1") { (text) throws(UnreadableText) in
         try AddressText.address(text, "what is expected of the DNS")
@@ -81,7 +81,7 @@ private enum DNSText {
   static func type(_ text: String) throws(UnreadableText) -> DNSType {
     guard let type = DNSType(rawValue: text.uppercased()) else {
       throw UnreadableText(
-        "expected a type of records, found \(quoted(text))",
+        "expected a record type, found \(quoted(text))",
         "there are \(alternatives(DNSType.allCases.map(\.rawValue), "and"))"
       )
     }

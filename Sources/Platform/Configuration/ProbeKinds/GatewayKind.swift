@@ -22,7 +22,7 @@ extension ProbeKind {
       guard let targets else { return nil }
       for (index, target) in targets.enumerated()
       where targets[..<index].contains(where: { $0.value == target.value }) {
-        map.subject.diagnostics.error(at: target.position, "gateway `\(target.value)` is there twice", "remove one")
+        map.subject.diagnostics.error(at: target.position, "gateway `\(target.value)` is listed twice", "remove one")
       }
       if let atLeast, atLeast.value > targets.count {
         map.subject.diagnostics.error(
@@ -64,7 +64,7 @@ extension Reader where Value == IPAddress {
       if let address = IPAddress(text), address.isLinkLocal {
         guard hasInterface else {
           throw UnreadableText(
-            "\(quoted(text)) is a link-local address, which means nothing without an interface",
+            "\(quoted(text)) is a link-local address, which needs an interface",
             "add, for example, `interface: eth0`"
           )
         }

@@ -26,7 +26,7 @@ extension ProbeKind {
       // Of a URL that cannot be read nobody knows whether it is one with TLS.
       let speaksTLS = target?.speaksTLS ?? true
       if !speaksTLS {
-        map.reject(TLSKeys.all, because: "only a probe with TLS has it", "ask for an `https://` URL, or remove it")
+        map.reject(TLSKeys.all, because: "only a probe with TLS has it", "use an `https://` URL, or remove it")
       }
       let tls = speaksTLS ? TLSKeys.read(map, host: host ?? target?.host ?? "", isLocal: socket != nil) : nil
       guard let target else { return nil }

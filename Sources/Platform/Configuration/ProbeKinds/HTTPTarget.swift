@@ -21,7 +21,7 @@ struct HTTPTarget: Equatable {
     }
     guard scheme == "http" || scheme == "https" else {
       throw UnreadableText(
-        "an HTTP probe cannot ask \(quoted(scheme + "://"))",
+        "an HTTP probe does not support \(quoted(scheme + "://"))",
         "probe the service over `http://` or `https://`, or its port with `tcp`"
       )
     }
@@ -59,7 +59,7 @@ enum HTTPMethod {
     guard text == text.uppercased() else {
       throw UnreadableText("HTTP methods are written in capitals", "write \(quoted(text.uppercased()))")
     }
-    guard text != "CONNECT" else { throw UnreadableText("a probe cannot ask for a tunnel", "write `GET` or `HEAD`") }
+    guard text != "CONNECT" else { throw UnreadableText("a probe cannot use CONNECT", "write `GET` or `HEAD`") }
     return text
   }
 }

@@ -35,7 +35,7 @@ struct ProbeKind {
       let positions = given.compactMap { map.keyPosition($0.key) }
       map.subject.diagnostics.error(
         at: positions.max() ?? map.position,
-        "\(map.subject.name) asks for both \(alternatives(given.map(\.key), "and"))",
+        "\(map.subject.name) has both \(alternatives(given.map(\.key), "and"))",
         "make it two probes"
       )
     }
@@ -53,7 +53,7 @@ struct ProbeKind {
         map.reject(
           [option],
           because: "only a probe with \(alternatives(owners)) has it",
-          "remove it, or ask with `\(kind.example)`"
+          "remove it, or use `\(kind.example)`"
         )
       }
     }

@@ -12,8 +12,8 @@ extension ProbeKind {
         guard let position = map.keyPosition(key), !map.has("expect"), !map.has("expect-matches") else { continue }
         map.subject.diagnostics.error(
           at: position,
-          "\(quoted(key)) alone in \(map.subject.name): where the answer ends nobody knows",
-          "add `expect` or `expect-matches` for what a good answer has, up to which it is read"
+          "\(quoted(key)) alone in \(map.subject.name): the end of the answer cannot be recognised",
+          "add `expect` or `expect-matches` to say what a good answer contains; it is read up to there"
         )
       }
       let isHeld = map.optional("hold", .bool) ?? false

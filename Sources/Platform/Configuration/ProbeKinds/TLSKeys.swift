@@ -27,7 +27,7 @@ enum TLSKeys {
     if !verifies, let position = map.keyPosition("ca-file") {
       map.subject.diagnostics.error(
         at: position,
-        "`ca-file` means nothing with `verify: false`",
+        "`ca-file` has no effect with `verify: false`",
         "remove one of the two"
       )
     }
@@ -35,7 +35,7 @@ enum TLSKeys {
     if isLocal, verifies, settings.serverName == nil, !map.has("server-name") {
       map.subject.diagnostics.error(
         at: map.position,
-        "\(map.subject.name) expects a certificate, and a socket has no address that it could be for",
+        "\(map.subject.name) expects a certificate, and a Unix socket has no name to verify it against",
         "add `server-name`, or `verify: false`"
       )
     }

@@ -13,7 +13,7 @@ extension ProbeKind {
       if let position = map.keyPosition("udp"), !map.has("send") {
         map.subject.diagnostics.error(
           at: position,
-          "`send` is missing in \(map.subject.name): of a UDP service nothing is known before it answers",
+          "`send` is missing in \(map.subject.name): a UDP service only answers when it is sent a request",
           "add, for example, `send: 'ping\\n'`"
         )
       }

@@ -12,7 +12,7 @@ enum AddressText {
     if let address = IPAddress(text) {
       if address.family == .v6, address.number >> 32 == 0xffff {
         let inner = IPAddress(v4: UInt32(truncatingIfNeeded: address.number))
-        throw UnreadableText("\(quoted(text)) is an IPv4 address in disguise", "write \(quoted(inner.description))")
+        throw UnreadableText("\(quoted(text)) is an IPv4-mapped IPv6 address", "write \(quoted(inner.description))")
       }
       return address
     }
@@ -45,7 +45,7 @@ enum AddressText {
     try checkUnicast(address)
     guard !address.isLinkLocal else {
       throw UnreadableText(
-        "\(quoted(text)) is a link-local address, which means nothing without an interface",
+        "\(quoted(text)) is a link-local address, which needs an interface",
         "use a global or unique local (fd00::/8) address"
       )
     }
@@ -103,7 +103,7 @@ enum AddressText {
     let address = try address(host, "a probe")
     try checkUnicast(address)
     guard !address.isLinkLocal else {
-      throw UnreadableText("\(quoted(host)) is a link-local address, which means nothing without an interface")
+      throw UnreadableText("\(quoted(host)) is a link-local address, which needs an interface")
     }
     return address
   }

@@ -22,7 +22,7 @@ struct DraftArbiter {
 
 extension Reader where Value == DraftArbiter {
   static var arbiter: Reader {
-    section("who decides where the nodes alone are no majority", example: example) { map in
+    section("the arbiter's settings", example: example) { map in
       map.required("etcd", .etcd(at: map.position), example: "etcd: { endpoints: [\"https://10.0.0.21:2379\"] }")
     }
   }
@@ -30,21 +30,21 @@ extension Reader where Value == DraftArbiter {
   private static let example = "{ etcd: { endpoints: [\"https://10.0.0.21:2379\"] } }"
 
   private static func etcd(at position: SourcePosition) -> Reader {
-    section("where etcd is", example: "{ endpoints: [\"https://10.0.0.21:2379\"] }") { map in
+    section("etcd's settings", example: "{ endpoints: [\"https://10.0.0.21:2379\"] }") { map in
       let member = Reader<EtcdMember>.scalar("the URL of a member", example: "https://10.0.0.21:2379", EtcdMember.init)
       let members = map.required(
         "endpoints",
         .oneOrMore(of: member.located, "endpoint", plural: "endpoints", count: 1...16),
         example: "endpoints: [\"https://10.0.0.21:2379\"]"
       )
-      let prefix = map.optional("prefix", .text("what all keys begin with", example: "/baton/"))
+      let prefix = map.optional("prefix", .text("a key prefix", example: "/baton/"))
       let span = map.optional("lease", .duration(in: .seconds(1) ... .seconds(60)))
       let speaksTLS = members?.contains { $0.value.speaksTLS } ?? true
       if let other = members?.first(where: { $0.value.speaksTLS != speaksTLS }) {
         map.subject.diagnostics.error(
           at: other.position,
           "some endpoints are `https` and others `http`",
-          "all members of a cluster speak alike"
+          "use the same scheme for all members"
         )
       }
       if !speaksTLS { map.reject(TLSKeys.all, because: "only `https` has it", "write `https://` in the endpoints") }
@@ -88,7 +88,7 @@ private struct EtcdMember {
     let (host, port) = try AddressText.split(String(authority))
     guard host == "localhost" || IPAddress(host) != nil else {
       throw UnreadableText(
-        "\(quoted(host)) is no address, and a name could not be looked up in the moment that counts",
+        "\(quoted(host)) is not an IP address, and a failover must not depend on DNS",
         "write its address, and the name as `server-name` if the certificate is for that"
       )
     }

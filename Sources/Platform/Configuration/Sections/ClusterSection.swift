@@ -44,7 +44,8 @@ extension Reader where Value == Safety {
       guard let value = Safety(rawValue: text) else {
         throw UnreadableText(
           "expected `available` or `quorum`, found \(quoted(text))",
-          "`available` serves on both sides of a split network, `quorum` only where a majority of the nodes is"
+          "in a network partition, `available` serves on both sides (split brain), "
+            + "and `quorum` only on the majority side"
         )
       }
       return value
@@ -58,7 +59,7 @@ extension Reader where Value == DraftNode.Role {
       guard let value = DraftNode.Role(rawValue: text) else {
         throw UnreadableText(
           "expected `witness`, found \(quoted(text))",
-          "a witness votes and serves nothing; a host that serves needs no `role`, but a `priority`"
+          "a witness only votes and holds no VIP; a host that serves needs no `role`, but a `priority`"
         )
       }
       return value
@@ -82,7 +83,7 @@ extension Reader where Value == DraftHeartbeat {
 extension Reader where Value == Int {
   /// `probes: { concurrency: 64 }`: what holds for all probes of the host together.
   fileprivate static var probesAtOnce: Reader {
-    section("what holds for all probes together", example: "{ concurrency: 64 }") { map in
+    section("the settings for all probes", example: "{ concurrency: 64 }") { map in
       map.accept("at-once", for: "concurrency")
       return map.optional("concurrency", .integer(in: 1...4096))
     }

@@ -63,7 +63,7 @@ extension Reader where Value == DraftGroup {
     guard map.has("requires-listener") else { return }
     map.reject(
       ["requires-listener"],
-      because: "that the address is only taken where something listens is said by a probe",
+      because: "use a probe to require a listening port",
       "write `probes: { listens: { listener: 5432 } }`"
     )
   }
@@ -75,7 +75,7 @@ extension Reader where Value == ConflictRule {
       guard let value = ConflictRule(rawValue: text) else {
         throw UnreadableText(
           "expected `keep` or `yield`, found \(quoted(text))",
-          "`keep` goes on beside a foreign host that has the address, `yield` gives the group up"
+          "on an address conflict, `keep` stays master and `yield` releases the group"
         )
       }
       return value
@@ -86,7 +86,7 @@ extension Reader where Value == ConflictRule {
 extension Reader where Value == AnnouncementSettings {
   /// `announce: { count: 5, refresh: 60s }`
   fileprivate static var announcement: Reader {
-    section("how the neighbours are told", example: "{ count: 5, refresh: 60s }") { map in
+    section("the settings for gratuitous ARP", example: "{ count: 5, refresh: 60s }") { map in
       var settings = AnnouncementSettings()
       settings.count = map.optional("count", .integer(in: 1...100)) ?? settings.count
       settings.interval = map.optional("interval", .duration(in: .milliseconds(10) ... .seconds(60)))

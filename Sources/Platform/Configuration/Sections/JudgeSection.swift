@@ -40,7 +40,7 @@ extension Reader where Value == ProbeRule {
       guard count.value <= of.count else {
         map.subject.diagnostics.error(
           at: count.position,
-          "at least \(count.value) of \(of.count) can never hold",
+          "at least \(count.value) of \(of.count) can never pass",
           "write `\(of.count)` or less, or name more probes"
         )
         return nil
@@ -83,7 +83,7 @@ extension Reader where Value == GroupSettings.WhenAllFail {
       guard let value = GroupSettings.WhenAllFail(rawValue: text) else {
         throw UnreadableText(
           "expected `keep` or `drop`, found \(quoted(text))",
-          "`keep` leaves the addresses where they are, `drop` has nobody answer"
+          "`keep` leaves the VIPs on the master, `drop` removes them"
         )
       }
       return value

@@ -60,16 +60,16 @@ extension Reader where Value == DraftProbe {
     guard let endpoint = kind.endpoint else {
       map.subject.diagnostics.error(
         at: position,
-        "`peers` in \(map.subject.name): other nodes can only ask what answers over the network",
-        "remove it, or ask a port of `127.0.0.1`"
+        "`peers` in \(map.subject.name): other nodes can only probe a network service",
+        "remove it, or probe a port of `127.0.0.1`"
       )
       return
     }
     guard !endpoint.address.isLoopback else { return }
     map.subject.diagnostics.error(
       at: position,
-      "`peers` in \(map.subject.name): \(quoted("\(endpoint.address)")) is the same service whoever asks",
-      "write `\(endpoint.address.family == .v4 ? "127.0.0.1" : "::1")`, in whose place the others ask the node's own "
+      "`peers` in \(map.subject.name): \(quoted("\(endpoint.address)")) is the same target from every node",
+      "write `\(endpoint.address.family == .v4 ? "127.0.0.1" : "::1")`, which other nodes replace with this node's "
         + "address"
     )
   }
@@ -135,7 +135,7 @@ extension ProbeSpecification {
       if let longest, !map.has("hold-down") {
         map.subject.diagnostics.error(
           at: longest.position,
-          "`hold-down-max` means nothing without `hold-down`",
+          "`hold-down-max` has no effect without `hold-down`",
           "add, for example, `hold-down: 1s`"
         )
       }
@@ -158,7 +158,7 @@ extension Reader where Value == PeerRule {
       guard let rule = PeerRule(rawValue: text) else {
         throw UnreadableText(
           "expected `both` or `either`, found \(quoted(text))",
-          "with `both` the service is sick when the others agree, with `either` when one side finds it so"
+          "with `both` the probe fails only if the peers agree, with `either` if this node or its peers see it fail"
         )
       }
       return rule

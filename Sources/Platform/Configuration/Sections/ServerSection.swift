@@ -79,7 +79,7 @@ extension Reader where Value == DraftServer {
     }
   }
 
-  private static var noWeight: String { "the sorry server gets all connections or none, and nobody asks it" }
+  private static var noWeight: String { "the sorry server gets all connections or none, and is not probed" }
 
   /// A packet for this host itself cannot be readdressed to a loopback address, and need not.
   private static func forwarding(to address: IPAddress, _ defaults: ServerDefaults) -> RealServer.Forwarding {
@@ -97,7 +97,7 @@ extension Reader where Value == DraftServer {
     } else if !map.has("max-connections") {
       map.subject.diagnostics.error(
         at: resume.position,
-        "`resume-below` means nothing without `max-connections`",
+        "`resume-below` has no effect without `max-connections`",
         "add, for example, `max-connections: \(resume.value * 2)`"
       )
     }
@@ -113,7 +113,7 @@ extension Reader where Value == DraftServer {
     if server.forwarding == .nat, server.address.isLoopback {
       subject.diagnostics.error(
         at: position,
-        "\(subject.name): `nat` cannot send what comes from elsewhere to a loopback address",
+        "\(subject.name): `nat` cannot forward external traffic to a loopback address",
         "leave `forwarding` out: this host then answers itself, at the port of the service"
       )
       return nil
@@ -121,7 +121,8 @@ extension Reader where Value == DraftServer {
     if server.forwarding != .nat, server.port != defaults.port ?? 0 {
       subject.diagnostics.error(
         at: position,
-        "\(subject.name): `\(server.forwarding.rawValue)` brings packets as they are, so the server cannot have a port of its "
+        "\(subject.name): `\(server.forwarding.rawValue)` forwards packets unchanged, "
+          + "so the server cannot have a port of its "
           + "own, such as \(server.port)",
         "remove the port, or write `forwarding: nat`"
       )

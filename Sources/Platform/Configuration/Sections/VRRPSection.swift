@@ -40,7 +40,7 @@ extension Reader where Value == ElectionProtocol {
 extension Reader where Value == DraftVRRP {
   /// `vrrp: { version: 2, password: secret }`
   static var vrrp: Reader {
-    section("how VRRP is spoken", example: "{ version: 2, password: secret }") { map in
+    section("the VRRP settings", example: "{ version: 2, password: secret }") { map in
       let version = Reader<Advertisement.Version>.scalar("`2` or `3`") { (text) throws(UnreadableText) in
         guard let version = Advertisement.Version.allCases.first(where: { "\($0.rawValue)" == text }) else {
           throw UnreadableText("expected `2` or `3`, found \(quoted(text))")
@@ -78,12 +78,12 @@ extension Reader where Value == DraftVRRP {
 extension MappingReader {
   /// Reports the keys that ask for what only the nodes' own election has.
   func rejectBesidesVRRP() {
-    reject(["safety"], because: "VRRP cannot ask for a majority", "remove it: `baton status` calls it `vrrp`")
+    reject(["safety"], because: "VRRP has no quorum", "remove it: `baton status` calls it `vrrp`")
     reject(
       ["when-all-fail"],
-      because: "VRRP does not tell how the others are",
-      "remove it: a host that is ill gives up"
+      because: "VRRP does not carry the health of other routers",
+      "remove it: an unhealthy host always releases the group"
     )
-    reject(["on-conflict"], because: "VRRP itself decides between two that have an address", "remove it")
+    reject(["on-conflict"], because: "VRRP resolves address conflicts itself", "remove it")
   }
 }

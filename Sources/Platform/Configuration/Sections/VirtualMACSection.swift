@@ -27,7 +27,7 @@ extension Reader where Value == DraftVirtualMAC {
       }
       guard !address.isMulticast, address != .zero else {
         throw UnreadableText(
-          "\(quoted(text)) can be no host's MAC address",
+          "\(quoted(text)) is not a unicast MAC address",
           "the first byte must be even, such as in \"02:00:5e:10:00:01\""
         )
       }

@@ -32,7 +32,7 @@ struct YAMLMapping {
     if let first = lines[name] {
       diagnostics.error(
         at: key.position,
-        "\(quoted(name)) appears a second time; it stands in line \(first) already",
+        "\(quoted(name)) is a duplicate; it first appears in line \(first)",
         "keep one of them"
       )
       return
@@ -48,7 +48,7 @@ struct YAMLMapping {
     if let merge = merged {
       diagnostics.error(
         at: position,
-        "`<<` appears a second time; it stands in line \(merge.line) already",
+        "`<<` is a duplicate; it first appears in line \(merge.line)",
         "merge several mappings with `<<: [*first, *second]`"
       )
       return

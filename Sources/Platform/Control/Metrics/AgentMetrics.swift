@@ -11,13 +11,13 @@ extension Metrics {
       "The fingerprint of the configuration, and the node's name in it.",
       labels: ["node", "fingerprint"]
     ) { [.init($0.status.node, $0.status.configuration, value: true)] },
-    Definition("baton_start_timestamp_seconds", .gauge, "When the agent began.") {
+    Definition("baton_start_timestamp_seconds", .gauge, "Start time of the agent, in seconds since the epoch.") {
       [.init(value: $0.status.time.inSeconds - Double($0.status.uptimeMilliseconds) / 1_000)]
     },
-    Definition("baton_resident_memory_bytes", .gauge, "The agent's memory that is resident.") {
+    Definition("baton_resident_memory_bytes", .gauge, "Resident memory of the agent.") {
       [.init(value: Double($0.residentBytes))]
     },
-    Definition("baton_cpu_seconds_total", .counter, "The processor time that the agent has used.") {
+    Definition("baton_cpu_seconds_total", .counter, "CPU time used by the agent.") {
       [.init(value: $0.processorSeconds)]
     },
     Definition("baton_realtime", .gauge, "Whether real-time scheduling and locked memory were granted.") {
@@ -32,10 +32,10 @@ extension Metrics {
     Definition("baton_loop_lateness_seconds", .histogram, "How late the timers of the heartbeat loop fired.") {
       [.init(spans: .init($0.lateness))]
     },
-    Definition("baton_lapses_total", .counter, "How often the agent was late by more than an interval.") {
+    Definition("baton_lapses_total", .counter, "Late wake-ups of the agent, by more than one heartbeat interval.") {
       $0.status.lease.map { [.init(value: UInt64($0.timesLate))] } ?? []
     },
-    Definition("baton_journal_lost_total", .counter, "Events that could not be kept on disk.") {
+    Definition("baton_journal_lost_total", .counter, "Events that could not be written to disk.") {
       $0.status.journal.map { [.init(value: $0.lost)] } ?? []
     },
     Definition(
@@ -50,15 +50,15 @@ extension Metrics {
     Definition(
       "baton_lease_remaining_seconds",
       .gauge,
-      "For how long the node may still answer without a renewal. Absent while it holds nothing."
+      "Time until the lease expires unless renewed. Absent while the node holds no VIP."
     ) { $0.status.lease?.remainingMilliseconds.map { [.init(value: $0 / 1_000)] } ?? [] },
-    Definition("baton_gate_wanted", .gauge, "Whether the configuration wants a lease gate.") {
+    Definition("baton_gate_wanted", .gauge, "Whether the lease gate (self-fencing in nf_tables) is configured.") {
       $0.status.lease.map { [.init(value: $0.gate != .off)] } ?? []
     },
-    Definition("baton_gate_present", .gauge, "Whether the kernel has a lease gate.") {
+    Definition("baton_gate_present", .gauge, "Whether the lease gate is installed in the kernel.") {
       $0.status.lease.map { [.init(value: $0.gate == .on)] } ?? []
     },
-    Definition("baton_guardian_present", .gauge, "Whether a guardian watches the agent.") {
+    Definition("baton_guardian_present", .gauge, "Whether the guardian (the agent's watchdog process) is running.") {
       $0.status.lease.map { [.init(value: $0.guardian != nil)] } ?? []
     },
   ]

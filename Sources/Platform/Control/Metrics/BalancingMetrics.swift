@@ -5,43 +5,43 @@ extension Metrics {
     Definition(
       "baton_service_weight",
       .gauge,
-      "The weight of the servers that get new connections of the virtual service.",
+      "Total weight of the virtual service's servers that get new connections.",
       labels: ["group", "service"]
     ) { $0.services { $0.weight } },
     Definition(
       "baton_service_quorum",
       .gauge,
-      "The weight that they must have together.",
+      "Minimum total weight of the virtual service (min-weight).",
       labels: ["group", "service"]
     ) { $0.services { $0.quorum } },
     Definition(
       "baton_service_problem",
       .gauge,
-      "Whether the kernel lacks the virtual service, or has another one.",
+      "Whether the virtual service is missing from IPVS, or differs there.",
       labels: ["group", "service"]
     ) { $0.services { $0.problem == nil ? 0 : 1 } },
     Definition(
       "baton_server_passing",
       .gauge,
-      "Whether the server passes its probe. Absent before the first verdict.",
+      "Whether the server passes its probe. Absent before the first result.",
       labels: server
     ) { $0.servers { $0.verdict == .unknown ? nil : $0.verdict == .passing ? 1 : 0 } },
     Definition(
       "baton_server_drained",
       .gauge,
-      "Whether an operator keeps new connections from the server.",
+      "Whether an operator has drained the server.",
       labels: server
     ) { $0.servers { $0.drain == nil ? 0 : 1 } },
     Definition(
       "baton_server_connections",
       .gauge,
-      "Connections to the server that are open. Only where the kernel has it.",
+      "Active connections to the server. Absent where it is not in IPVS.",
       labels: server
     ) { $0.servers { $0.connections.map(Double.init) } },
     Definition(
       "baton_server_connections_total",
       .counter,
-      "Connections that the server got since the kernel has it.",
+      "Connections to the server since it was added to IPVS.",
       labels: server
     ) { $0.servers { $0.counted.map { Double($0.connections) } } },
     Definition(
@@ -53,7 +53,7 @@ extension Metrics {
     Definition(
       "baton_server_bytes_out_total",
       .counter,
-      "Bytes from the server to clients, where they come through this host.",
+      "Bytes from the server to clients, if they pass through this host.",
       labels: server
     ) { $0.servers { $0.counted.map { Double($0.bytesOut) } } },
   ]

@@ -14,49 +14,54 @@ extension Metrics {
     Definition(
       "baton_group_has_master",
       .gauge,
-      "Whether any node is known to hold the group.",
+      "Whether the group has a known master.",
       labels: ["group"]
     ) { $0.groups { $0.master == nil ? 0 : 1 } },
     Definition(
       "baton_group_heartbeats_blocked",
       .gauge,
-      "Whether the group's VIPs answer pings though this node hears no master.",
+      "Whether the group's VIPs answer pings although this node receives no heartbeats from a master.",
       labels: ["group"]
     ) { $0.groups { $0.heartbeatsBlocked == true ? 1 : 0 } },
     Definition(
       "baton_group_standbys",
       .gauge,
-      "How many nodes are heard that do not hold the group and could take it.",
+      "Live backup nodes that are eligible to take over.",
       labels: ["group"]
     ) { $0.groups { Double($0.standbys.count) } },
     Definition(
       "baton_group_changed_timestamp_seconds",
       .gauge,
-      "Since when the group is in its state on this node.",
+      "Time of the group's last state change on this node.",
       labels: ["group"]
     ) { $0.groups { $0.since.inSeconds } },
-    Definition("baton_group_term", .gauge, "Grows with every change of master.", labels: ["group"]) {
+    Definition(
+      "baton_group_term",
+      .gauge,
+      "The election term, which increases with every change of master.",
+      labels: ["group"]
+    ) {
       $0.groups { Double($0.term) }
     },
     Definition(
       "baton_group_priority",
       .gauge,
-      "This node's priority after the weights of probes; 0 when it takes no part.",
+      "This node's priority after the weights of probes; 0 when it has none.",
       labels: ["group"]
     ) { $0.groups { Double($0.effectivePriority) } },
-    Definition("baton_group_addresses", .gauge, "How many addresses the group has.", labels: ["group"]) {
+    Definition("baton_group_addresses", .gauge, "VIPs configured in the group.", labels: ["group"]) {
       $0.groups { Double($0.virtualAddresses.count) }
     },
     Definition(
       "baton_group_addresses_present",
       .gauge,
-      "How many of the group's addresses the kernel here has.",
+      "VIPs of the group that are present on this host.",
       labels: ["group"]
     ) { $0.groups { Double($0.virtualAddresses.count(where: \.present)) } },
     Definition(
       "baton_group_voters",
       .gauge,
-      "How many nodes are heard that vote, this one included. Only where a master needs a majority.",
+      "Live voting nodes, including this one. Only with safety: quorum.",
       labels: ["group"]
     ) { $0.votes { Double($0.heard) } },
     Definition(
@@ -68,7 +73,7 @@ extension Metrics {
     Definition(
       "baton_arbiter_up",
       .gauge,
-      "Whether the arbiter outside of the cluster answers this node. Only where there is one."
+      "Whether the arbiter (etcd) is reachable from this node. Only with an arbiter."
     ) { $0.arbiter { $0.problem == nil ? 1 : 0 } },
     Definition(
       "baton_arbiter_latency_seconds",
@@ -78,7 +83,7 @@ extension Metrics {
     Definition(
       "baton_group_warnings",
       .gauge,
-      "How many things are wrong with the group's addresses on this node.",
+      "Active warnings about the group's VIPs on this node.",
       labels: ["group"]
     ) { $0.groups { Double($0.warnings.count) } },
   ]
@@ -87,18 +92,18 @@ extension Metrics {
     Definition(
       "baton_group_transitions_total",
       .counter,
-      "How often the group has come to a state on this node, by the kind of reason.",
+      "State transitions of the group on this node, by new state and reason.",
       labels: ["group", "to", "reason"]
     ) { $0.transitions.map { .init($0.group, $0.to.rawValue, $0.reason, value: $0.count) } },
     Definition(
       "baton_failover_duration_seconds",
       .histogram,
-      "From the last word of a master that died to the first announcement by this node."
+      "Time from the last heartbeat of a failed master to this node's first announcement of the VIPs."
     ) { [.init(spans: .init($0.failovers))] },
     Definition(
       "baton_handover_duration_seconds",
       .histogram,
-      "From the release by another master, as heard here, to the first announcement by this node."
+      "Time from receiving the previous master's release to this node's first announcement of the VIPs."
     ) { [.init(spans: .init($0.handovers))] },
     Definition(
       "baton_address_change_duration_seconds",

@@ -2,13 +2,13 @@
 
 extension Metrics {
   static let ofPeers: [Definition] = [
-    Definition("baton_peer_alive", .gauge, "Whether the peer is held to be alive.", labels: ["peer"]) {
+    Definition("baton_peer_alive", .gauge, "Whether the peer is considered alive.", labels: ["peer"]) {
       $0.peers { .init($0.name, value: $0.state == .alive || $0.state == .suspect) }
     },
     Definition(
       "baton_peer_last_heard_timestamp_seconds",
       .gauge,
-      "When the peer was last heard.",
+      "Time of the last heartbeat from the peer.",
       labels: ["peer"]
     ) { stats in
       stats.peers { peer in
@@ -27,7 +27,7 @@ extension Metrics {
     Definition(
       "baton_peer_answered_suspicions_total",
       .counter,
-      "How often the peer was suspected to be dead, and then answered.",
+      "False suspicions: the peer was suspected dead, and then answered.",
       labels: ["peer"]
     ) { $0.peers.map { .init($0.node, value: $0.answeredSuspicions) } },
     Definition(
@@ -70,7 +70,7 @@ extension Metrics {
     Definition(
       "baton_heartbeats_received_total",
       .counter,
-      "Datagrams received on the path and accepted, since the peer's agent began.",
+      "Datagrams received on the path and accepted, since the peer's agent started.",
       labels: ["peer", "path"]
     ) { $0.paths { .init($0, $1, value: $2.received) } },
   ]

@@ -5,7 +5,7 @@ extension Metrics {
     Definition(
       "baton_probe_passing",
       .gauge,
-      "Whether the probe passes. Absent before its first verdict.",
+      "Whether the probe passes. Absent before the first result.",
       labels: ["group", "probe"]
     ) { $0.probes { $0.verdict == .unknown ? nil : $0.verdict == .passing ? 1 : 0 } },
     Definition(
@@ -17,31 +17,31 @@ extension Metrics {
     Definition(
       "baton_probe_warning",
       .gauge,
-      "Whether something will be wrong soon, such as a certificate that ends.",
+      "Whether the probe has a warning, such as an expiring certificate.",
       labels: ["group", "probe"]
     ) { $0.probes { $0.warning == nil ? 0 : 1 } },
     Definition(
       "baton_probe_attempts_total",
       .counter,
-      "The probe's attempts that have ended.",
+      "Completed attempts of the probe.",
       labels: ["group", "probe"]
     ) { $0.probes.map { .init($0.group, $0.probe, value: $0.attempts) } },
     Definition(
       "baton_probe_failures_total",
       .counter,
-      "Failures among the probe's attempts.",
+      "Failed attempts of the probe.",
       labels: ["group", "probe"]
     ) { $0.probes.map { .init($0.group, $0.probe, value: $0.failures) } },
     Definition(
       "baton_hook_runs_total",
       .counter,
-      "The hook's runs that have ended, or whose time was up.",
+      "Completed runs of the hook, including timeouts.",
       labels: ["group", "hook"]
     ) { $0.hooks.map { .init($0.group, $0.hook, value: $0.runs) } },
     Definition(
       "baton_hook_failures_total",
       .counter,
-      "Failures among the hook's runs.",
+      "Failed runs of the hook.",
       labels: ["group", "hook"]
     ) { $0.hooks.map { .init($0.group, $0.hook, value: $0.failures) } },
     Definition(

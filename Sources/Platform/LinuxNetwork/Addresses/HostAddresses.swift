@@ -92,7 +92,7 @@ struct HostAddresses: ~Copyable, Sendable {
       let address = addresses[taken[number]]
       let index = try places.index(of: address)
       guard ours.contains(Place(address: address.address, interface: index)) else {
-        throw Errno(code: EEXIST, detail: "this host has the address by itself")
+        throw Errno(code: EEXIST, detail: "the address is already configured outside Baton")
       }
       return try AddressRequest(address, interfaceIndex: index).add(lifetime: lifetime, isKnown: true)
     }

@@ -102,7 +102,7 @@ struct HostSync {
     over table: inout ServiceTable
   ) throws(Errno) {
     if let other, other != daemon {
-      let detail = "somebody else has started one as \(other.role) for \(other.sync), and it is left alone"
+      let detail = "another program has started one as \(other.role) for \(other.sync), and it is left alone"
       throw Errno(code: EEXIST, detail: detail)
     }
     do throws(Errno) {

@@ -190,7 +190,7 @@ extension ReachabilityProbe {
     let query = InterfaceQuery(socket: socket)
     let hardware = try query.hardware(of: name)
     guard try query.flags(of: name) & Int32(IFF_NOARP | IFF_LOOPBACK) == 0, hardware.type == ARPHRD_ETHER else {
-      throw Errno(code: EOPNOTSUPP, detail: "\(name) has no neighbours that could be looked for")
+      throw Errno(code: EOPNOTSUPP, detail: "\(name) does not use ARP or neighbour discovery")
     }
     return hardware.address
   }

@@ -49,8 +49,8 @@ package enum RoutingNews: Hashable, Sendable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .refused(let entry, let cause): "add \(entry): \(cause)"
-    case .accepted(let entry): "\(entry) is here now"
-    case .restored(let entry): "\(entry) was gone, and is put back"
+    case .accepted(let entry): "\(entry) was added"
+    case .restored(let entry): "\(entry) was missing; restored"
     case .remains(let entry, let cause): "remove \(entry): \(cause)"
     }
   }
@@ -199,7 +199,7 @@ struct HostRouting: Sendable {
     switch entry {
     case .route:
       "this host has another route to the same destination, which is left alone; give Baton's a `metric` of its own"
-    case .rule, .interface, .service, .sync: "this host has it by itself"
+    case .rule, .interface, .service, .sync: "it is already configured outside Baton"
     }
   }
 

@@ -37,7 +37,7 @@ package struct ProgramInspection: Hashable, Sendable {
       let deed = place.isDirectory ? "enter" : "run"
       obstacle = "\(user) may not \(deed) \(place.path) (mode 0\(String(place.mode & 0o7777, radix: 8)))"
     } else if let file = program.places.last, !file.isRegularFile {
-      obstacle = "\(file.path) is no program"
+      obstacle = "\(file.path) is not an executable file"
     }
     let shebang = Shebang(of: arguments.first ?? "")
     if obstacle == nil { obstacle = shebang.obstacle }

@@ -22,7 +22,7 @@ struct Shebang {
     }
     let line = beginning.dropFirst(2).prefix { $0 != UInt8(ascii: "\n") }
     guard line.last != UInt8(ascii: "\r") else {
-      obstacle = "\(path) has the line ends of Windows; `sed -i 's/\\r$//' \(path)` mends it"
+      obstacle = "\(path) has Windows line endings; `sed -i 's/\\r$//' \(path)` fixes it"
       return
     }
     let words = String(decoding: line, as: UTF8.self).split { $0 == " " || $0 == "\t" }.map(String.init)

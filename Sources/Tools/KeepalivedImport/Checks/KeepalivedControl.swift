@@ -64,7 +64,7 @@ enum KeepalivedControl {
     let all: [[String]] = own + texts.compactMap(\.self).flatMap(commands)
     let subject: String = scripts.first.map(quoted) ?? "this command"
     if all.contains(where: stops) {
-      let text: String = "\(subject) fails over by stopping keepalived, which moves nothing under Baton"
+      let text: String = "\(subject) fails over by stopping keepalived, which causes no failover under Baton"
       return Finding(.decision, at: use.place, text, advice: use.isCheck ? adviceForChecks : adviceForHooks)
     }
     if all.contains(where: controls) {
@@ -75,7 +75,7 @@ enum KeepalivedControl {
     return Finding(
       .warning,
       at: use.place,
-      "the script was not found here; if it fails over by stopping keepalived, that moves nothing under Baton",
+      "the script was not found here; if it fails over by stopping keepalived, that causes no failover under Baton",
       advice: "copy it beside the host's keepalived.conf and import again, or look yourself"
     )
   }

@@ -43,7 +43,7 @@ struct ProbeText {
       note(
         .decision,
         "is tracked in `reverse`, which no probe does",
-        "turn the check itself round, and remove `on-failure`"
+        "invert the check itself, and remove `on-failure`"
       )
     } else if stoppedKeepalived {
       // Its status was always 0, so its weight never changed anything.
@@ -54,7 +54,7 @@ struct ProbeText {
       remark = "keepalived ignores its weight \(ignored), so this is only shown. To have it count, remove `on-failure`."
       note(
         .warning,
-        "moves nothing, because keepalived ignores its weight \(ignored)",
+        "causes no failover, because keepalived ignores its weight \(ignored)",
         "to have it count, remove `on-failure: ignore`"
       )
     } else if weight != 0 {

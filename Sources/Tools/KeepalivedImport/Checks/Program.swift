@@ -25,7 +25,7 @@ enum Program {
     Finding(
       .warning,
       at: place,
-      "\(quoted(path)) is where Baton's services see nothing: homes and `/tmp` are hidden from them",
+      "\(quoted(path)) is not visible to Baton's services: home directories and `/tmp` are hidden from them",
       advice: "move it, to `/usr/local/lib` for example"
     )
   }

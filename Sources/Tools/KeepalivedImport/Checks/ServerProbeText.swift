@@ -24,7 +24,8 @@ struct ServerProbeText {
       note(
         .decision,
         other,
-        "\(member.address) has several checks, and Baton asks a server by one probe: the `\(check.kind.rawValue)` was taken",
+        "\(member.address) has several checks, and Baton has one probe for each server: "
+          + "the `\(check.kind.rawValue)` was taken",
         "to have them all, write `probe: { exec: [PROGRAM, server, port] }` with a program that asks for all of it"
       )
     }
@@ -84,7 +85,7 @@ struct ServerProbeText {
     note(
       .warning,
       check,
-      "\(member.address) has no port to ask, so keepalived never finds it well; Baton's file has no probe for it",
+      "\(member.address) has no port to check, so it never passes under keepalived; Baton's file has no probe for it",
       "write a `probe` with the port, such as `tcp: \"server:80\"`"
     )
     return nil

@@ -112,7 +112,7 @@ struct ClusterBuilder {
         .decision,
         at: hosts.first?.file?.instances.first?.place,
         word: "lvs_sync_daemon",
-        "the balancers tell each other of connections through \(alternatives(names.uniqued(), "and")), and `connection-sync` is one "
+        "the balancers sync connections through \(alternatives(names.uniqued(), "and")), and `connection-sync` is one "
           + "name for all hosts",
         advice: "give the interfaces a common name (`ip link property add dev NAME altname sync0`), and write that"
       )

@@ -28,7 +28,7 @@ extension GroupBuilder {
         note(
           .warning,
           "has other routes or rules on \(hosts[host].name) than on \(hosts[first].name)",
-          "in Baton all hosts of a group have the same ones; see that this is meant"
+          "in Baton all hosts of a group have the same ones; check that this is intended"
         )
       }
     }

@@ -12,7 +12,7 @@ extension GroupBuilder {
       note(
         .warning,
         "has `use_vmac` in some places only",
-        "in Baton all addresses of a group have a virtual MAC address, on all hosts; see that this is meant"
+        "in Baton all addresses of a group have a virtual MAC address, on all hosts; check that this is intended"
       )
     }
     if let address = virtualMAC.hardwareAddress {
@@ -32,7 +32,7 @@ extension GroupBuilder {
       note(
         .warning,
         "has several numbers, and its MAC addresses are made from \(number) alone",
-        "see that no other virtual router has that number in one of the networks"
+        "check that no other virtual router has that number in one of the networks"
       )
     }
   }

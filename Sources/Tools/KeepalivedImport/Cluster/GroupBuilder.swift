@@ -73,7 +73,7 @@ struct GroupBuilder {
       note(
         .warning,
         "lacks \(missing.joined(separator: ", ")) on \(hosts[host].name), which another host has",
-        "in Baton all hosts of a group serve the same addresses; see that this is meant"
+        "in Baton all hosts of a group serve the same addresses; check that this is intended"
       )
     }
   }
@@ -119,7 +119,7 @@ struct GroupBuilder {
       note(
         .warning,
         "has another `virtual_router_id` on each host, so under keepalived all of them have the addresses at once",
-        "Baton's file mends that"
+        "Baton's file fixes that"
       )
     }
   }

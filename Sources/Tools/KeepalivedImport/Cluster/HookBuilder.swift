@@ -107,14 +107,14 @@ struct HookBuilder {
           word: word,
           stops.isEmpty
             ? "the script for a fault also runs when the agent stops"
-            : "the script for a stop also runs when the host may not hold the addresses"
+            : "the script for a stop also runs when the host enters the fault state"
         )
       )
       return stops + faults + anyway
     }
     if Set((stops + faults).map(\.user)).count > 1 {
       let text: String = "the scripts for a stop and for a fault run as different users, and are one `fault` hook now"
-      let advice: String = "see that both work as \(min(stop.user, fault.user))"
+      let advice: String = "check that both work as \(min(stop.user, fault.user))"
       findings.append(Finding(.warning, at: bundle.instances(on: host).first?.place, text, advice: advice))
     }
     let line =

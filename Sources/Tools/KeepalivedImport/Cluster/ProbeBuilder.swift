@@ -123,7 +123,7 @@ struct ProbeBuilder {
         .warning,
         at: probe.tracker.place,
         "the check \(quoted(first.key.name)) is not the same on all hosts: on \(hosts[host].name) it differs in \(keys)",
-        advice: "Baton's file has that of \(hosts[first.hosts[0]].name); see that it works on the others"
+        advice: "Baton's file has that of \(hosts[first.hosts[0]].name); check that it works on the others"
       )
     )
   }
@@ -134,7 +134,7 @@ struct ProbeBuilder {
         .warning,
         at: bundle.instances(on: host).first?.place,
         "the check \(quoted(probe.key.name)) is not tracked on \(hosts[host].name), and \(hosts[probe.hosts[0]].name) tracks it",
-        advice: "in Baton it counts on all hosts of the group; see that it passes on \(hosts[host].name), too"
+        advice: "in Baton it counts on all hosts of the group; check that it passes on \(hosts[host].name), too"
       )
     )
   }

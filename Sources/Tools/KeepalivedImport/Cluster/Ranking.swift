@@ -113,8 +113,8 @@ struct Ranking {
           .warning,
           at: bundle.instances.first?.place,
           word: "weight",
-          "a check of \(quoted(bundle.name)) with the weight \(leastWeight) only makes the priorities equal; keepalived "
-            + "moves nothing then, and Baton prefers the host with the greater address",
+          "a check of \(quoted(bundle.name)) with the weight \(leastWeight) only makes the priorities equal; "
+            + "keepalived does not fail over then, and Baton prefers the host with the greater address",
           advice: "make the weight greater if the check shall move the group"
         )
       )
@@ -124,7 +124,8 @@ struct Ranking {
         .warning,
         at: bundle.instances.first?.place,
         word: "weight",
-        "a check of \(quoted(bundle.name)) with the weight \(leastWeight) moves nothing by itself: the priorities are "
+        "a check of \(quoted(bundle.name)) with the weight \(leastWeight) causes no failover by itself: "
+          + "the priorities are "
           + "\(values[0]) and \(values[1])",
         advice: "remove its `weight`, and a host where it fails gives the group up"
       )

@@ -83,7 +83,7 @@ struct ServiceBuilder {
           .warning,
           server,
           "is not the same on all hosts",
-          "Baton's file has that of \(hosts[first.host].name); see that this is meant"
+          "Baton's file has that of \(hosts[first.host].name); check that this is intended"
         )
       }
       return nil
@@ -126,7 +126,7 @@ struct ServiceBuilder {
         at: hosts[host].file?.instances.first?.place,
         word: "virtual_server",
         "\(hosts[host].name) lacks what has become the service \(names) on \(hosts[first.host].name)",
-        advice: "in Baton all hosts of a group have the same services; see that this host reaches the servers, too"
+        advice: "in Baton all hosts of a group have the same services; check that this host reaches the servers, too"
       )
     )
   }

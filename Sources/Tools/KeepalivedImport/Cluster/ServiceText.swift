@@ -116,7 +116,7 @@ struct ServiceText {
       return ("is of another family than the virtual address", "make a service for each family")
     }
     if group.addresses.contains(where: { $0.address == member.address }) {
-      return ("is the virtual address itself", "write an own address of the server")
+      return ("is the virtual address itself", "write the server's own address")
     }
     if member.address.isLoopback, let own = member.port, own != port {
       return (

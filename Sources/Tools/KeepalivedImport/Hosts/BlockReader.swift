@@ -42,7 +42,7 @@ struct BlockReader {
 
   mutating func noteAge(of statement: Statement) {
     guard let successor = KnownWords.successors[statement.name] else { return }
-    add(.dropped, statement, "an old word, which keepalived now calls \(quoted(successor))")
+    add(.dropped, statement, "an old keyword, which keepalived now calls \(quoted(successor))")
   }
 
   mutating func add(_ kind: Finding.Kind, _ statement: Statement, _ text: String, _ advice: String? = nil) {
@@ -104,15 +104,15 @@ struct BlockReader {
     let text: String
     if section == .outside, let home {
       kind = .mistake
-      text = "\(quoted(word)) stands outside of its block"
+      text = "\(quoted(word)) is outside of its block"
       advice = "look for a `}` above it that belongs below it" + (home == .balancer ? "" : ", or for a missing `{`")
     } else if let start = known.filter({ word.hasPrefix($0 + "_") && section == .outside }).max(by: {
       $0.count < $1.count
     }) {
-      text = "keepalived knows no \(quoted(word)) and does nothing with it"
+      text = "keepalived does not know \(quoted(word)) and does nothing with it"
       advice = "write \(quoted("\(start) \(word.dropFirst(start.count + 1))"))"
     } else {
-      text = "keepalived knows no \(quoted(word)) here and does nothing with it"
+      text = "keepalived does not know \(quoted(word)) here and does nothing with it"
       let meant = didYouMean(word, among: known)
       if meant == nil, home == nil { kind = .mistake }
       advice = Typing.advice(for: [word]) ?? meant ?? "remove it"

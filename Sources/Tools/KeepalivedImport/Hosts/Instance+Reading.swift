@@ -137,7 +137,7 @@ extension Instance.Address {
         )
       default:
         guard let next = Self(word, line.place) else {
-          reader.add(.mistake, line, "keepalived knows no \(quoted(word)) beside an address", "remove it")
+          reader.add(.mistake, line, "keepalived does not know \(quoted(word)) beside an address", "remove it")
           continue
         }
         reader.add(.warning, line, "keepalived takes only the first address of a line; Baton's file has all of them")

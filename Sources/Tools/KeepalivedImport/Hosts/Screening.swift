@@ -81,7 +81,7 @@ struct Screening {
       add(isOwnGroup ? .dropped : .warning, statement, "\(surplus) is left out: \(loss)")
     } else {
       let advice: String = "write one setting in each line, and `#` before a comment"
-      add(.warning, statement, "\(surplus) is more than the word takes, and is left out", advice)
+      add(.warning, statement, "\(surplus) is more than the keyword takes, and is left out", advice)
     }
   }
 
@@ -95,7 +95,7 @@ struct Screening {
     }
     guard let choices = Grammar.choices(of: statement.name), !choices.contains(value) else { return true }
     let advice: String = Typing.advice(for: [value]) ?? "write `\(choices[0])` or `\(choices[1])`"
-    add(.warning, statement, "keepalived knows no \(quoted(value)) here, and goes on without the line", advice)
+    add(.warning, statement, "keepalived does not know \(quoted(value)) here, and goes on without the line", advice)
     return false
   }
 
@@ -132,11 +132,11 @@ struct Screening {
 
   private mutating func noteRepeated(_ ignored: Statement, counting: Statement, isFirst: Bool) {
     guard ignored.words != counting.words || ignored.block != nil else {
-      return add(.dropped, ignored, "the same line stands twice")
+      return add(.dropped, ignored, "the same line appears twice")
     }
     let which: String = isFirst ? "first" : "last"
     let text: String =
-      "it stands twice; keepalived takes the \(which) one, and so does the import"
-    add(.warning, ignored, text, "see that this is the one that was meant")
+      "it appears twice; keepalived takes the \(which) one, and so does the import"
+    add(.warning, ignored, text, "check that this is the intended one")
   }
 }

@@ -24,7 +24,7 @@ extension VirtualServer {
       case "sorry_server": sorryServer = Member(statement, &reader)
       case "sorry_server_lvs_method":
         if sorryServer == nil {
-          reader.add(.warning, statement, "it is left out, since no `sorry_server` stands above it")
+          reader.add(.warning, statement, "it is left out, since no `sorry_server` precedes it")
         }
         sorryServer?.forwarding = Self.forwarding(statement, &reader)
       case "virtualhost": virtualHost = statement.value
@@ -77,7 +77,7 @@ extension VirtualServer {
         "if the others shall only stand by, keep one of `servers`, and write the next one as `sorry-server`"
       )
     } else {
-      reader.add(.warning, statement, "keepalived knows no scheduler \(quoted(text)), and takes `wlc`")
+      reader.add(.warning, statement, "keepalived does not know scheduler \(quoted(text)), and takes `wlc`")
     }
     return nil
   }

@@ -24,7 +24,7 @@ extension ClusterFile {
     if let connectionSync { lines.append("connection-sync: " + Value.text(connectionSync).text) }
     if nodes.count > 2 {
       lines += [
-        "# As with keepalived, the last host goes on. With `quorum`, a split network never has two masters.",
+        "# As with keepalived, the last host goes on. With `quorum`, a network partition never causes split brain.",
         "safety: available",
       ]
     }

@@ -30,7 +30,7 @@ package struct ImportReport {
   package var lines: [String] {
     let sections: [(Finding.Kind, String)] = [
       (.translated, "TRANSLATED"),
-      (.dropped, "LEFT OUT, and nobody will miss it"),
+      (.dropped, "LEFT OUT: not needed with Baton"),
       (.warning, "WORTH A LOOK"),
       (.decision, "NEEDS YOUR DECISION: Baton does not have it"),
     ]

@@ -15,10 +15,10 @@ extension KnownWords {
     (.translated("`hysteresis`"), ["hysteresis"]),
     (.dropped("the addresses of the servers say it"), ["ip_family"]),
     (
-      .dropped("every host asks the servers all the time, so that one that takes over knows whom to leave out"),
+      .dropped("every host probes the servers all the time, so a new master already knows which have failed"),
       ["ha_suspend"]
     ),
-    (.dropped("the sorry server always goes on with the connections that it has"), ["sorry_server_inhibit"]),
+    (.dropped("the sorry server always keeps its existing connections"), ["sorry_server_inhibit"]),
     (.dropped("a server that fails is always replaced by another one"), ["sh-fallback", "mh-fallback"]),
     (.dropped("the kernel does nothing with it"), ["nat_mask", "hashed"]),
     (.lost("clients are told apart by their address alone, and not by the port"), ["sh-port", "mh-port"]),
@@ -55,7 +55,7 @@ extension KnownWords {
     (.translated("`on-failure: drain`"), ["inhibit_on_failure"]),
     (.translated("the hooks `server-up` and `server-down`"), ["notify_up", "notify_down"]),
     (
-      .dropped("a server counts as well until a probe has failed, and the first result is a verdict by itself"),
+      .dropped("a server counts as healthy until a probe has failed, and the first result counts at once"),
       ["alpha"]
     ),
     (.lost("no `server-down` runs when the agent stops"), ["omega"]),
@@ -80,7 +80,7 @@ extension KnownWords {
     (.dropped("probes spread out by themselves"), ["warmup"]),
     (.dropped("`baton services` always says why a server fails"), ["log_all_failures"]),
     (.dropped("a probe speaks HTTP/1.1, and TLS as it should be"), ["http_protocol", "tls_compliant"]),
-    (.dropped("a server is well again after one good answer"), ["fast_recovery"]),
+    (.dropped("a server recovers after one good answer"), ["fast_recovery"]),
     (.dropped("it is only a greeting"), ["helo_name"]),
     (.dropped("the kernel's routes say where a probe comes from"), ["bindto", "bind_if", "bind_port"]),
     (.lost("the packets of probes have no mark"), ["fwmark"]),
@@ -104,7 +104,7 @@ extension KnownWords {
     (
       .decision(
         "the weight of a server is that of the file, and any status but 0 is a failure",
-        advice: "have the program end with 0 while the server is well"
+        advice: "have the program exit with 0 while the server is healthy"
       ),
       ["misc_dynamic"]
     ),

@@ -9,7 +9,7 @@ extension KnownWords {
     (.translated("`rise`"), ["rise"]),
     (.translated("`fall`"), ["fall"]),
     (.translated("`user`"), ["user"]),
-    (.dropped("the first attempt is a verdict by itself, and nothing is taken for granted before it"), ["init_fail"]),
+    (.dropped("the first result counts at once, and nothing is assumed before it"), ["init_fail"]),
   ]
 
   static let trackProcess: Table = [

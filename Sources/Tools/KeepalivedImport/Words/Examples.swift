@@ -17,7 +17,7 @@ enum Examples {
           .warning,
           at: statement.place,
           word: "virtual_server",
-          "the virtual servers of the distribution's example are left out; their addresses are nobody's"
+          "the virtual servers of the distribution's example are left out; their addresses are placeholders"
         )
       )
       return false

@@ -2,7 +2,7 @@
 
 extension KnownWords {
   static let staticNetwork = Fate.decision(
-    "addresses, routes and rules that stay on a host are not Baton's",
+    "addresses, routes and rules that are static are not managed by Baton",
     advice: "put them into the network's own configuration (netplan, ifupdown, NetworkManager)"
   )
 
@@ -27,9 +27,9 @@ extension KnownWords {
     (.translated(""), ["global_defs"]),
     (.translated("what the files have"), ["include", "includer", "includem", "includew", "includeb", "includea"]),
     (.translated("`carrier-delay` and `startup-delay`"), ["interface_up_down_delays"]),
-    (.dropped("`announce` says how fast neighbours are told"), ["garp_group"]),
+    (.dropped("`announce` sets the rate of gratuitous ARP"), ["garp_group"]),
     (
-      .dropped("the kernel reports what happens to an interface, and nobody needs to poll"),
+      .dropped("the kernel reports what happens to an interface, so no polling is needed"),
       ["linkbeat_use_polling", "linkbeat_interfaces"]
     ),
     (.dropped("a stopping agent waits for its hooks"), ["child_wait_time"]),
@@ -66,10 +66,10 @@ extension KnownWords {
       .translated("`realtime`"),
       ["max_auto_priority", "vrrp_rt_priority", "vrrp_priority", "vrrp_no_swap"]
     ),
-    (.dropped("Baton always refuses programs that others than root could change"), ["enable_script_security"]),
+    (.dropped("Baton always refuses programs that users other than root could modify"), ["enable_script_security"]),
     (.dropped("programs run with the groups of their user"), ["set_supplementary_groups", "use_symlink_paths"]),
     (.dropped("an interface may come and go at any time"), ["dynamic_interfaces"]),
-    (.dropped("Baton closes the addresses of a backup by a gate of its own"), filters),
+    (.dropped("Baton blocks the VIPs on a backup with its own nf_tables rules"), filters),
     (
       packets,
       [
@@ -105,7 +105,7 @@ extension KnownWords {
     (snmp, snmpWords),
     (severalDaemons, ["instance", "net_namespace", "use_pid_dir"] + processNames),
     (
-      .lost("hooks hear of the changes, and `baton events --follow --json` prints them as they happen"),
+      .lost("hooks run on state changes, and `baton events --follow --json` prints them as they happen"),
       [
         "notify_fifo", "notify_fifo_script", "vrrp_notify_fifo", "vrrp_notify_fifo_script",
         "vrrp_notify_priority_changes",
@@ -120,8 +120,11 @@ extension KnownWords {
       ["startup_script", "startup_script_timeout", "shutdown_script", "shutdown_script_timeout"]
     ),
     (.translated("`connection-sync`, if there are services"), ["lvs_sync_daemon"]),
-    (.lost("the kernel's own time limits hold for connections; `ipvsadm --set` changes them"), ["lvs_timeouts"]),
-    (.lost("the hooks `server-up` and `server-down` hear of servers, and so does `baton events --follow`"), fifos),
+    (.lost("the kernel's default connection timeouts apply; `ipvsadm --set` changes them"), ["lvs_timeouts"]),
+    (
+      .lost("the hooks `server-up` and `server-down` report changes of servers, and so does `baton events --follow`"),
+      fifos
+    ),
     (.dropped("services come and go with the addresses, and Baton changes only what differs"), flushes),
     (.dropped("Baton needs no such setting to look after virtual services"), balancerWords),
   ]

@@ -43,7 +43,7 @@ extension KnownWords {
     (.dropped("no address depends on another one, because each is alone in its network"), ["promote_secondaries"]),
     (.dropped("keepalived does nothing with it either"), ["debug"]),
     (.dropped("Baton always notices when a node's own address goes"), ["track_src_ip"]),
-    (.dropped("the kernel reports what happens to an interface, and nobody needs to poll"), ["linkbeat_use_polling"]),
+    (.dropped("the kernel reports what happens to an interface, so no polling is needed"), ["linkbeat_use_polling"]),
     (mail, ["smtp_alert"]),
     (
       .lost("no hook runs then; `baton events --follow` shows such changes"),

@@ -3,7 +3,7 @@
 # `baton check` says what follows from this file.
 cluster: main
 key-file: key  # beside this file
-# As with keepalived, the last host goes on. With `quorum`, a split network never has two masters.
+# As with keepalived, the last host goes on. With `quorum`, a network partition never causes split brain.
 safety: available
 
 nodes:
