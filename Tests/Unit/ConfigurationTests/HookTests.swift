@@ -63,7 +63,7 @@ private func complaints(_ text: String) -> [String] {
     by: "preempt: false\n    hooks: { master: [ /bin/hook, up ], before-release: /bin/drain }"
   )
   let lines = ConfigurationReport(try parse(text)).lines
-  #expect(lines.contains("  hook      master: /bin/hook up as root, within 10 s"))
+  #expect(lines.contains("  hook      master: /bin/hook up as root, timeout 10 s"))
   #expect(lines.contains("            a handover waits for it, a failover never does"))
   #expect(!lines.contains { $0.contains("failover  outage of") })
 }

@@ -116,7 +116,7 @@ func `a probe's failure has the effect that its weight allows`(
       "Group web",
       "  VIP       192.0.2.10/24 on eth0",
       "  master    alpha, priority 3",
-      "  then      gamma, priority 2",
+      "  standby   gamma, priority 2",
       "  standby   beta, priority 1",
       "  failback  after a higher-ranked node has been healthy for 10 s",
       "  probes    none: host, link and agent failures cause a failover, but service failures do not",

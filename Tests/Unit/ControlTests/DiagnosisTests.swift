@@ -37,7 +37,7 @@ struct DiagnosisTests {
     #expect(diagnosis.items.map(\.grade) == [.good, .warning])
     let text = try #require(diagnosis.items.last).text
     #expect(
-      text.contains("here     then      beta, priority 100") && text.contains("there    then      beta, priority 90")
+      text.contains("local    standby   beta, priority 100") && text.contains("other    standby   beta, priority 90")
     )
   }
 

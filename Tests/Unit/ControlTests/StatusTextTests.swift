@@ -195,7 +195,7 @@ struct StatusTextTests {
     status.nodes[0].maintenance = true
     let text = statusText(status, on: Canvas())
     #expect(text.contains("\nalpha is in maintenance until 2026-01-02T03:05:35.678Z, 90 s from now\n"))
-    #expect(text.contains("\nalpha  local, maintenance "))
+    #expect(text.contains("\nalpha  local, maintenance\n"))
     status.groups[0].state = .backup
     #expect(groupText(status.groups[0], in: status, on: Canvas()).contains("\nalpha is backup: in maintenance\n"))
     status.maintenance.until = nil

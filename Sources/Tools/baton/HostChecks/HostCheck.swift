@@ -156,7 +156,7 @@ package struct HostCheck {
         }
         return warning(
           at: virtual.address,
-          "this host has \(quoted("\(virtual.address)")) configured by itself, on \(quoted(own.interface)), and cannot use it as a VIP of "
+          "this host has \(quoted("\(virtual.address)")) by itself, on \(quoted(own.interface)): Baton did not add it, and cannot use it as a VIP of "
             + "group \(quoted(group.name)) until it is removed",
           "remove it from the host's own configuration, or stop the program that adds it; "
             + "`ip address del \(own.address)/\(own.prefixLength) dev \(own.interface)` removes it for now"

@@ -26,7 +26,8 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
   let median = Duration.seconds(lengths[lengths.count / 2]).readable
   lines.append(
     lengths.count == 1
-      ? "  1 outage of \(total)" : "  \(lengths.count) outages, \(total) in total, median \(median), longest \(most)"
+      ? "  1 outage of \(total)"
+      : "  \(lengths.count) outages, \(total) in total, \(lengths.count > 2 ? "median \(median), " : "")longest \(most)"
   )
   var table = Table("START", ">DURATION", "", "ORIGIN", "CAUSE")
   for outage in report.outages {

@@ -94,7 +94,7 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
     let paths: [PathReport] = report.nodes.flatMap(\.paths)
     table.hide("VERSION")
     if paths.allSatisfy({ $0.state == .up }) { table.hide("LAST SEEN") }
-    if paths.allSatisfy({ max($0.lossInPercent ?? 0, $0.lossOutPercent ?? 0) < 0.05 }) {
+    if paths.allSatisfy({ max($0.lossInPercent ?? 0, $0.lossOutPercent ?? 0) < 1 }) {
       table.hide("LOSS IN", "LOSS OUT")
     }
   }
@@ -110,7 +110,8 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
         isFirst ? stateCell(node) : .empty,
         Cell("\(path.local) → \(path.remote)"),
         stateCell(path),
-        path.roundTripMicroseconds.map { Cell(Duration.microseconds($0).readable) } ?? .none,
+        path.state == .down
+          ? .none : path.roundTripMicroseconds.map { Cell(Duration.microseconds($0).readable) } ?? .none,
         lossCell(path.lossInPercent),
         lossCell(path.lossOutPercent),
         path.lastHeardMilliseconds.map { Cell("\(Duration.milliseconds($0).readable) ago") } ?? Cell("never", .faint),
