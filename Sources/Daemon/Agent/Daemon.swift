@@ -124,7 +124,7 @@ package final class Daemon {
   private func apply(_ found: ConfigurationSet) -> (any Error)? {
     let (logger, isWitness) = (process.logger, process.options.isWitness)
     for complaint in found.complaints { logger.error("\(complaint)") }
-    if !found.complaints.isEmpty { logger.error("what is new in these files does not count until they are mended") }
+    if !found.complaints.isEmpty { logger.error("changes in these files are ignored until the errors are fixed") }
     var failure: (any Error)?
     for loaded in found.clusters {
       let name: String = loaded.configuration.settings.cluster
