@@ -52,6 +52,7 @@ extension BatonTests {
         try pair.wait(for: "the socket to be seen") {
           pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.contains("only on 127.0.0.1") == true
         }
+        try pair.wait(for: "beta's first result") { pair.group(on: pair.beta)?.probes.first?.lastOutcome != nil }
         #expect(pair.lab.hosts.allSatisfy { pair.group(on: $0)?.state == .fault && !pair.has(Lab.virtualAddress, $0) })
         inward.end()
         let server = try listen("0.0.0.0", pair.beta)
