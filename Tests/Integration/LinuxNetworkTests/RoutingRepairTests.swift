@@ -76,6 +76,17 @@ extension KernelTests {
       #expect(try order() == [])
     }
 
+    @Test func movingAWideRuleLeavesANarrowOneBeforeIt() throws {
+      try configure([
+        "rule from 10.0.0.5 to 10.1.2.0/24 table 1", "rule to 10.1.0.0/16 table 2", "rule from 10.0.0.5 table 1",
+      ])
+      #expect(table.add([one]) == [])
+      let before: String = try namespace.command("ip -4 rule")
+      try namespace.ip(["rule del table 2"])
+      table.reviewRoutes()
+      #expect(try namespace.command("ip -4 rule") == before)
+    }
+
     @Test(arguments: [("10.1.0.0/16", "10.0.0."), ("2001:db8:1::/48", "2001:db8::")])
     func aReplacedRouteIsNoticed(destination: String, net: String) throws {
       let show: String = "ip -\(net.contains(":") ? 6 : 4) route show \(destination)"

@@ -53,7 +53,10 @@ enum HostRules {
       let found: [InstalledRule] = actual[slot] ?? []
       guard found != goal else { continue }
       // Of two copies of a rule the first would be deleted, so none of the list can stay then.
-      let kept: Int = found.count == goal.count ? goal.indices.first(where: { found[$0] != goal[$0] }) ?? 0 : 0
+      var kept: Int = found.count == goal.count ? goal.indices.first(where: { found[$0] != goal[$0] }) ?? 0 : 0
+      // Nor where a deletion could take a narrower rule with the same table in place of the one that is meant.
+      let tables: Set<UInt32> = Set(found.prefix(kept).map(\.table))
+      if found.dropFirst(kept).contains(where: { tables.contains($0.table) }) { kept = 0 }
       stale += found.dropFirst(kept)
       tail += goal.dropFirst(kept)
     }

@@ -20,7 +20,7 @@ struct InstalledRule: Hashable, Sendable {
   private let to: IPNetwork?
   private let interface: String?
   private let mark: UInt32?
-  private let table: UInt32
+  let table: UInt32
 
   init(_ rule: VirtualRule) {
     slot = Slot(family: rule.family, priority: rule.priority)
