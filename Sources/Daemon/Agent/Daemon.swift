@@ -163,7 +163,7 @@ package final class Daemon {
         // Through a journal's thread: a log that nobody reads must not block this one.
         let journal: JournalService? = members.values.first?.services.journal
         for diagnostic in error.diagnostics { journal?.warn("\(diagnostic)") }
-        journal?.warn("the new configuration is refused; the old one goes on")
+        journal?.warn("reload refused, keeping the old configuration")
       }
       reportReady()
     case .stop:
@@ -183,7 +183,7 @@ package final class Daemon {
           position: .wholeFile,
           severity: .error,
           message: message,
-          suggestion: "does the disk answer?"
+          suggestion: "check whether the disk hangs"
         )
       ])
     )

@@ -31,7 +31,7 @@ extension BatonTests {
         }
         #expect(!pair.has(Lab.virtualAddress, pair.alpha) && pair.has(Lab.virtualAddress, pair.beta))
         let told = pair.events(of: pair.alpha, since: before).first { $0.kind == "probe" }?.message ?? ""
-        #expect(told.contains("process \(processes[0]) of \(pair.alpha.directory)/pid does not run"), "\(told)")
+        #expect(told.contains("process \(processes[0]) of \(pair.alpha.directory)/pid is not running"), "\(told)")
       }
     }
 

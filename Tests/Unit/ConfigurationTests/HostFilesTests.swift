@@ -58,7 +58,7 @@ import Testing
     #expect(found.map(\.severity) == [.warning, .warning])
     #expect(
       found.map(\.message) == [
-        "hook `master` of group `web` cannot run: look at \(directory.path)/none: ENOENT (No such file or directory)",
+        "hook `master` of group `web` cannot run: stat \(directory.path)/none: ENOENT (No such file or directory)",
         "probe `check` of group `web` cannot run: \(user) may not run \(text) (mode 0644)",
       ]
     )
