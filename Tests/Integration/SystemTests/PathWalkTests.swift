@@ -59,7 +59,7 @@ struct PathWalkTests {
     #expect(walk.places.suffix(4).map(\.path) == ["link", "real", "real/inner", "real/file"].map { "\(root)/\($0)" })
     #expect(walk.places.first?.path == "/" && walk.places.last?.isRegularFile == true)
     #expect(throws: SystemError("follow \(root)/loop", code: ELOOP)) { try PathWalk(to: "\(root)/loop") }
-    #expect(throws: SystemError("look at \(root)/none", code: ENOENT)) { try PathWalk(to: "\(root)/none/file") }
+    #expect(throws: SystemError("stat \(root)/none", code: ENOENT)) { try PathWalk(to: "\(root)/none/file") }
   }
 
   @Test func `a user is stopped where the permissions stop him`() {
