@@ -121,7 +121,7 @@ func `bytes that are not UTF-8 are found where they stand`(bad: [UInt8]) {
   let text = goodFile + (1...500).map { "unknown\($0): 1\n" }.joined()
   let lines = complaints(about: text)
   #expect(lines.count == 101)
-  #expect(lines.last == "baton.yaml:118:1: error: and 400 more mistakes; is it the right file?")
+  #expect(lines.last == "baton.yaml:118:1: error: and 400 more errors; is it the right file?")
 }
 
 @Test func `a terminal is safe from what a file says`() {
