@@ -119,8 +119,10 @@ package final class Bench {
   }
 
   /// Starts the client and waits until it gets answers.
-  package func startClient() throws(DrillError) {
-    let prober = try Prober(in: lab.clientNamespace)
+  package func startClient(awaitsLateHandshakes: Bool = false) throws(DrillError) {
+    var plan: Prober.Plan = Prober.Plan()
+    plan.awaitsLateHandshakes = awaitsLateHandshakes
+    let prober = try Prober(in: lab.clientNamespace, plan: plan)
     self.prober = prober
     guard MonotonicClock.wait(atMost: .seconds(5), until: { prober.isAnswered }) else {
       throw DrillError("reach", "the service at \(Lab.virtualAddress)", "no answer")
@@ -131,6 +133,15 @@ package final class Bench {
   package func finish() throws(DrillError) -> (client: ClientLog, answers: AnswerLog) {
     let client = try prober?.stop() ?? ClientLog([])
     return (client, try watch.stop())
+  }
+
+  /// After `finish`: the longest that a connection of the client took whose SYN was lost.
+  var slowestLateHandshake: Duration { prober?.slowestLateHandshake ?? .zero }
+
+  /// How often Baton's agents have logged the loss of a lease.
+  var lostLeases: Int {
+    let logs: String = lab.hosts.compactMap { Files.text(of: agent.logPath(on: $0)) }.joined()
+    return logs.split(separator: "\n").count { $0.contains("kind=lease") && $0.contains("cause=") }
   }
 
   /// Waits until exactly these hosts answer for the address; notes it as a problem when they do not come to.
@@ -186,7 +197,8 @@ package final class Bench {
     }
   }
 
-  private func waitForFirst() {
+  /// Waits until the first host answers for the address; `settle` reports it if that does not come about.
+  func waitForFirst() {
     _ = MonotonicClock.wait(atMost: plan.interval * 10 + .seconds(5)) {
       watch.answered(by: [alpha]) || !agents.allSatisfy(\.isRunning)
     }

@@ -27,7 +27,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files
+    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections
   }
 
   static let configuration = CommandConfiguration(
@@ -70,6 +70,11 @@ struct MeasureCommand: ParsableCommand {
       files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
       --groups measures other numbers.
 
+      connections: how soon 1000 waiting clients are reset after a planned move, and after the takeover that follows a \
+      power-off, also behind a filter that drops invalid packets, beside keepalived if it is installed. The same for 10000 \
+      and 100000, which must grow linearly. Then the processor time at rest and with 10000 connections, beside --baseline \
+      or else beside reset-connections: false.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -92,8 +97,14 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How long the use of resources is measured.")
   var duration = Span(duration: .seconds(60))
 
-  @Option(help: "With renewal: the directory of another build of Baton to compare with.")
+  @Option(help: "With renewal and connections: the directory of another build of Baton to compare with.")
   var baseline: String?
+
+  @Option(help: "With connections: how many, in place of 10000 and 100000; may be repeated.")
+  var connections: [Int] = []
+
+  @Option(help: "With connections: how long each processor time is measured.")
+  var window: Span = Span(duration: .seconds(10))
 
   @Option(help: "How many probes each agent has, each asking once a second.")
   var probes = 1_000
@@ -158,6 +169,9 @@ struct MeasureCommand: ParsableCommand {
     guard groups.allSatisfy((1...16_000).contains) else {
       throw ValidationError("--groups must be between 1 and 16000.")
     }
+    guard connections.allSatisfy((1...500_000).contains) else {
+      throw ValidationError("--connections must be between 1 and 500000.")
+    }
     guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
@@ -180,6 +194,7 @@ struct MeasureCommand: ParsableCommand {
         case .witness: try witness(site, narrate)
         case .vrrp: try vrrp(site, narrate)
         case .files: try files(site, narrate)
+        case .connections: try resets(site, narrate)
         }
       let title = subject.rawValue
       write(
@@ -292,6 +307,17 @@ struct MeasureCommand: ParsableCommand {
     measurement.keepalived = try? Keepalived()
     measurement.interval = interval.duration
     measurement.duration = duration.duration
+    measurement.fallbackService = site.fallbackService
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func resets(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: ConnectionMeasurement = ConnectionMeasurement(agent: try Baton(directory: site.programs))
+    if let baseline { measurement.baseline = try Baton(directory: baseline) }
+    if !connections.isEmpty { measurement.sizes = connections }
+    measurement.keepalived = try? Keepalived()
+    measurement.interval = interval.duration
+    measurement.window = window.duration
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

@@ -110,6 +110,9 @@ package struct Baton: FailoverAgent {
     return String(words[1])
   }
 
+  /// Every release does but the first.
+  package var resetsConnections: Bool { (try? version()) != "0.1.0" }
+
   /// Puts this release's daemon in the place of the one that a host has, as a package does: who runs goes on with the old file,
   /// and who is started next has the new one.
   package func install(on host: Host) throws(DrillError) {
@@ -205,6 +208,7 @@ package struct Baton: FailoverAgent {
             priority: { \(priorities) }
             preempt: \(plan.preempt)
         \(plan.virtualMAC && number == 0 ? "    virtual-mac: true\n    virtual-router: 1" : "")
+        \(plan.resetsConnections ? "" : "    reset-connections: false")
         \(plan.hasRoute ? "    routes: [\(Lab.routeBack)]" : "")
         \(probes.isEmpty ? "" : "    probes:\n" + probes.joined(separator: "\n") + "\n")
         """

@@ -36,6 +36,8 @@ package struct ClusterPlan: Hashable, Sendable {
   package var etcd: EtcdPlan?
   /// Whether the agents are to run with real-time priority, for a product that can.
   package var realtime = false
+  /// Whether connections are to be reset when their address moves, for a product that can.
+  package var resetsConnections: Bool = true
 
   /// Probes of one kind, spread over the groups.
   package struct ManyProbes: Hashable, Sendable {
@@ -112,6 +114,9 @@ package protocol FailoverAgent: Sendable {
   /// The name of its process that watches over the others and takes their addresses away, for a product that has one.
   var guardian: String? { get }
 
+  /// Whether it promises that no client is left hanging when an address moves.
+  var resetsConnections: Bool { get }
+
   /// Why it cannot take part in a scenario on this machine, or nil when it can.
   func obstacle(to scenario: Scenario) -> String?
 
@@ -130,6 +135,8 @@ package protocol FailoverAgent: Sendable {
 }
 
 extension FailoverAgent {
+  package var resetsConnections: Bool { false }
+
   /// The agent's log on a host.
   package func logPath(on host: Host) -> String { host.directory + "/agent.log" }
 }

@@ -20,11 +20,14 @@ package final class Prober: Sendable {
     package var deadline: Duration = .milliseconds(150)
     /// The names by which the hosts answer, in their order.
     package var hostNames = Lab.hostNames
+    /// Whether to see how long a connection takes whose SYN was lost. `stop` then waits for that.
+    package var awaitsLateHandshakes: Bool = false
 
     package init() {}
   }
 
   private let attempts = Mutex<[Attempt]>([])
+  private let slowestLate: Mutex<Duration> = Mutex(.zero)
   private let stopping = Atomic<Bool>(false)
   private let worker = Mutex<Worker?>(nil)
 
@@ -40,6 +43,7 @@ package final class Prober: Sendable {
         stopping: { self.stopping.load(ordering: .relaxed) },
         report: { finished in self.attempts.withLock { $0 += finished } }
       )
+      self.slowestLate.withLock { $0 = loop.late.slowest }
     }
     self.worker.withLock { $0 = worker }
   }
@@ -54,6 +58,9 @@ package final class Prober: Sendable {
     try worker?.join()
     return ClientLog(attempts.withLock { $0 })
   }
+
+  /// After `stop`: the longest that a connection took whose SYN was lost; zero without one.
+  var slowestLateHandshake: Duration { slowestLate.withLock { $0 } }
 
   /// Whether the latest attempts that have ended all succeeded, the last of them just now: one that will fail takes
   /// its time to end.
@@ -92,6 +99,7 @@ private struct ProbeLoop {
   private var polled: [pollfd] = []
   private var pending: [Pending] = []
   private var finished: [Attempt] = []
+  private(set) var late: LateHandshakes = LateHandshakes()
 
   init(plan: Prober.Plan) {
     self.plan = plan
@@ -106,12 +114,13 @@ private struct ProbeLoop {
     polled = [pollfd(fd: timer.descriptor, events: Int16(POLLIN), revents: 0)]
     while true {
       let stop = stopping()
-      if stop && pending.isEmpty { break }
+      if stop && pending.isEmpty && late.isEmpty { break }
       if poll(&polled, nfds_t(polled.count), 1_000) < 0 && errno != EINTR { break }
       let now = MonotonicClock.now
       let due = polled[0].revents != 0 && timer.expired()
       if polled.count > 1 { advance(now: now) }
       if due && !stop { start(at: now) }
+      if due { late.advance(now: now) }
       if !finished.isEmpty {
         report(finished)
         finished.removeAll(keepingCapacity: true)
@@ -149,7 +158,7 @@ private struct ProbeLoop {
       if events != 0 {
         proceed(index, now: now)
       } else if now - pending[index].start >= plan.deadline {
-        end(index, host: nil, answered: nil)
+        end(index, host: nil, answered: nil, isLate: plan.awaitsLateHandshakes && !pending[index].requestSent)
       }
     }
   }
@@ -179,8 +188,8 @@ private struct ProbeLoop {
     }
   }
 
-  private mutating func end(_ index: Int, host: Int?, answered: Duration?) {
-    close(polled[index + 1].fd)
+  private mutating func end(_ index: Int, host: Int?, answered: Duration?, isLate: Bool = false) {
+    if isLate { late.adopt(polled[index + 1].fd, start: pending[index].start) } else { close(polled[index + 1].fd) }
     finish(pending[index], host: host, answered: answered)
     // Order does not matter: the last takes the place of the one that ended.
     pending.swapAt(index, pending.count - 1)

@@ -16,6 +16,8 @@ package struct Budget: Hashable, Sendable {
   package var takeovers: Int?
   /// How long the machine must have stood still at once to cost a master its address. No agent is excused for less.
   package var standstill: Duration = .milliseconds(50)
+  /// Whether clients may be left waiting on dead connections.
+  package var allowsHanging: Bool = false
 
   /// A median of fewer runs than this says little. Where there is a worst case, it alone counts then; else they may pass
   /// but not miss.
@@ -24,7 +26,7 @@ package struct Budget: Hashable, Sendable {
   /// Judges the runs of a scenario.
   package func verdict(on runs: [Measurement]) -> Verdict {
     guard !runs.isEmpty else { return .notJudged(["it did not run"]) }
-    var missed = runs.flatMap(\.problems)
+    var missed = runs.flatMap(\.problems) + runs.compactMap(missedConnections)
     var open: [String] = []
 
     func hold(_ what: String, _ outage: Reading, to allowed: Duration) {
@@ -68,6 +70,14 @@ package struct Budget: Hashable, Sendable {
     }
     if !missed.isEmpty { return .missed(missed) }
     return open.isEmpty ? .pass : .notJudged(open)
+  }
+
+  /// What a run did to connections that it may not. No lateness of the machine excuses that.
+  private func missedConnections(in run: Measurement) -> String? {
+    let tally: ConnectionTally = run.connections
+    if tally.hung > 0, !allowsHanging { return "\(tally.hung) of \(tally.count) connections hung" }
+    guard takeovers == 0, run.changes == 0, !tally.resets.isEmpty else { return nil }
+    return "\(tally.resets.count) of \(tally.count) connections were reset, though the address stayed"
   }
 
   /// The budget in a few words.

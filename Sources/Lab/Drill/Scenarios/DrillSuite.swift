@@ -75,10 +75,12 @@ package struct DrillSuite {
     var results: [Result] = []
     for scenario in scenarios {
       var these = agents.enumerated().map { number, agent in
-        Result(
+        var budget: Budget = scenario.budget(interval: interval, virtualMAC: virtualMAC)
+        budget.allowsHanging = !agent.resetsConnections
+        return Result(
           scenario: scenario,
           agent: agent.name,
-          budget: scenario.budget(interval: interval, virtualMAC: virtualMAC),
+          budget: budget,
           obstacle: scenario.obstacle ?? agent.obstacle(to: scenario),
           isJudged: number == 0 && judgesFirst
         )
@@ -159,6 +161,7 @@ extension Measurement {
   /// The figures in a line.
   package var summary: String {
     "outage \(outage.readable), \(lost) of \(attempts) probes lost, two hosts answered for \(twoHosts.readable), "
-      + "\(takeovers) takeovers; the client itself was at most \(noise.readable) late"
+      + "\(takeovers) takeovers; connections: \(connections.summary), the slowest new one \(slowestConnection.readable); "
+      + "the client itself was at most \(noise.readable) late"
   }
 }

@@ -23,6 +23,7 @@ package struct JSONReport: Encodable {
     let outageWorst: Double?
     let twoHosts: Double
     let takeovers: Int?
+    let allowsHanging: Bool
   }
 
   /// One run.
@@ -39,6 +40,11 @@ package struct JSONReport: Encodable {
     let stateChanges: Int
     let noise: Double
     let slowestAnswer: Double
+    let connectionsFinished: Int
+    let connectionsReset: Int
+    let connectionsHung: Int
+    let slowestReset: Double?
+    let slowestConnection: Double
     let problems: [String]
   }
 
@@ -84,7 +90,8 @@ package struct JSONReport: Encodable {
       outageMedian: result.budget.median?.milliseconds,
       outageWorst: result.budget.worst?.milliseconds,
       twoHosts: result.budget.twoHosts.milliseconds,
-      takeovers: result.budget.takeovers
+      takeovers: result.budget.takeovers,
+      allowsHanging: result.budget.allowsHanging
     )
     return Entry(
       scenario: result.scenario.rawValue,
@@ -112,6 +119,11 @@ package struct JSONReport: Encodable {
       stateChanges: run.stateChanges,
       noise: run.noise.milliseconds,
       slowestAnswer: run.slowestAnswer.milliseconds,
+      connectionsFinished: run.connections.finished,
+      connectionsReset: run.connections.resets.count,
+      connectionsHung: run.connections.hung,
+      slowestReset: run.connections.slowestReset?.milliseconds,
+      slowestConnection: run.slowestConnection.milliseconds,
       problems: run.problems
     )
   }

@@ -35,6 +35,10 @@ package struct Measurement: Hashable, Sendable {
   package var noise: Duration
   /// The slowest answer that came in time.
   package var slowestAnswer: Duration
+  /// The longest that a new connection took, with TCP's retransmissions where the client awaited them.
+  package var slowestConnection: Duration
+  /// What became of the connections that were open at the fault.
+  package var connections: ConnectionTally = ConnectionTally()
   /// What did not come about that should have.
   package var problems: [String]
   /// The ends of the agents' logs, where something did not come about.
@@ -68,6 +72,7 @@ package struct Measurement: Hashable, Sendable {
     stateChanges = 0
     noise = client.longestPause
     slowestAnswer = client.slowestAnswer
+    slowestConnection = slowestAnswer
     problems = []
     logs = []
   }

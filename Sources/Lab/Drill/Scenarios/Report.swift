@@ -10,9 +10,10 @@ package enum Report {
   package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {
     var table = TextTable(
       header: [
-        "scenario", "agent", "client outage", "worst", "lost probes", "two hosts", "takeovers", "budget", "verdict",
+        "scenario", "agent", "client outage", "worst", "lost probes", "two hosts", "takeovers", "finished", "reset",
+        "within", "hung", "slowest new", "budget", "verdict",
       ],
-      rightAligned: [2, 3, 4, 5, 6]
+      rightAligned: [2, 3, 4, 5, 6, 7, 8, 9, 10, 11]
     )
     var scenario: Scenario?
     for result in results {
@@ -29,6 +30,9 @@ package enum Report {
       "",
       "Outage: the longest time in which no attempt to get an answer succeeded (median of the runs, and the worst).",
       "Two hosts: how long two hosts answered for the address (the worst run; ≥ to its end).",
+      "Finished, reset, hung: what became of \(WaitingClients.count) idle connections in each run. Within: from the fault "
+        + "to the last reset.",
+      "Slowest new: the longest that a new connection took; TCP repeats a lost SYN after a second.",
       "The drill's own noise: the client was at most \(noise.readable) late, the slowest answer took \(slowest.readable).",
       "",
       Conclusion(results, interval: interval).text,
@@ -38,9 +42,11 @@ package enum Report {
 
   private static func cells(of result: DrillSuite.Result) -> [String] {
     guard !result.runs.isEmpty else {
-      return [result.agent, result.failures.isEmpty ? "n/a" : "failed", "", "", "", "", "", result.verdict?.word ?? ""]
+      let blanks: [String] = Array(repeating: "", count: 10)
+      return [result.agent, result.failures.isEmpty ? "n/a" : "failed"] + blanks + [result.verdict?.word ?? ""]
     }
     let runs = result.runs
+    let tallies: [ConnectionTally] = runs.map(\.connections)
     return [
       result.agent,
       runs.map(\.outage).median.readable,
@@ -48,6 +54,11 @@ package enum Report {
       String(runs.map(\.lost).max() ?? 0),
       twoHosts(runs),
       String(runs.map(\.takeovers).max() ?? 0),
+      String(tallies.map(\.finished).reduce(0, +)),
+      String(tallies.map(\.resets.count).reduce(0, +)),
+      tallies.compactMap(\.slowestReset).max()?.readable ?? "",
+      String(tallies.map(\.hung).reduce(0, +)),
+      (runs.map(\.slowestConnection).max() ?? .zero).readable,
       result.isJudged ? result.budget.summary : "",
       result.verdict?.word ?? "",
     ]

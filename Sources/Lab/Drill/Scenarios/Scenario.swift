@@ -61,6 +61,9 @@ package enum Scenario: String, CaseIterable, Sendable {
   /// Whether it goes on for as long as the drill is told to.
   var lasts: Bool { [.loss30, .loss50, .attack, .stress].contains(self) }
 
+  /// Whether the address moves without a last word of the master's agent, which therefore sends no final list of connections.
+  var isUnannounced: Bool { [.killAgent, .kill, .hangAgent, .hang, .cable, .powerOff, .partition].contains(self) }
+
   /// How many networks join the hosts.
   var paths: Int { self == .cableOfTwo ? 2 : 1 }
 

@@ -62,12 +62,16 @@ package struct ScenarioRun {
     defer { bench.tearDown() }
     let attacker = scenario == .attack ? try Attacker(in: bench.lab) : nil
     defer { _ = try? attacker?.stop() }
-    try bench.settle()
-    try prepare(bench)
+    let waiting: WaitingClients = try settleWithClients(bench)
+    defer { waiting.end() }
+    let promisesResets: Bool = agent.resetsConnections
     let processors = try ProcessorWatch(before: plan.realtime ? Precedence.realtimeAgents : Precedence.hosts)
     defer { _ = try? processors.stop() }
-    try bench.startClient()
+    try bench.startClient(awaitsLateHandshakes: true)
     MonotonicClock.sleep(for: .milliseconds(200))
+    if promisesResets, scenario.isUnannounced {
+      MonotonicClock.sleep(until: waiting.opened + ConnectionTally.replicatedAge)
+    }
     try HeartbeatTap.waitForHeartbeat(of: bench.alpha, in: bench.lab, atMost: interval * 2)
     MonotonicClock.sleep(for: interval.scaled(by: agent.meanIntervalShare * phase))
 
@@ -79,6 +83,10 @@ package struct ScenarioRun {
     let end = MonotonicClock.now
     let (client, answers) = try bench.finish()
     let machine = try processors.stop()
+    // A client that missed the first tickle answers another only half a second later.
+    if promisesResets, scenario.budget(interval: interval).takeovers != 0 {
+      _ = MonotonicClock.wait(atMost: .seconds(1)) { waiting.haveAllEnded }
+    }
 
     var measurement = Measurement(
       client: client.within(begin..<end),
@@ -91,9 +99,31 @@ package struct ScenarioRun {
     if scenario.budget(interval: interval).takeovers == 0 {
       measurement.stateChanges = abs(bench.agent.stateChanges(on: bench.alpha) - changes)
     }
+    measurement.connections = waiting.finish(since: begin)
+    measurement.slowestConnection = max(measurement.slowestConnection, bench.slowestLateHandshake)
     measurement.problems = bench.problems
-    if !measurement.problems.isEmpty { measurement.logs = bench.logTails() }
+    if !measurement.problems.isEmpty || promisesResets && measurement.connections.hung > 0 {
+      measurement.logs = bench.logTails()
+    }
     return measurement
+  }
+
+  /// Gets everything ready. The clients connect as early as they can, so that they age while the agents settle.
+  private func settleWithClients(_ bench: Bench) throws(DrillError) -> WaitingClients {
+    bench.waitForFirst()
+    if scenario.isUnannounced, bench.watch.answered(by: [bench.alpha]) {
+      let waiting: WaitingClients = try WaitingClients(in: bench.lab.clientNamespace)
+      do throws(DrillError) {
+        try bench.settle()
+      } catch {
+        waiting.end()
+        throw error
+      }
+      return waiting
+    }
+    try bench.settle()
+    try prepare(bench)
+    return try WaitingClients(in: bench.lab.clientNamespace)
   }
 
   /// What has to be so before the fault.

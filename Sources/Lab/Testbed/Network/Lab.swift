@@ -101,7 +101,9 @@ package struct Lab: Sendable {
   }
 
   /// Plugs one more host into the switch. The caller removes its namespace.
-  package func addHost(_ name: String, number: Int, address: String) throws(DrillError) -> Host {
+  ///
+  /// - Parameter path: The network that its one cable leads to.
+  package func addHost(_ name: String, number: Int, address: String, path: Int = 0) throws(DrillError) -> Host {
     let host = Host(
       name: name,
       number: number,
@@ -117,7 +119,7 @@ package struct Lab: Sendable {
       namespace: host.namespace,
       interface: "eth0",
       port: host.ports[0],
-      bridge: 0,
+      bridge: path,
       hardwareAddress: .host(number, path: 0),
       address: host.addresses[0]
     )

@@ -138,11 +138,12 @@ package enum Server: String, CaseIterable, Sendable {
       try Tool.run([
         "unshare", "--user", binaries + "/initdb", "-D", data, "-U", "postgres", "-A", "trust", "--no-sync",
       ])
+      try Files.write("host all all samenet trust\n", to: data + "/pg_hba.conf", appending: true)
     }
     return [
       "unshare", "--user", binaries + "/postgres", "-D", data, "-p", "\(port)", "-k", directory, "-c", "fsync=off",
       "-c",
-      "listen_addresses=127.0.0.1", "-c", "logging_collector=off", "-c", "log_min_messages=panic",
+      "listen_addresses=0.0.0.0", "-c", "logging_collector=off", "-c", "log_min_messages=panic",
     ]
   }
 
@@ -178,6 +179,7 @@ package enum Server: String, CaseIterable, Sendable {
           \(access("/proc/net/if_inet6", F_OK) == 0 ? "listen [::]:\(port) ipv6only=on\(options);" : "")
           \(certificate)
           location = / { return 200 "\(name)\\n"; }
+          location /slow/ { alias \(directory)/; limit_rate 2k; }
           location = /health {
             if (-f \(directory)/sick) { return 500 "sick\\n"; }
             return 200 "\(name)\\n";

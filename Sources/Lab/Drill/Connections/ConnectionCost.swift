@@ -1,0 +1,79 @@
+// What it costs to keep the backup's list of connections up to date, while nothing moves.
+
+import Testbed
+import Base
+
+/// Compares the processor time of agents that replicate connections with that of agents that do not.
+struct ConnectionCost {
+  let agent: Baton
+  /// The build to compare with; without one, the same build with `reset-connections: false`.
+  let baseline: Baton?
+  let interval: Duration
+  /// How long each processor time is measured.
+  let window: Duration
+  let fallbackService: [String]?
+
+  private static let connections: Int = 10_000
+
+  func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    plan.probes = false
+    let own: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { own.tearDown() }
+    plan.resetsConnections = baseline != nil
+    let other: Bench = try Bench(
+      agent: baseline ?? agent,
+      plan: plan,
+      workspace: workspace,
+      number: 1,
+      fallbackService: fallbackService
+    )
+    defer { other.tearDown() }
+    try own.settle()
+    try other.settle()
+    narrate("connections: processor time at rest, for \(window.readable)")
+    // Agents announce for a few seconds after a takeover.
+    MonotonicClock.sleep(for: .seconds(6))
+    let idle: [[Double]] = percentages(of: [own, other])
+    // One after the other: all namespaces share the kernel's table of sockets, and a listing walks through all of it.
+    var loaded: [[Double]] = []
+    for bench in [own, other] {
+      narrate("connections: processor time with \(Self.connections), for \(window.readable)")
+      let crowd: Crowd = try Crowd(of: Self.connections, to: bench.alpha, in: bench.lab)
+      defer { crowd.end() }
+      MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
+      loaded += percentages(of: [bench])
+    }
+    return [
+      finding("at rest", idle[0], beside: idle[1], allowed: 0.2),
+      finding("with \(Self.connections)", loaded[0], beside: loaded[1], allowed: 2),
+    ]
+  }
+
+  /// For each bench, what master and backup use in the same window, in percent of a core.
+  private func percentages(of benches: [Bench]) -> [[Double]] {
+    let families: [[[ProcessIdentity]]] = benches.map { $0.agents.map(\.family) }
+    let began: Instant = MonotonicClock.now
+    let before: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
+    MonotonicClock.sleep(for: window)
+    let after: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
+    let span: Double = Double((MonotonicClock.now - began).nanoseconds)
+    return zip(after, before).map { zip($0, $1).map { Double($0 &- $1) / span * 100 } }
+  }
+
+  private func finding(_ load: String, _ own: [Double], beside other: [Double], allowed: Double) -> Finding {
+    func text(_ shares: [Double]) -> String {
+      "master \(ResourceUse.hundredths(shares[0])) %, backup \(ResourceUse.hundredths(shares[1])) %"
+    }
+    return Finding(
+      subject: "processor time \(load)",
+      measured: "\(text(own)); \(baseline == nil ? "switched off" : "baseline"): \(text(other))",
+      budget: "≤ \(allowed) % of a core more",
+      passed: zip(own, other).allSatisfy { $0 - $1 <= allowed },
+      figures: [
+        "masterPercent": own[0], "backupPercent": own[1], "baselineMasterPercent": other[0],
+        "baselineBackupPercent": other[1],
+      ]
+    )
+  }
+}

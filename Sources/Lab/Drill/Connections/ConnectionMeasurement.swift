@@ -1,0 +1,178 @@
+// How soon many waiting clients learn that their address has moved.
+
+import Testbed
+import Base
+import Election
+import Glibc
+import Settings
+
+/// Measures the resets of connections.
+package struct ConnectionMeasurement: Sendable {
+  package let agent: Baton
+  /// Another build of Baton, to compare the processor time with.
+  package var baseline: Baton?
+  /// keepalived, where it is installed.
+  package var keepalived: Keepalived?
+  package var interval: Duration = ClusterSettings.defaultInterval
+  /// The numbers of connections by which growth is judged.
+  package var sizes: [Int] = [10_000, 100_000]
+  /// How long each processor time is measured.
+  package var window: Duration = .seconds(10)
+  /// The server to use where nginx is not installed; see `Service`.
+  package var fallbackService: [String]?
+
+  /// So many clients are promised their reset within `bound`.
+  private static let promised: Int = 1_000
+  private static let bound: Duration = .milliseconds(250)
+
+  /// How the address comes to move.
+  enum Move: String {
+    case handover, stop
+    case powerOff = "power-off"
+    case filteredPowerOff = "power-off, clients drop invalid packets"
+  }
+
+  /// What a move showed.
+  struct Outcome {
+    let tally: ConnectionTally
+    let outage: Duration
+    let lostLeases: Int
+  }
+
+  package init(agent: Baton) {
+    self.agent = agent
+  }
+
+  /// Measures everything.
+  package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    guard Tool.find("python3") != nil else { throw DrillError("find", "python3", "not installed") }
+    var findings: [Finding] = []
+    for move in [Move.handover, .stop, .powerOff, .filteredPowerOff] {
+      let outcome: Outcome = try measure(move, of: Self.promised, with: agent, workspace, narrate)
+      findings.append(Self.finding(move, outcome, within: Self.bound))
+      if let keepalived, [.stop, .powerOff].contains(move) {
+        let other: Outcome = try measure(move, of: Self.promised, with: keepalived, workspace, narrate)
+        findings.append(Self.comparison(move, other, of: keepalived.name))
+      }
+    }
+    for move in [Move.handover, .powerOff] {
+      var smaller: ConnectionTally?
+      for size in sizes.sorted() {
+        let outcome: Outcome = try measure(move, of: size, with: agent, workspace, narrate)
+        findings.append(Self.finding(move, outcome, within: smaller.map { Self.linearBound(for: size, after: $0) }))
+        smaller = outcome.tally
+      }
+    }
+    let cost: ConnectionCost = ConnectionCost(
+      agent: agent,
+      baseline: baseline,
+      interval: interval,
+      window: window,
+      fallbackService: fallbackService
+    )
+    return findings + (try cost.run(workspace: workspace, narrate: narrate))
+  }
+
+  /// Half as much again as linear growth, since a single run of each size is compared.
+  static func linearBound(for size: Int, after smaller: ConnectionTally) -> Duration {
+    max(smaller.slowestReset ?? .zero, bound).scaled(by: 1.5 * Double(size) / Double(smaller.count))
+  }
+
+  /// One move in a fresh lab. Resets are timed from the request for a planned move, and else from the takeover.
+  func measure(
+    _ move: Move,
+    of count: Int,
+    with agent: any FailoverAgent,
+    _ workspace: Workspace,
+    _ narrate: (String) -> Void
+  ) throws(DrillError) -> Outcome {
+    narrate("connections: \(count) clients of \(agent.name) wait; \(move.rawValue)")
+    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    plan.preempt = false
+    plan.probes = false
+    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { bench.tearDown() }
+    if move == .filteredPowerOff { try Self.dropInvalidPackets(in: bench.lab.clientNamespace) }
+    try bench.settle()
+    let crowd: Crowd = try Crowd(of: count, to: bench.alpha, in: bench.lab)
+    let opened: Instant = MonotonicClock.now
+    let resets: Bool = agent.resetsConnections
+    let isPlanned: Bool = [.handover, .stop].contains(move)
+    try bench.startClient()
+    // The small planned moves find the connections young, so that the final list is what counts.
+    if resets, !isPlanned || count > Self.promised {
+      MonotonicClock.sleep(until: opened + ConnectionTally.replicatedAge)
+    }
+
+    let begin: Instant = MonotonicClock.now
+    switch move {
+    case .handover: try agent.handOver(from: bench.alpha, to: bench.beta)
+    case .stop: bench.agents[bench.alpha.number].signal(SIGTERM)
+    case .powerOff, .filteredPowerOff: try bench.lab.inject(.powerOff(bench.alpha))
+    }
+    bench.expect([bench.beta])
+    bench.expectAnswers()
+    let timeout: Duration = resets ? .seconds(3) + .microseconds(200) * count : .seconds(1)
+    _ = MonotonicClock.wait(atMost: timeout, every: .milliseconds(50)) { crowd.haveAllEnded }
+    // A lease that the resets have cost ends after them.
+    MonotonicClock.sleep(for: interval * 2)
+    let client: ClientLog = try bench.finish().client
+    guard let takeover = client.firstAnswer(of: bench.beta.number, after: begin) else {
+      throw DrillError("move", Lab.virtualAddress, (bench.problems + bench.logTails()).joined(separator: "\n"))
+    }
+    return Outcome(
+      tally: crowd.tally(since: isPlanned ? begin : takeover),
+      outage: client.longestOutage,
+      lostLeases: bench.lostLeases
+    )
+  }
+
+  private static func dropInvalidPackets(in namespace: String) throws(DrillError) {
+    let rules: String = """
+      table inet filter {
+        chain input { type filter hook input priority 0; ct state invalid drop; }
+        chain output { type filter hook output priority 0; ct state invalid drop; }
+      }
+
+      """
+    try Tool.run(["ip", "netns", "exec", namespace, "nft", "-f", "-"], input: rules)
+  }
+
+  static func finding(_ move: Move, _ outcome: Outcome, within bound: Duration?) -> Finding {
+    let tally: ConnectionTally = outcome.tally
+    let isInTime: Bool = bound.map { (tally.slowestReset ?? .zero) <= $0 } ?? true
+    return Finding(
+      subject: "\(tally.count), \(move.rawValue)",
+      measured: text(of: outcome) + ", \(outcome.lostLeases) leases lost",
+      budget: "all" + (bound.map { " within \($0.readable)" } ?? "") + ", no lease lost",
+      passed: tally.hung == 0 && isInTime && outcome.lostLeases == 0,
+      figures: figures(of: outcome).merging(["lostLeases": Double(outcome.lostLeases)]) { first, _ in first }
+    )
+  }
+
+  private static func comparison(_ move: Move, _ outcome: Outcome, of name: String) -> Finding {
+    Finding(
+      subject: "\(outcome.tally.count), \(move.rawValue), \(name)",
+      measured: text(of: outcome),
+      budget: "",
+      passed: nil,
+      figures: figures(of: outcome)
+    )
+  }
+
+  private static func text(of outcome: Outcome) -> String {
+    "reset \(outcome.tally.resetSummary), \(outcome.tally.hung) hung; outage \(outcome.outage.readable)"
+  }
+
+  private static func figures(of outcome: Outcome) -> [String: Double] {
+    let tally: ConnectionTally = outcome.tally
+    var figures: [String: Double] = [
+      "reset": Double(tally.resets.count), "hung": Double(tally.hung), "outage": outcome.outage.milliseconds,
+    ]
+    if let slowest = tally.slowestReset {
+      figures["slowestReset"] = slowest.milliseconds
+      figures["medianReset"] = tally.resets.median.milliseconds
+    }
+    return figures
+  }
+}
