@@ -120,8 +120,9 @@ let package = Package(
     core.library("VRRP", ["Base"]),
     core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
     core.library("Settings", ["Balancing", "Base", "Etcd", "Health", "Protocols", "VRRP"]),
+    core.library("Connections", ["Base", "Settings"]),
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
-    core.library("Wire", ["Base", "Election", "Settings", "Sodium"]),  // the heartbeat codec
+    core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
@@ -130,7 +131,7 @@ let package = Package(
     platform.system("CNetlink", pkgConfig: "libnl-route-3.0", apt: "libnl-route-3-dev"),
     platform.system("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     platform.library("System", ["Base", "CLinux", logging]),  // POSIX wrappers
-    platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "System"]),
+    platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "System"]),
     platform.library(
       "Configuration",
       ["Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
@@ -153,23 +154,23 @@ let package = Package(
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "Configuration", "Control", "Election", "Guardian", "Health", "LinuxNetwork", "Probes",
-        "Recording", "Settings", "System", logging, nioCore, nioPosix,
+        "Balancing", "Base", "Configuration", "Connections", "Control", "Election", "Guardian", "Health",
+        "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "ControlServer",
       [
-        "Base", "Configuration", "Control", "Election", "Health", "Journal", "Probes", "Recording", "Settings",
-        "System", nioCore, nioPosix,
+        "Base", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes", "Recording",
+        "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd", "Guardian",
-        "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System", "VRRP", "Wire",
-        logging, nioCore, nioPosix,
+        "Balancing", "Base", "CLinux", "Configuration", "Connections", "Control", "ControlServer", "Election", "Etcd",
+        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System",
+        "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
     daemon.program(
@@ -219,7 +220,7 @@ let package = Package(
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "Configuration", "Control", "Election", "Etcd", "Guardian", "Health", "Journal",
+        "Agent", "Base", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian", "Health", "Journal",
         "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation", "Sodium",
         "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
@@ -243,8 +244,8 @@ let package = Package(
     unit.tests(
       "DocumentTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "ControlServer", "Election", "Guardian",
-        "Health", "Journal", "Probes", "System", "Wire",
+        "Agent", "Balancing", "Base", "baton", "Configuration", "Connections", "Control", "ControlServer", "Election",
+        "Guardian", "Health", "Journal", "Probes", "System", "Wire",
       ]
     ),
     unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]),

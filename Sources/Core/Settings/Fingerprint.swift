@@ -44,6 +44,7 @@ extension ClusterSettings {
       OptionalField("on-conflict", group.onConflict.rawValue, isUsed: group.onConflict != .keep),
       OptionalField("announce", group.announcement, isUsed: group.announcement != AnnouncementSettings()),
       OptionalField("direct-return", true, isUsed: group.isDirectReturn),
+      OptionalField("reset-connections", false, isUsed: !group.resetsConnections),
       OptionalField("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
       // Each has one text.
       OptionalField("routing", group.routing.map(\.description), isUsed: !group.routing.isEmpty),

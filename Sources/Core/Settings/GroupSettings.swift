@@ -69,6 +69,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var announcement = AnnouncementSettings()
   /// Whether hosts are real servers of a balancer that lets them answer directly: they have the addresses on `lo` as well.
   package var isDirectReturn = false
+  /// Whether TCP connections are to be reset when the addresses have moved.
+  package var resetsConnections: Bool = true
   /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
@@ -92,6 +94,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
 
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
+  /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master.
+  package var isResetting: Bool { resetsConnections && !isDirectReturn }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
   /// The interface that carries an address for its virtual MAC address; nil when it has none.

@@ -1,4 +1,4 @@
-// Nothing in this target calls `sodium_init`. That chooses among implementations, of which SHA-256 has one, and opens the
+// Nothing in this target calls `sodium_init`. That chooses among implementations, of which the portable ones do, and opens the
 // source of randomness, which a pure target must not.
 
 import CSodium

@@ -9,6 +9,8 @@ package struct KeyRing: Sendable {
   private struct Entry: Sendable {
     let id: UInt8
     let hmac: HMAC
+    /// Under a key of its own, derived from the secret.
+    let listCipher: AEAD
   }
 
   private let entries: [Entry]
@@ -19,7 +21,12 @@ package struct KeyRing: Sendable {
   /// A ring of keys, the signing one first; nil when there is none or two share an id.
   package init?(_ keys: [SharedKey]) {
     guard !keys.isEmpty, Set(keys.map(\.id)).count == keys.count else { return nil }
-    entries = keys.map { Entry(id: $0.id, hmac: HMAC(key: $0.secret)) }
+    entries = keys.map { (key: SharedKey) in
+      let hmac: HMAC = HMAC(key: key.secret)
+      // No heartbeat begins like this, so no MAC on the wire is that key.
+      let derived: Digest = Array("baton connection list 1".utf8).withUnsafeBytes(hmac.code(for:))
+      return Entry(id: key.id, hmac: hmac, listCipher: AEAD(key: derived))
+    }
   }
 
   /// The id of the key that signs.
@@ -32,6 +39,9 @@ package struct KeyRing: Sendable {
   func verify(_ mac: UnsafeRawBufferPointer, of message: UnsafeRawBufferPointer, keyID: UInt8) -> Bool {
     entries.first { $0.id == keyID }?.hmac.code(for: message).matches(mac) ?? false
   }
+
+  /// What encrypts connection lists under the key with this id.
+  func listCipher(_ keyID: UInt8) -> AEAD? { entries.first { $0.id == keyID }?.listCipher }
 
   /// Whether there is a key with this id.
   func knows(_ keyID: UInt8) -> Bool { entries.contains { $0.id == keyID } }

@@ -130,6 +130,7 @@ final class ClusterMember {
   /// Has everything written. To be called when the node has left.
   func close() throws {
     try host?.close()
+    node.finishConnections()
     try services.close()
     try server.stop().wait()
   }

@@ -4,7 +4,7 @@
 // Threads: the heartbeat loop owns the node, its sockets and its timers, and does nothing that could block; the kernel's thread
 // works on netlink; one loop probes, and has helpers where something is watched; one serves the control socket and the journal,
 // and another one runs hooks; one thread writes log and state file; one waits for news from the kernel, one for the guardian's
-// end; each command that runs has one; the main thread waits for signals. A witness has four: heartbeats, control,
+// end; one tracks connections; each command that runs has one; the main thread waits for signals. A witness has four: heartbeats, control,
 // disk and main.
 
 import Base

@@ -11,6 +11,8 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case heartbeat
   /// A node that hears mad peers while time passes.
   case node
+  /// A peer's list of connections, as it arrives and once it is decrypted.
+  case connectionList = "connection-list"
   /// An advertisement of VRRP: whoever is on the link.
   case advertisement
   /// What a client says on the control socket, to the daemon.
@@ -71,6 +73,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .datagram: try HeartbeatHeaders.feed(bytes)
     case .heartbeat: try Datagrams.feed(signing: bytes)
     case .node: try MadPeers.feed(bytes)
+    case .connectionList: try ConnectionLists.feed(bytes)
     case .advertisement: try Advertisements.feed(bytes)
     case .request: try ControlLines.feed(requests: bytes)
     case .response: try ControlLines.feed(response: bytes)

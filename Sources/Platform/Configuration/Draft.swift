@@ -104,6 +104,7 @@ struct DraftGroup {
   var onConflict: ConflictRule
   var announcement: Located<AnnouncementSettings>?
   var isDirectReturn: Bool
+  var resetsConnections: Bool
   var availabilityTarget: Double?
   var hooks: [Hook: HookCommand]
 }

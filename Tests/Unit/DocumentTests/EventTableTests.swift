@@ -2,6 +2,7 @@
 
 import Balancing
 import Base
+import Connections
 import Control
 import Guardian
 import Probes
@@ -131,6 +132,7 @@ private let hostEvents: [HostEvent] = [
   .service(service(.quorumRegained(weight: 1, of: 1))),
   .service(service(.drainBegan(server, for: nil))),
   .shortage("EMFILE"),
+  .reset(group: "web", ResetCount(aborted: 1)),
   .started(version: "0.1.0", after: nil),
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .inOrder)),
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .withHost)),

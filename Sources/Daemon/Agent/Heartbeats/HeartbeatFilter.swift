@@ -27,12 +27,23 @@ struct HeartbeatFilter {
       Self.load(BPF_W | BPF_LEN),
       Self.instruction(BPF_JMP | BPF_JGE | BPF_K, UInt32(Self.headerSize + Heartbeat.emptySize), skipping: 4),
     ]
-    program = length + Self.worthless + clusters.flatMap(Self.accepting) + Self.worthless
+    let heartbeats: [sock_filter] = clusters.flatMap {
+      Self.accepting(HeartbeatCodec.marks(cluster: $0.clusterID, receiver: WireID(name: $0.node.name)))
+    }
+    // Connection lists may be shorter than any heartbeat. A load beyond the end would drop a datagram uncounted.
+    let lists: [sock_filter] =
+      clusters.first { !$0.node.isWitness }.map {
+        Self.accepting(ListCodec.marks(cluster: $0.clusterID, receiver: WireID(name: $0.node.name)))
+      } ?? []
+    let isLongEnough: [sock_filter] = [
+      Self.load(BPF_W | BPF_LEN),
+      Self.jump(BPF_JGE, UInt32(Self.headerSize + ListCodec.shortest), otherwise: UInt8(lists.count)),
+    ]
+    program = isLongEnough + lists + length + Self.worthless + heartbeats + Self.worthless
   }
 
-  /// Accepts the heartbeats of one cluster to its node here, and goes on with anything else.
-  private static func accepting(_ settings: ClusterSettings) -> [sock_filter] {
-    let marks = HeartbeatCodec.marks(cluster: settings.clusterID, receiver: WireID(name: settings.node.name))
+  /// Accepts a datagram that has all these marks, and goes on with anything else.
+  private static func accepting(_ marks: [HeartbeatMark]) -> [sock_filter] {
     // Three instructions for each mark, and one that accepts.
     let end = 3 * marks.count + 1
     let checks = marks.enumerated().flatMap { index, mark in

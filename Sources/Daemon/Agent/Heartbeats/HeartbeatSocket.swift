@@ -11,8 +11,8 @@ import NIOCore
 import NIOPosix
 import System
 
-/// A bound socket. Used on the heartbeat loop only, and never closed: it lives as long as the agent.
-struct HeartbeatSocket {
+/// A bound socket. Read on the heartbeat loop only, and never closed: it lives as long as the agent.
+struct HeartbeatSocket: Sendable {
   private let descriptor: Int32
   private let address: IPAddress
 

@@ -32,6 +32,12 @@ final class HeartbeatTransport {
   private var paths: [Path]
   private var codec: HeartbeatCodec
   private var refused: [HeartbeatCodec.Refusal: UInt64] = [:]
+  /// Takes the datagrams of connection lists, which come in on the same sockets; nil for a witness.
+  var connections: ConnectionService?
+
+  var keys: KeyRing { codec.keys }
+  /// One for each path. Any thread may send over them.
+  var sockets: [HeartbeatSocket] { paths.map(\.socket) }
 
   /// Binds a socket to each of this node's addresses; they may still be missing from the host.
   ///
@@ -100,6 +106,7 @@ final class HeartbeatTransport {
   }
 
   private func take(_ datagram: UnsafeRawBufferPointer, for receiver: any HeartbeatReceiver) {
+    if ListCodec.isList(datagram), let connections { return connections.receive(datagram) }
     do throws(HeartbeatCodec.Refusal) {
       guard !receiver.refuses(try codec.header(of: datagram)) else { return }
       receiver.receive(try codec.decode(datagram))

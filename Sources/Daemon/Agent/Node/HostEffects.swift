@@ -17,6 +17,7 @@ final class HostEffects {
   let routers: VirtualRouters
   let lease: HostLease
   let guardian: GuardianLink
+  let connections: ConnectionService = ConnectionService()
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
@@ -44,6 +45,7 @@ final class HostEffects {
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
+    defer { connections.follow(effect) }
     switch effect {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break
@@ -92,6 +94,12 @@ final class HostEffects {
   func drain(into driver: NodeDriver) {
     routers.drain()
     pinger.drain(into: driver)
+  }
+
+  /// Begins to track connections, and to receive the peers' lists of theirs.
+  func trackConnections(for driver: NodeDriver) {
+    transport.connections = connections
+    connections.start(NodeView(driver, transport), kernel, services.journal)
   }
 
   /// Has the node told of the ends of hooks that may have moved something to this host.

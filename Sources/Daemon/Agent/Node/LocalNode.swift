@@ -44,6 +44,7 @@ final class LocalNode {
       host.neighbours.listen(for: driver)
       host.pinger.take(links: opened.links, addresses: opened.addresses)
       host.watchHooks(for: driver)
+      host.trackConnections(for: driver)
       host.routers.listen(for: driver)
       host.network.configure(driver.settings)
       host.network.take(links: opened.links, addresses: opened.addresses, for: driver)
@@ -92,6 +93,7 @@ final class LocalNode {
     snapshot.missingRouting = host.network.missingRouting
     snapshot.routerWarnings = host.routers.warnings
     snapshot.isRealtime = isRealtime
+    snapshot.connections = host.connections.counts
     snapshot.gate = host.lease.state
     snapshot.renewalProblem = host.lease.renewer.problem
     snapshot.guardian = host.guardian.isAlive ? host.guardian.pid : nil
@@ -130,6 +132,9 @@ private struct PreparedSettings: Sendable {
 extension NIOLoopBound<LocalNode> {
   /// The other nodes that were ever heard. Waits for the loop.
   func heardNodes() -> [String: HeardNode] { (try? eventLoop.submit { value.heardNodes }.wait()) ?? [:] }
+
+  /// Ends the connections of the groups that were handed over, and waits for that. To be called when the node has left.
+  func finishConnections() { (try? eventLoop.submit { value.host?.connections }.wait())?.finish(on: eventLoop) }
 
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
   /// one: they come right after a heartbeat.

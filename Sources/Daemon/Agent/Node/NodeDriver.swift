@@ -60,6 +60,10 @@ final class NodeDriver: HeartbeatReceiver {
 
   /// How the node stands now.
   var status: NodeStatus { node.status(at: clock()) }
+  /// How one group stands now; nil when it is not configured (any more).
+  func status(of group: WireID) -> GroupStatus? { ask { [now = clock()] in $0.status(of: group, at: now) } }
+  /// What tells this incarnation from others.
+  var bootID: UInt64 { node.bootID }
   /// The configuration in force.
   var settings: ClusterSettings { node.settings }
   /// How long the kernel keeps an address that nobody refreshes.

@@ -49,7 +49,8 @@ extension Snapshot {
       },
       hooks: hooks[name],
       availabilityTarget: group.settings.availabilityTarget,
-      heartbeatsBlocked: unheard != nil
+      heartbeatsBlocked: unheard != nil,
+      connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
   }
 

@@ -33,6 +33,7 @@ package struct Snapshot: Sendable {
   /// The process that watches this one; nil while there is none.
   package var guardian: pid_t?
   package var measurements: Measurements = Measurements()
+  package var connections: ConnectionCounts = ConnectionCounts()
   /// How the hooks of each group stand, by its name.
   package var hooks: [String: [HookReport]] = [:]
   /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.
@@ -87,7 +88,9 @@ package struct Snapshot: Sendable {
   /// How long it is until then, to a hundredth; zero when it is over.
   func milliseconds(until end: Instant) -> Double { Double(max(end - node.time, .zero).nanoseconds / 10_000) / 100 }
 
-  private var rejections: [String: UInt64] { node.rejected.counts.merging(refusals) { $0 + $1 } }
+  private var rejections: [String: UInt64] {
+    node.rejected.counts.merging(refusals, uniquingKeysWith: +).merging(connections.refusals, uniquingKeysWith: +)
+  }
 }
 
 extension Node.Rejections {

@@ -3,6 +3,7 @@
 // all that led somewhere.
 
 import Base
+import Connections
 import Control
 import Guardian
 import LinuxNetwork
@@ -34,6 +35,8 @@ package enum HostEvent: Sendable {
   case strayEndpoints(String?)
   /// A probe could not ask, because this host had run out of something.
   case shortage(String)
+  /// Connections were reset after a move: of one group, or of many.
+  case reset(group: String?, ResetCount)
 
   /// This agent began; with what its predecessor left.
   case started(version: String, after: FormerRun?)
@@ -41,6 +44,12 @@ package enum HostEvent: Sendable {
   case clockSet(by: Duration)
   /// The last minutes of the node were kept in a file.
   case recorded(String, because: String)
+
+  /// The events for the resets of some groups. More than eight share one.
+  package static func reporting(_ resets: [String: ResetCount]) -> [HostEvent] {
+    guard resets.count <= 8 else { return [.reset(group: nil, resets.values.reduce(ResetCount(), +))] }
+    return resets.sorted { $0.key < $1.key }.map { .reset(group: $0.key, $0.value) }
+  }
 
   /// The event as a journal record.
   package func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
@@ -62,7 +71,7 @@ package enum HostEvent: Sendable {
     case .arbiter(let arbiter): arbiter.fault == nil ? .info : .warning
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
     case .strayEndpoints(nil): .info
-    case .recorded, .routing(.accepted): .info
+    case .recorded, .routing(.accepted), .reset: .info
     case .service(let event): event.level
     default: .warning
     }
@@ -72,6 +81,7 @@ package enum HostEvent: Sendable {
     switch self {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
     case .service(let event): event.name.group
+    case .reset(let group, _): group
     case .strayEndpoints: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
@@ -95,6 +105,7 @@ package enum HostEvent: Sendable {
     case .service(let event): event.kind
     case .arbiter, .strayEndpoints: "arbiter"
     case .shortage: "shortage"
+    case .reset: "reset"
     case .started: "start"
     case .clockSet: "clock"
     case .recorded: "recording"
@@ -126,6 +137,9 @@ package enum HostEvent: Sendable {
     case .shortage(let cause):
       "a probe could not run for lack of resources, so its service's health is unknown: \(cause)"
         + (cause.hasPrefix("EMFILE") ? "; raise LimitNOFILE= of the service" : "")
+    case .reset(let group, let count):
+      (group.map { "\($0): " } ?? "")
+        + (ConnectionsReport(listed: 0, aborted: count.aborted, tickled: count.tickled).resetNote ?? "reset nothing")
     case .started(let version, let former): "agent started, version \(version)" + (former.map { "; \($0)" } ?? "")
     case .clockSet(let step):
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"
@@ -158,6 +172,7 @@ package enum HostEvent: Sendable {
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }
     case .strayEndpoints(let text): text.map { ["cause": $0] } ?? [:]
     case .shortage(let cause): ["cause": cause]
+    case .reset(_, let count): ["aborted": "\(count.aborted)", "tickled": "\(count.tickled)"]
     case .started(let version, nil): ["version": version]
     case .started(let version, let former?):
       ["version": version, "aliveUntil": "\(former.aliveUntil)", "end": former.end.rawValue]

@@ -115,6 +115,7 @@ struct ConsistencyCheck {
     settings.onConflict = group.onConflict
     settings.announcement = group.announcement?.value ?? AnnouncementSettings()
     settings.isDirectReturn = group.isDirectReturn
+    settings.resetsConnections = group.resetsConnections
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
     if let router = group.router {

@@ -25,6 +25,7 @@ extension Reader where Value == DraftGroup {
       let rule = map.optional("require", .rule(among: probes?.keys ?? []))
       let electionProtocol = map.located("protocol", .electionProtocol)
       if electionProtocol?.value == .vrrp { map.rejectBesidesVRRP() }
+      let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
       return DraftGroup(
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
@@ -51,11 +52,24 @@ extension Reader where Value == DraftGroup {
         whenAllFail: map.optional("when-all-fail", .whenAllFail) ?? .keep,
         onConflict: map.optional("on-conflict", .conflictRule) ?? .keep,
         announcement: map.located("announce", .announcement),
-        isDirectReturn: map.optional("direct-return", .bool) ?? false,
+        isDirectReturn: isDirectReturn,
+        resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
         availabilityTarget: map.optional("availability-target", .percentage),
         hooks: map.optional("hooks", .hooks) ?? [:]
       )
     }
+  }
+
+  private static func resetsConnections(_ map: MappingReader, isDirectReturn: Bool) -> Bool {
+    let wish: Bool? = map.optional("reset-connections", .bool)
+    if wish == true, isDirectReturn {
+      map.reject(
+        ["reset-connections"],
+        because: "with `direct-return`, connections survive a move and are never reset",
+        "remove `reset-connections`"
+      )
+    }
+    return wish ?? true
   }
 
   /// Other software has a key for what a probe does here.

@@ -116,6 +116,18 @@ extension Metrics {
       .counter,
       "How often the kernel refused to add or remove addresses."
     ) { [.init(value: $0.refusedChanges)] },
+    Definition(
+      "baton_group_connections",
+      .gauge,
+      "How many TCP connections are in the list that the master replicates.",
+      labels: ["group"]
+    ) { $0.connections { [.init($0, value: Double($1.listed))] } },
+    Definition(
+      "baton_connections_reset_total",
+      .counter,
+      "How many TCP connections this node has reset: by `abort` as old master, by `tickle` as new one.",
+      labels: ["group", "method"]
+    ) { $0.connections { [.init($0, "abort", value: $1.aborted), .init($0, "tickle", value: $1.tickled)] } },
   ]
 }
 
@@ -128,6 +140,13 @@ extension StatsReport {
   /// A sample of the arbiter, which is one for all groups.
   fileprivate func arbiter(_ value: (VoteReport.Arbiter) -> Double?) -> [Metrics.Definition.Sample] {
     status.groups.lazy.compactMap(\.votes?.arbiter).first.flatMap(value).map { [.init(value: $0)] } ?? []
+  }
+
+  /// Samples of each group that resets connections.
+  fileprivate func connections(_ samples: (String, ConnectionsReport) -> [Metrics.Definition.Sample]) -> [Metrics
+    .Definition.Sample]
+  {
+    status.groups.flatMap { group in group.connections.map { samples(group.name, $0) } ?? [] }
   }
 
   /// A sample of each group.

@@ -52,6 +52,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var availabilityTarget: Double?
   /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
   @Nullable package var heartbeatsBlocked: Bool?
+  /// Its TCP connections; nil where they are not reset.
+  @Nullable package var connections: ConnectionsReport?
 
   package init(
     name: String,
@@ -71,8 +73,10 @@ package struct GroupReport: Codable, Hashable, Sendable {
     probes: [ProbeReport],
     hooks: [HookReport]? = nil,
     availabilityTarget: Double? = nil,
-    heartbeatsBlocked: Bool? = nil
+    heartbeatsBlocked: Bool? = nil,
+    connections: ConnectionsReport? = nil
   ) {
+    self.connections = connections
     self.heartbeatsBlocked = heartbeatsBlocked
     self.availabilityTarget = availabilityTarget
     self.name = name

@@ -68,6 +68,9 @@ package struct PacketFilter {
     }
   }
 
+  /// Whether any rule asks connection tracking.
+  package var isStateful: Bool { chains.contains { $0.rules.contains(where: \.isStateful) } }
+
   /// What drops a heartbeat; nil when it may pass, as far as can be told.
   package func obstacle(to heartbeat: HeartbeatTrial) -> Obstacle? {
     let families = [UInt8(NFPROTO_INET), heartbeat.protocolFamily]

@@ -31,6 +31,14 @@ struct PacketFilterRule {
     }
   }
 
+  /// Whether it asks connection tracking, in the words of nft or of iptables.
+  var isStateful: Bool {
+    // NFTA_MATCH_NAME is the first attribute.
+    expressions.contains { name, data in
+      name == "ct" || name == "match" && ["conntrack", "state"].contains(data.first { $0.type == 1 }?.value.text)
+    }
+  }
+
   /// What a register holds.
   private enum Value {
     case known([UInt8])

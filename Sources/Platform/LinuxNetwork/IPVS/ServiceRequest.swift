@@ -3,6 +3,7 @@
 
 import Balancing
 import Base
+import CLinux
 import CNetlink
 import Glibc
 import System

@@ -31,7 +31,7 @@ package struct HostCheck {
     let processes = RunningProcess.all()
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
-      + neighbourAnswers() + virtualMACs()
+      + neighbourAnswers() + virtualMACs() + resets()
       + foreignAddresses() + audit(processes) + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
@@ -51,6 +51,10 @@ package struct HostCheck {
 
   private func platform() -> [Diagnostic] {
     Platform.current.shortfalls(isWitness: groups.isEmpty).map { warning($0.message, $0.suggestion) }
+  }
+
+  private func resets() -> [Diagnostic] {
+    groups.contains(where: \.isResetting) ? ResetCheck.problems().map { warning($0.message, $0.suggestion) } : []
   }
 
   // MARK: The host's programs

@@ -29,7 +29,11 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
+  if let note = group.connections?.resetNote { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose else { return lines }
+  if let connections = group.connections {
+    lines.append(canvas.paint("\(counted(connections.listed, "connection")) listed, to be reset after a move", .faint))
+  }
   let preempt: String = group.preempt ? "on (fails back to a higher-ranked node)" : "off (no automatic failback)"
   let safety =
     group.safety == "quorum"

@@ -10,6 +10,13 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
   let warnings = report.groups.flatMap { group in group.warnings.map { "\(group.name): \($0)" } }
   if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
+  let reset: [ConnectionsReport] = report.groups.compactMap(\.connections)
+  let total: ConnectionsReport = ConnectionsReport(
+    listed: 0,
+    aborted: reset.reduce(0) { $0 &+ $1.aborted },
+    tickled: reset.reduce(0) { $0 &+ $1.tickled }
+  )
+  if let note = total.resetNote { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
   let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
   // Every restart of a peer causes a few of these.

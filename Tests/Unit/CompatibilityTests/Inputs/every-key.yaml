@@ -41,6 +41,7 @@ groups:
     when-all-fail: drop
     on-conflict: yield
     availability-target: 99.5%
+    reset-connections: false
     announce: { count: 3, interval: 200ms, refresh: 30s, interfaces: [eth0] }
     routes:
       - { destination: 10.1.0.0/16, via: 192.0.2.1, source: 192.0.2.10, device: eth0, table: 100, metric: 50, mtu: 1400, onlink: true }

@@ -1,0 +1,47 @@
+// What `ConnectionTracker` needs of its host. Each call may block: the tracker has a thread of its own.
+
+import Base
+
+/// The clock, the kernel, the election and the peers.
+package protocol ConnectionHost: AnyObject {
+  var now: Instant { get }
+
+  /// Lists what the kernel has; nil when it does not say.
+  func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]?
+  /// Whether an address is on this host, for whatever reason.
+  func has(_ address: IPAddress) -> Bool
+  /// Who serves these groups now.
+  func holders(of groups: Set<String>) -> [String: Holder]
+  /// Those of the VIPs for which another host answers ARP or neighbour discovery.
+  func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress>
+
+  /// Ends sockets and conntrack entries; those that were still there.
+  func abort(_ connections: ArraySlice<LocalConnection>) -> [LocalConnection]
+  /// Sends one tickle for each connection; how many left this host.
+  func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int
+  /// - Parameter path: Counted round the peer's paths; nil for all of them.
+  func send(_ message: ListMessage, to peer: ListPeer, path: Int?)
+}
+
+/// What a listing is for. The last two first wait for the address changes and announcements that are under way.
+package enum ListingScope: Sendable {
+  /// The routine list: the service's sockets, and translations.
+  case served
+  /// After a takeover: the sockets of both ends.
+  case sockets
+  /// After a release: everything.
+  case all
+}
+
+/// Who serves a group, as this node sees it.
+package enum Holder: Sendable {
+  /// This node alone.
+  case here
+  /// This node, but a peer is silent and nothing has shown that it stopped serving.
+  case hereUnverified
+  /// This node and another one.
+  case contested
+  /// Another node, or a VRRP router.
+  case elsewhere
+  case nobody
+}

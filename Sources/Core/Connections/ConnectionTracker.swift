@@ -1,0 +1,209 @@
+// Ends the TCP connections that a move has broken, so that no client waits for an answer that cannot come. It follows the election
+// and has no say in it. Docs/Design/Connections.md explains the whole.
+//
+//     holder        lists its connections every second, and replicates the differences      ListExchange
+//     old holder    lists them once more, and aborts them when another host serves          Releases
+//     new holder    tickles what its peers list                                             Takeovers
+
+import Base
+
+/// What the election has done.
+package enum ConnectionNotice: Sendable {
+  case adding([VirtualAddress])
+  case announcing([VirtualAddress])
+  case removing([VirtualAddress])
+  /// Another node, or a VRRP router, is master of a group.
+  case masterSeen(group: String)
+  /// Another node is master of a group, and so is this one.
+  case rivalSeen(group: String)
+}
+
+/// How many connections of a group this node has reset.
+package struct ResetCount: Hashable, Sendable {
+  /// Sockets and conntrack entries, as the old holder.
+  package var aborted: UInt64 = 0
+  /// Clients, as the new holder.
+  package var tickled: UInt64 = 0
+
+  package init(aborted: UInt64 = 0, tickled: UInt64 = 0) { (self.aborted, self.tickled) = (aborted, tickled) }
+
+  package static func + (a: ResetCount, b: ResetCount) -> ResetCount {
+    ResetCount(aborted: a.aborted + b.aborted, tickled: a.tickled + b.tickled)
+  }
+}
+
+/// The connections of one node's VIPs.
+package struct ConnectionTracker {
+  private var plan: ResetPlan = ResetPlan()
+  /// The VIPs that are here or about to be, whether in the plan or not: a reload may add them to it.
+  private var held: Set<IPAddress> = []
+  private var listAt: Instant?
+  private var exchange: ListExchange = ListExchange()
+  private var releases: Releases = Releases()
+  private var takeovers: Takeovers = Takeovers()
+  /// The resets that have not been reported, by group, and when they are.
+  private var unreported: [String: ResetCount] = [:]
+  private var reportAt: Instant?
+
+  static let listingInterval: Duration = .seconds(1)
+  /// With very many connections, the pause between two listings is so many times as long as one of them.
+  static let pauseFactor: Int = 10
+  /// The resets of one move come in portions, and are reported together.
+  static let reportDelay: Duration = .milliseconds(250)
+  /// How many connections are aborted or tickled before the tracker looks for news.
+  static let slice: Int = 256
+
+  package init() {}
+
+  // MARK: Inputs
+
+  package mutating func configure(_ plan: ResetPlan) {
+    let dropped: Set<IPAddress> = Set(self.plan.targets.keys.filter { !plan.covers($0) })
+    self.plan = plan
+    exchange.publish([:], for: dropped)
+    releases.keep(plan)
+    takeovers.stop(dropped)
+  }
+
+  /// - Parameters:
+  ///   - peers: The incarnations that the heartbeats have admitted.
+  ///   - recipients: Those that are alive, may take a group over and understand lists.
+  package mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>) {
+    exchange.meet(peers, recipients: recipients)
+  }
+
+  /// Takes an authentic message to this incarnation.
+  package mutating func receive(_ message: ListMessage, from peer: ListPeer, at now: Instant) {
+    takeovers.review(exchange.receive(message, from: peer), at: now)
+  }
+
+  /// Takes notices in their order. Those of thousands of groups cost little more together than one.
+  package mutating func follow(_ notices: [ConnectionNotice], at now: Instant) {
+    var (mastered, contested): (Set<String>, Set<String>) = ([], [])
+    var removed: Set<IPAddress> = []
+    for notice in notices {
+      switch notice {
+      case .adding(let addresses):
+        // What was seen before the VIPs came back still counts.
+        noteMasters(of: &mastered, at: now)
+        held.formUnion(addresses.lazy.map(\.address))
+        for virtual in addresses { releases.forget(virtual.address) }
+      case .announcing(let addresses):
+        if !removed.isEmpty { takeovers.release(exchanging(&removed)) }
+        takeovers.serve(addresses.map(\.address), at: now)
+      case .removing(let addresses):
+        for virtual in addresses {
+          releases.release(virtual.address, wasHeld: held.remove(virtual.address) != nil, at: now)
+          removed.insert(virtual.address)
+        }
+      case .masterSeen(let group): mastered.insert(group)
+      case .rivalSeen(let group): contested.insert(group)
+      }
+    }
+    if !removed.isEmpty { takeovers.release(removed) }
+    noteMasters(of: &mastered, at: now)
+    guard !contested.isEmpty else { return }
+    let addresses: Set<IPAddress> = Set(plan.targets.lazy.filter { contested.contains($0.value.group) }.map(\.key))
+    takeovers.stop(addresses)
+    takeovers.review(addresses, at: now)
+  }
+
+  private func exchanging<Element>(_ set: inout Set<Element>) -> Set<Element> {
+    defer { set = [] }
+    return set
+  }
+
+  private mutating func noteMasters(of groups: inout Set<String>, at now: Instant) {
+    guard !groups.isEmpty else { return }
+    let seen: Set<String> = exchanging(&groups)
+    releases.noteMasters(of: seen, plan, at: now)
+    exchange.dropOrphans { [plan] in plan.targets[$0].map { seen.contains($0.group) } ?? true }
+  }
+
+  /// Does the old holder's part without delay, because the agent is about to end. `isFinished` says when that is done.
+  package mutating func leave(_ host: some ConnectionHost) {
+    releases.hurry(at: host.now)
+    releases.advance(plan, &exchange, host)
+  }
+
+  // MARK: Work
+
+  /// Does a bounded part of what is due.
+  ///
+  /// - Returns: When to be called again; nil when only an input can bring work.
+  package mutating func advance(_ host: some ConnectionHost) -> Instant? {
+    releases.advance(plan, &exchange, host)
+    takeovers.advance(plan, &exchange, host)
+    list(host)
+    exchange.transmit(host)
+    abort(host)
+    tickle(host)
+    if releases.isAborting || takeovers.queue.isBusy { return host.now }
+    return [listAt, reportAt, releases.deadline, takeovers.deadline, exchange.deadline].compactMap(\.self).min()
+  }
+
+  private mutating func list(_ host: some ConnectionHost) {
+    guard !held.isEmpty, !plan.targets.isEmpty else { return listAt = nil }
+    let begun: Instant = host.now
+    guard let due = listAt else { return listAt = begun + Self.listingInterval }
+    guard due <= begun else { return }
+    let addresses: Set<IPAddress> = held.filter(plan.covers)
+    if addresses.isEmpty || !exchange.hasRecipients {
+      exchange.publish([:], for: addresses)
+    } else if let found = host.connections(of: addresses, .served) {
+      exchange.publish(found.served, for: addresses)
+    }
+    takeovers.prune(exchange.replicas)
+    listAt = begun + max(Self.listingInterval, (host.now - begun) * Self.pauseFactor)
+  }
+
+  private mutating func abort(_ host: some ConnectionHost) {
+    guard releases.isAborting else { return }
+    for connection in host.abort(releases.nextDoomed(atMost: Self.slice)) {
+      count(ResetCount(aborted: 1), for: connection.address)
+    }
+    if !unreported.isEmpty { reportAt = host.now + Self.reportDelay }
+  }
+
+  private mutating func tickle(_ host: some ConnectionHost) {
+    var room: Int = Self.slice
+    while room > 0, let slice = takeovers.queue.next(atMost: room, at: host.now) {
+      room -= slice.flows.count
+      let sent: Int = host.tickle(slice.flows, of: slice.address, with: slice.tickle)
+      guard slice.isFirst, sent > 0 else { continue }
+      count(ResetCount(tickled: UInt64(sent)), for: slice.address)
+      reportAt = host.now + Self.reportDelay
+    }
+  }
+
+  private mutating func count(_ more: ResetCount, for address: IPAddress) {
+    guard let group = plan.targets[address]?.group else { return }
+    unreported[group] = unreported[group, default: ResetCount()] + more
+  }
+
+  // MARK: Results
+
+  /// The resets since the last report, by group, once no more are expected; or whatever there is, without a time.
+  package mutating func takeResets(at now: Instant?) -> [String: ResetCount] {
+    guard let due = reportAt, now.map({ due <= $0 }) ?? true else { return [:] }
+    defer { (unreported, reportAt) = ([:], nil) }
+    return unreported
+  }
+
+  /// How many connections are listed, by group: this node's for the VIPs that it has, and its peers' for the others.
+  package var listed: [String: Int] {
+    var counts: [String: Int] = [:]
+    for (list, isOwn) in [(exchange.own, true)] + exchange.replicas.map({ ($0, false) }) {
+      for (address, flows) in list where held.contains(address) == isOwn {
+        if let group = plan.targets[address]?.group { counts[group, default: 0] += flows.count }
+      }
+    }
+    return counts
+  }
+
+  /// Whether there have been more connections than a list takes.
+  package var hasOverflowed: Bool { exchange.hasOverflowed }
+
+  /// Whether the peers have the last list, and nothing is left to abort.
+  package var isFinished: Bool { exchange.isSettled && !releases.isAborting }
+}

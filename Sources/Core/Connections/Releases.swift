@@ -1,0 +1,123 @@
+// The old holder's part. When a VIP leaves, its connections are listed one last time. They are ended only once another host serves
+// the VIP: should it come back first, they go on as if nothing had happened.
+
+import Base
+
+/// The VIPs that have left this host, and what they left behind.
+struct Releases {
+  private struct Release {
+    /// Nil for what an earlier incarnation left.
+    let time: Instant?
+    var leftovers: [LocalConnection] = []
+  }
+
+  private var unlisted: [IPAddress: Release] = [:]
+  private var listAt: Instant?
+  /// Those that nobody is known to have taken.
+  private var untaken: [IPAddress: Release] = [:]
+  private var askAt: Instant?
+  /// Those that were taken, and until when their last list stays with the peers.
+  private var taken: [IPAddress: Instant] = [:]
+  /// What is to be ended.
+  private var doomed: ArraySlice<LocalConnection> = []
+
+  /// How long the listing leaves the processor to the move.
+  static let listingDelay: Duration = .milliseconds(5)
+  /// A successor calls itself master before its kernel has accepted the VIPs. If that fails, they are back by then.
+  static let confirmation: Duration = .milliseconds(50)
+  /// After so long, a successor is believed at once: it may have served unheard, and be about to give the VIPs back.
+  static let longAbsence: Duration = .seconds(1)
+  static let askingInterval: Duration = .seconds(1)
+  /// Far longer than a list takes to get there.
+  static let retention: Duration = .seconds(10)
+
+  var deadline: Instant? { [listAt, askAt, taken.values.min()].compactMap(\.self).min() }
+  var isAborting: Bool { !doomed.isEmpty }
+
+  /// - Parameter wasHeld: Whether this incarnation had it.
+  mutating func release(_ address: IPAddress, wasHeld: Bool, at now: Instant) {
+    guard wasHeld || taken[address] == nil && untaken[address] == nil else { return }
+    unlisted[address] = unlisted[address] ?? Release(time: wasHeld ? now : nil)
+    listAt = listAt ?? now + Self.listingDelay
+  }
+
+  /// The VIP is back, or no longer Baton's business. What is doomed stays so, since its clients have been reset.
+  mutating func forget(_ address: IPAddress) { (unlisted[address], untaken[address], taken[address]) = (nil, nil, nil) }
+
+  /// Another node is seen to be master of some groups.
+  mutating func noteMasters(of groups: Set<String>, _ plan: ResetPlan, at now: Instant) {
+    for (address, release) in untaken where plan.targets[address].map({ groups.contains($0.group) }) == true {
+      if release.time.map({ now - $0 >= Self.longAbsence }) ?? true {
+        take(address, at: now)
+      } else {
+        askAt = min(askAt ?? now + Self.confirmation, now + Self.confirmation)
+      }
+    }
+  }
+
+  /// Waits for nothing any more: the agent is about to end.
+  mutating func hurry(at now: Instant) {
+    if listAt != nil { listAt = now }
+    askAt = now
+  }
+
+  /// Does what is due, but for the aborts.
+  mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
+    if let listAt, listAt <= host.now { list(plan, &exchange, host) }
+    if let askAt, askAt <= host.now { ask(plan, host) }
+    let now: Instant = host.now
+    let expired: Set<IPAddress> = Set(taken.lazy.filter { $0.value <= now }.map(\.key))
+    guard !expired.isEmpty else { return }
+    for address in expired { taken[address] = nil }
+    exchange.publish([:], for: expired)
+  }
+
+  /// The next connections to be ended, at most so many.
+  mutating func nextDoomed(atMost count: Int) -> ArraySlice<LocalConnection> {
+    defer { doomed = doomed.count > count ? doomed.dropFirst(count) : [] }
+    return doomed.prefix(count)
+  }
+
+  private mutating func list(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
+    var releases: [IPAddress: Release] = unlisted.filter { plan.covers($0.key) }
+    (unlisted, listAt) = ([:], nil)
+    guard !releases.isEmpty else { return }
+    let found: [LocalConnection] = host.connections(of: Set(releases.keys), .all) ?? []
+    let served: ConnectionList = found.served
+    // A local client without its other end here has already reached the successor, or a virtual service.
+    for connection in found where served[connection.address]?.contains(connection.flow) == true {
+      releases[connection.address]?.leftovers.append(connection)
+    }
+    // Asked after the listing: while the address is here, a connection may be new and well.
+    let gone: Set<IPAddress> = Set(served.keys.filter { !host.has($0) })
+    // The last routine list is kept as well. A service that has closed a socket since the release has told nobody.
+    let last: ConnectionList = exchange.own.filter { releases[$0.key] != nil }.merging(served) { $0.union($1) }
+    exchange.publish(last, for: Set(releases.keys))
+    for address in last.keys {
+      guard let release = releases[address] else { continue }
+      untaken[address] = gone.contains(address) ? release : Release(time: release.time)
+      let due: Instant = release.time.map { $0 + Self.confirmation } ?? host.now
+      askAt = min(askAt ?? due, due)
+    }
+  }
+
+  private mutating func ask(_ plan: ResetPlan, _ host: some ConnectionHost) {
+    let holders: [String: Holder] = untaken.isEmpty ? [:] : host.holders(of: plan.groups(of: untaken.keys))
+    let now: Instant = host.now
+    for address in Array(untaken.keys) where plan.targets[address].flatMap({ holders[$0.group] }) == .elsewhere {
+      take(address, at: now)
+    }
+    askAt = untaken.isEmpty ? nil : now + Self.askingInterval
+  }
+
+  private mutating func take(_ address: IPAddress, at now: Instant) {
+    doomed += untaken.removeValue(forKey: address)?.leftovers ?? []
+    taken[address] = now + Self.retention
+  }
+
+  /// Forgets the VIPs that are not in the plan.
+  mutating func keep(_ plan: ResetPlan) {
+    untaken = untaken.filter { plan.covers($0.key) }
+    taken = taken.filter { plan.covers($0.key) }
+  }
+}

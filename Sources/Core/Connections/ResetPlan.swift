@@ -1,0 +1,52 @@
+// Which VIPs have their connections reset.
+
+import Base
+import Settings
+
+/// The VIPs of the groups that reset connections.
+package struct ResetPlan: Sendable {
+  package struct Target: Sendable {
+    package let group: String
+    package let address: VirtualAddress
+    /// The ports of virtual services, whose connections survive a move. Nil for all: a firewall mark may select any.
+    let balancedPorts: Set<UInt16>?
+    /// Whether a hook may have to move the VIP, as in a cloud, so that traffic follows much later.
+    let isMovedByHook: Bool
+
+    /// Whether a connection that has no socket here may belong to a virtual service.
+    func isBalanced(_ flow: Flow) -> Bool { balancedPorts?.contains(flow.port) ?? true }
+  }
+
+  package private(set) var targets: [IPAddress: Target] = [:]
+
+  package init() {}
+
+  package init(_ settings: ClusterSettings) {
+    for group in settings.groups where group.isResetting {
+      let traffic: [ServiceTraffic] = group.services.flatMap(\.traffic)
+      var ports: [IPAddress: Set<UInt16>] = [:]
+      for case .port(let port, let address, .tcp) in traffic { ports[address, default: []].insert(port) }
+      let hasMark: Bool = traffic.contains { if case .mark = $0 { true } else { false } }
+      for virtual in group.virtualAddresses {
+        targets[virtual.address] = Target(
+          group: group.name,
+          address: virtual,
+          balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
+          isMovedByHook: group.hooks[.master] != nil
+        )
+      }
+    }
+    // A list names no interface, so it could not tell the connections of one such VIP from those of its twin.
+    var seen: Set<IPAddress> = []
+    for virtual in settings.groups.lazy.flatMap(\.virtualAddresses) where virtual.address.isLinkLocal {
+      if !seen.insert(virtual.address).inserted { targets[virtual.address] = nil }
+    }
+  }
+
+  func covers(_ address: IPAddress) -> Bool { targets[address] != nil }
+
+  /// The groups of some VIPs.
+  func groups(of addresses: some Sequence<IPAddress>) -> Set<String> {
+    Set(addresses.compactMap { targets[$0]?.group })
+  }
+}

@@ -1,0 +1,104 @@
+// The new holder's part. Whatever a peer lists for a VIP that this node serves alone is a connection that has lost its server, and is
+// tickled. That holds for a list that was here before the takeover and for one that arrives after it.
+
+import Base
+
+/// The VIPs that this host serves, and the clients that are to learn of that.
+struct Takeovers {
+  /// The VIPs that have been announced.
+  private(set) var served: Set<IPAddress> = []
+  /// Those whose local clients have not been looked for.
+  private var unsurveyed: Set<IPAddress> = []
+  private var localClients: ConnectionList = [:]
+  /// Those that may have connections to be tickled.
+  private var pending: Set<IPAddress> = []
+  private var reviewAt: Instant?
+  private var pause: Duration = Self.shortestPause
+  /// Kept apart from the peers' lists, which are still needed if this node yields after a split brain.
+  private var tickled: ConnectionList = [:]
+  var queue: TickleQueue = TickleQueue()
+
+  /// How long a review leaves the processor to the move, and how long neighbours get to take in the announcement.
+  static let delay: Duration = .milliseconds(5)
+  /// Between two looks at a VIP that another host serves as well.
+  private static let shortestPause: Duration = .milliseconds(25)
+  private static let longestPause: Duration = .seconds(1)
+
+  var deadline: Instant? { [reviewAt, queue.nextRound].compactMap(\.self).min() }
+
+  mutating func serve(_ addresses: [IPAddress], at now: Instant) {
+    let new: [IPAddress] = addresses.filter { served.insert($0).inserted }
+    unsurveyed.formUnion(new)
+    review(new, at: now)
+  }
+
+  mutating func release(_ addresses: Set<IPAddress>) {
+    served.subtract(addresses)
+    unsurveyed.subtract(addresses)
+    for address in addresses { localClients[address] = nil }
+    stop(addresses)
+  }
+
+  /// Sends no more tickles for these VIPs until the next review.
+  mutating func stop(_ addresses: Set<IPAddress>) {
+    for address in addresses { tickled[address] = nil }
+    queue.cancel(addresses)
+  }
+
+  /// Has these VIPs looked at soon.
+  mutating func review(_ addresses: some Sequence<IPAddress>, at now: Instant) {
+    let relevant: [IPAddress] = addresses.filter(served.contains)
+    guard !relevant.isEmpty else { return }
+    pending.formUnion(relevant)
+    (reviewAt, pause) = (min(reviewAt ?? now + Self.delay, now + Self.delay), Self.shortestPause)
+  }
+
+  /// Queues the tickles that have become due.
+  mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
+    guard let due = reviewAt, due <= host.now else { return }
+    survey(plan, host)
+    let fresh: ConnectionList = untickled(plan, in: exchange.replicas + [localClients])
+    let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
+    let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
+    let doubtful: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified }
+    pending = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
+    pending.formUnion(fresh.keys.filter { holder($0) == .contested })
+    for (address, flows) in fresh where !pending.contains(address) {
+      guard let target = plan.targets[address], [.here, .hereUnverified].contains(holder(address)) else { continue }
+      tickled[address, default: []].formUnion(flows)
+      queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
+    }
+    exchange.dropOrphans { served.contains($0) && !pending.contains($0) }
+    (reviewAt, pause) = (pending.isEmpty ? nil : host.now + pause, min(pause * 2, Self.longestPause))
+  }
+
+  /// Forgets the tickled connections that no peer lists any more, so that their ports may be used again.
+  mutating func prune(_ lists: [ConnectionList]) {
+    for address in Array(tickled.keys) where localClients[address] == nil && lists.allSatisfy({ $0[address] == nil }) {
+      tickled[address] = nil
+    }
+  }
+
+  /// Clients on this host need no list, and are found however young they are.
+  private mutating func survey(_ plan: ResetPlan, _ host: some ConnectionHost) {
+    let addresses: Set<IPAddress> = unsurveyed.filter(plan.covers)
+    unsurveyed = []
+    guard !addresses.isEmpty, let found = host.connections(of: addresses, .sockets) else { return }
+    let living: ConnectionList = found.served
+    for connection in found where living[connection.address]?.contains(connection.flow) != true {
+      guard plan.targets[connection.address]?.isBalanced(connection.flow) == false else { continue }
+      localClients[connection.address, default: []].insert(connection.flow)
+    }
+  }
+
+  private func untickled(_ plan: ResetPlan, in lists: [ConnectionList]) -> ConnectionList {
+    var fresh: ConnectionList = [:]
+    for list in lists {
+      for (address, flows) in list where pending.contains(address) && served.contains(address) && plan.covers(address) {
+        let rest: Set<Flow> = tickled[address].map(flows.subtracting) ?? flows
+        if !rest.isEmpty { fresh[address] = fresh[address].map(rest.union) ?? rest }
+      }
+    }
+    return fresh
+  }
+}

@@ -1,0 +1,45 @@
+// A tickle is a bare ACK from a VIP whose numbers do not fit. The client answers with an ACK that has the right numbers (RFC 9293,
+// section 3.10.7.4), and a host that does not know the connection answers that with a reset that the client accepts. A reset with a
+// guessed number would be ignored (RFC 5961, section 3.2). A connection that lives on the sender takes no harm.
+
+import Base
+
+/// The numbers of a tickle.
+package struct Tickle: Hashable, Sendable {
+  package let sequence: UInt32
+  package let acknowledgement: UInt32
+
+  /// A stateful filter such as conntrack drops what is ahead of the window, and lets pass what is behind. Of two numbers that are
+  /// half the number space apart, one is behind.
+  package static let all: [Tickle] = [0, 1 << 31].flatMap { (sequence: UInt32) in
+    [0, 1 << 31].map { Tickle(sequence: sequence, acknowledgement: $0) }
+  }
+
+  /// The TCP segment, with its checksum.
+  package func segment(for flow: Flow, of address: IPAddress) -> [UInt8] {
+    var words: [UInt16] = [
+      flow.port, flow.remotePort, UInt16(sequence >> 16), UInt16(truncatingIfNeeded: sequence),
+      UInt16(acknowledgement >> 16), UInt16(truncatingIfNeeded: acknowledgement), Self.lengthAndACK, Self.window, 0, 0,
+    ]
+    // The pseudo-headers of both families add up to the addresses, the protocol and the length.
+    var sum: UInt32 = Self.sum(address) + Self.sum(flow.remote(address.family)) + 6 + UInt32(2 * words.count)
+    for word in words { sum += UInt32(word) }
+    sum = (sum & 0xffff) + (sum >> 16)
+    words[8] = ~UInt16(truncatingIfNeeded: sum + (sum >> 16))
+    for index in words.indices { words[index] = words[index].bigEndian }
+    return words.withUnsafeBytes { Array($0) }
+  }
+
+  /// Five words of header, and the flag ACK.
+  private static let lengthAndACK: UInt16 = 0x5010
+  private static let window: UInt16 = 1024
+
+  private static func sum(_ address: IPAddress) -> UInt32 {
+    var (rest, sum): (UInt128, UInt32) = (address.number, 0)
+    while rest != 0 {
+      sum += UInt32(UInt16(truncatingIfNeeded: rest))
+      rest >>= 16
+    }
+    return sum
+  }
+}

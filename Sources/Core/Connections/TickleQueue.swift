@@ -1,0 +1,80 @@
+// The order of tickles. Every client gets its first tickle before any gets a second, since the first is enough without a filter.
+
+import Base
+
+/// Tickles that are still to be sent.
+struct TickleQueue {
+  /// Some tickles to be sent now.
+  struct Slice {
+    let address: IPAddress
+    let flows: ArraySlice<Flow>
+    let tickle: Tickle
+    /// Whether these connections get their first one.
+    let isFirst: Bool
+  }
+
+  private struct Batch {
+    let address: IPAddress
+    let flows: [Flow]
+    /// Before each further round.
+    var pauses: ArraySlice<Duration>
+    var isFirst: Bool = true
+    /// The position in `Tickle.all`, and in `flows`.
+    var variant: Int = 0
+    var position: Int = 0
+  }
+
+  private var new: ArraySlice<Batch> = []
+  private var ready: ArraySlice<Batch> = []
+  private var waiting: [(due: Instant, batch: Batch)] = []
+  /// When the next round is due.
+  private(set) var nextRound: Instant?
+
+  /// Linux answers one tickle of a connection in 500 ms (`tcp_invalid_ratelimit`), so an earlier round would be wasted.
+  static let pauses: [Duration] = [.milliseconds(600), .seconds(2)]
+  /// A cloud takes its time to move an address.
+  static let pausesForHook: [Duration] = pauses + [.seconds(5), .seconds(10), .seconds(20)]
+
+  /// Whether there is something to send now.
+  var isBusy: Bool { !new.isEmpty || !ready.isEmpty }
+
+  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration]) {
+    new.append(Batch(address: address, flows: Array(flows), pauses: pauses[...]))
+  }
+
+  mutating func cancel(_ addresses: Set<IPAddress>) {
+    new.removeAll { addresses.contains($0.address) }
+    ready.removeAll { addresses.contains($0.address) }
+    waiting.removeAll { addresses.contains($0.batch.address) }
+    if waiting.isEmpty { nextRound = nil }
+  }
+
+  /// The next tickles, at most so many; nil when none is due.
+  mutating func next(atMost count: Int, at now: Instant) -> Slice? {
+    if let nextRound, nextRound <= now {
+      ready += waiting.lazy.filter { $0.due <= now }.map(\.batch)
+      waiting.removeAll { $0.due <= now }
+      self.nextRound = waiting.lazy.map(\.due).min()
+    }
+    guard var batch = new.popFirst() ?? ready.popFirst() else { return nil }
+    // An empty slice still holds its storage.
+    if !isBusy { (new, ready) = ([], []) }
+    let flows: ArraySlice<Flow> = batch.flows[batch.position...].prefix(count)
+    let slice = Slice(address: batch.address, flows: flows, tickle: Tickle.all[batch.variant], isFirst: batch.isFirst)
+    batch.position += flows.count
+    requeue(batch, at: now)
+    return slice
+  }
+
+  private mutating func requeue(_ batch: consuming Batch, at now: Instant) {
+    if batch.position == batch.flows.count {
+      (batch.position, batch.variant, batch.isFirst) = (0, batch.variant + 1, false)
+    }
+    if batch.isFirst { return new.append(batch) }
+    if batch.variant < Tickle.all.count { return ready.append(batch) }
+    guard let pause = batch.pauses.popFirst() else { return }
+    batch.variant = 0
+    waiting.append((now + pause, batch))
+    nextRound = min(nextRound ?? now + pause, now + pause)
+  }
+}

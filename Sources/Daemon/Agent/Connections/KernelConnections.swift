@@ -1,0 +1,175 @@
+// What the `ConnectionTracker` wants done, done on Linux.
+
+import Base
+import Connections
+import Election
+import Glibc
+import Journal
+import LinuxNetwork
+import Settings
+import System
+import Wire
+
+/// The tracker's host. Used on the connections' thread only.
+final class KernelConnections: ConnectionHost {
+  private let node: NodeView
+  private let kernel: Kernel
+  private let journal: JournalService
+  private var facts: NodeView.Facts?
+  private var plan: ResetPlan = ResetPlan()
+  /// Nil before the first `refresh`.
+  private(set) var codec: ListCodec?
+  /// Where each peer is, on each path.
+  private var peers: [WireID: [IPAddress]] = [:]
+  /// Opened when first needed, and kept: to close a packet socket takes tens of milliseconds.
+  private var listener: ConflictListener?
+  private var sockets: SocketTable?
+  private let translations: LocalTranslations = LocalTranslations()
+  private var generator: KernelRandomness = KernelRandomness()
+  private var warnings: Set<String> = []
+
+  /// How long another host has to answer for a VIP.
+  private static let answerTime: Duration = .milliseconds(30)
+  private static let mostWarnings: Int = 32
+
+  init(_ node: NodeView, _ kernel: Kernel, _ journal: JournalService) {
+    (self.node, self.kernel, self.journal) = (node, kernel, journal)
+  }
+
+  /// Asks the node for its configuration and its peers, and tells the tracker.
+  func refresh(_ tracker: inout ConnectionTracker) {
+    guard let new = node.facts else { return }
+    let settings: ClusterSettings = new.settings
+    if settings != facts?.settings {
+      plan = ResetPlan(settings)
+      tracker.configure(plan)
+      peers = Dictionary(settings.nodes.map { (WireID(name: $0.name), $0.addresses) }) { first, _ in first }
+      let interfaces: [String] = settings.groups.flatMap(\.virtualAddresses).map(\.interface)
+      translations.shared = (Set(interfaces), settings.node.boundAddresses)
+      translations.stopWatching()
+    }
+    facts = new
+    let here: ListPeer = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
+    codec = ListCodec(keys: new.keys, cluster: settings.clusterID, here: here)
+    let recipients: [PeerSession] = new.sessions.filter { (session: PeerSession) in
+      session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
+        && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
+    }
+    let admitted: [ListPeer] = new.sessions.compactMap { session in
+      session.bootID.map { ListPeer(id: session.id, bootID: $0) }
+    }
+    tracker.meet(admitted, recipients: Set(recipients.map(\.id)))
+  }
+
+  /// Logs a warning, once.
+  func warn(_ message: String) {
+    if warnings.count < Self.mostWarnings, warnings.insert(message).inserted { journal.warn(message) }
+  }
+
+  var now: Instant { BootClock.now }
+
+  func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
+    if scope != .served { node.awaitKernel(kernel) }
+    var found: [LocalConnection]
+    do throws(SystemError) {
+      if sockets == nil { sockets = try SocketTable() }
+      found = try sockets?.connections(of: addresses, withClients: scope != .served) ?? []
+    } catch {
+      // An answer that was cut short would be in the way of the next.
+      sockets = nil
+      warn("\(error): connections are not reset after a move; run `modprobe tcp_diag`")
+      return nil
+    }
+    do throws(SystemError) {
+      switch scope {
+      case .served: found += try translations.routine(of: addresses)
+      case .all:
+        translations.stopWatching()
+        found += try translations.current(of: addresses)
+      case .sockets: break
+      }
+    } catch {
+      warn("\(error): connections to containers are not reset after a move; run `modprobe nf_conntrack_netlink`")
+    }
+    return found
+  }
+
+  func has(_ address: IPAddress) -> Bool { (try? Route.find(to: address, through: nil))?.isLocal ?? false }
+
+  func holders(of groups: Set<String>) -> [String: Holder] { node.holders(of: groups) }
+
+  func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress> {
+    do throws(SystemError) {
+      if listener == nil { listener = try ConflictListener() }
+      // What came too late for the last question.
+      _ = listener?.wait(atMost: 0)
+      try listener?.listen(for: addresses)
+    } catch {
+      warn("\(error): connections may be reset during a split brain")
+      return []
+    }
+    defer { try? listener?.listen(for: []) }
+    kernel.ask(about: addresses.compactMap { plan.targets[$0]?.address }, on: [])
+    var heard: Set<ConflictListener.Binding> = []
+    let end: Instant = now + Self.answerTime
+    while now < end { heard.formUnion(listener?.wait(atMost: Int32((end - now).nanoseconds / 1_000_000) + 1) ?? []) }
+    guard !heard.isEmpty else { return [] }
+    // Another interface of this host may answer. A virtual MAC address is the rival's as well.
+    let virtual: [HardwareAddress] = (facts?.settings.groups ?? []).compactMap(\.virtualMAC).flatMap {
+      [$0.address(for: .v4), $0.address(for: .v6)]
+    }
+    let own: Set<HardwareAddress> = NeighbourTable.ownHardwareAddresses().subtracting(virtual)
+    return Set(heard.filter { !own.contains($0.hardwareAddress) }.map(\.address)).intersection(addresses)
+  }
+
+  func abort(_ connections: ArraySlice<LocalConnection>) -> [LocalConnection] {
+    let entries: [LocalConnection] = connections.filter { $0.kind == .translation }
+    let plain: [LocalConnection] = connections.filter { $0.kind != .translation }
+    var outcomes: [(LocalConnection, Errno?)] = []
+    do throws(SystemError) {
+      if sockets == nil { sockets = try SocketTable() }
+      outcomes += zip(plain, sockets?.destroy(plain) ?? [])
+      if !entries.isEmpty {
+        var table: Conntrack = try Conntrack()
+        outcomes += zip(entries, table.delete(entries))
+      }
+    } catch {
+      warn("\(error): connections of a VIP that has moved stay open on this host")
+    }
+    if let cause = outcomes.lazy.compactMap(\.1).first(where: { ![ENOENT, ESTALE].contains($0.code) }) {
+      warn(
+        "abort connections: \(cause): those of a VIP that has moved stay open on this host; `baton check` may say why"
+      )
+    }
+    return outcomes.filter { $0.1 == nil }.map(\.0)
+  }
+
+  func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int {
+    guard let virtual = plan.targets[address]?.address else { return 0 }
+    do throws(SystemError) {
+      let socket: TickleSocket = try TickleSocket(virtual)
+      let causes: [Errno] = flows.compactMap { socket.send(tickle, for: $0) }
+      // One of the four is expected to be invalid for a filter that knows the connection, as that of a local client does.
+      if causes.count == flows.count, flows.count >= 64, let cause = causes.first, cause.code == EPERM {
+        warn(
+          "send tickles from \(address): \(cause): clients may hang after a move; let the firewall pass TCP from the VIP"
+        )
+      }
+      return flows.count - causes.count
+    } catch {
+      // The VIP has left again.
+      if error.code != EADDRNOTAVAIL { warn("\(error): clients may hang after a move") }
+      return 0
+    }
+  }
+
+  func send(_ message: ListMessage, to peer: ListPeer, path: Int?) {
+    guard let facts, let codec else { return }
+    let paths: [(HeartbeatSocket, IPAddress)] = Array(zip(facts.sockets, peers[peer.id] ?? []))
+    let datagram: [UInt8] = codec.encode(message, to: peer, using: &generator)
+    for (index, (socket, address)) in paths.enumerated() where path.map({ $0 % paths.count == index }) ?? true {
+      // What is lost is sent again, and the heartbeats report a path that fails.
+      _ = socket.send(datagram, to: SocketName(address, port: facts.settings.port), isConfirmed: false)
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// The connections of VIPs that are NATed to this host's own containers or ports. Reading the conntrack table takes milliseconds even
+// when it is empty, so the routine list reads it only after such a connection has begun, and seldom to see them end.
+
+import Base
+import Connections
+import LinuxNetwork
+import System
+
+/// Translated connections that end on this host. Used on the connections' thread only.
+final class LocalTranslations {
+  /// The interfaces of VIPs, and the node's own addresses: other nodes are there too.
+  var shared: (interfaces: Set<String>, addresses: [IPAddress]) = ([], [])
+  private var watch: TranslationWatch?
+  private var last: (addresses: Set<IPAddress>, time: Instant, found: [LocalConnection])?
+  /// Whether the targets that were seen lately are on this host, and when that was begun to be noted.
+  private var verdicts: (since: Instant, isLocal: [IPAddress: Bool]) = (BootClock.now, [:])
+  /// Whether the last reading followed a connection's start, so that it may have come before the end of the handshake.
+  private var isHandshakePending: Bool = false
+
+  /// For how long a reading that found something, and a verdict, are used.
+  private static let lifetime: Duration = .seconds(10)
+
+  /// The connections, as of the last start of one.
+  func routine(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
+    guard Conntrack.isInUse else {
+      stopWatching()
+      return []
+    }
+    if watch == nil { watch = try TranslationWatch() }
+    let begun: [Translation]? = Conntrack.setting("events") == 0 ? nil : watch?.news()
+    let hasNews: Bool =
+      try begun.map { (all: [Translation]) throws(SystemError) in
+        try !local(all.filter { addresses.contains($0.connection.address) }).isEmpty
+      } ?? true
+    defer { isHandshakePending = hasNews }
+    if let last, last.addresses == addresses, !hasNews, !isHandshakePending,
+      last.found.isEmpty || BootClock.now - last.time < Self.lifetime
+    {
+      return last.found
+    }
+    let found: [LocalConnection] = try current(of: addresses)
+    last = (addresses, BootClock.now, found)
+    return found
+  }
+
+  /// The connections as they are now.
+  func current(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
+    guard Conntrack.isInUse else { return [] }
+    var table: Conntrack = try Conntrack()
+    return try local(table.translations(of: addresses))
+  }
+
+  /// Spares the kernel the events until the next routine list.
+  func stopWatching() {
+    watch = nil
+    last = nil
+  }
+
+  private func local(_ translations: [Translation]) throws(SystemError) -> [LocalConnection] {
+    if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
+    let unknown: Set<IPAddress> = Set(translations.lazy.map(\.target)).filter { verdicts.isLocal[$0] == nil }
+    if !unknown.isEmpty {
+      let own: [String] = InterfaceAddress.all().filter { shared.addresses.contains($0.address) }.map(\.interface)
+      let links: ContainerLinks = try ContainerLinks(except: shared.interfaces.union(own))
+      for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
+    }
+    return translations.filter { verdicts.isLocal[$0.target] == true }.map(\.connection)
+  }
+}

@@ -1,0 +1,87 @@
+// What the connections' thread asks of the heartbeat loop. Each question is a short task there, and the asker waits for it.
+
+import Base
+import Connections
+import Election
+import NIOCore
+import Settings
+import Wire
+
+/// The node, for a thread that may block.
+struct NodeView: Sendable {
+  /// What seldom changes.
+  struct Facts: Sendable {
+    let settings: ClusterSettings
+    let bootID: UInt64
+    let sessions: [PeerSession]
+    let keys: KeyRing
+    /// One for each path.
+    let sockets: [HeartbeatSocket]
+  }
+
+  private let node: NIOLoopBound<(driver: NodeDriver, transport: HeartbeatTransport)>
+
+  /// So many groups are looked at in one task.
+  private static let groupsAtOnce: Int = 64
+
+  /// To be called on the heartbeat loop.
+  init(_ driver: NodeDriver, _ transport: HeartbeatTransport) {
+    node = NIOLoopBound((driver, transport), eventLoop: driver.eventLoop)
+  }
+
+  /// Nil when the loop has ended.
+  var facts: Facts? {
+    try? node.eventLoop.submit { [node] in
+      let (driver, transport) = node.value
+      return Facts(
+        settings: driver.settings,
+        bootID: driver.bootID,
+        sessions: driver.sessions,
+        keys: transport.keys,
+        sockets: transport.sockets
+      )
+    }.wait()
+  }
+
+  func holders(of groups: Set<String>) -> [String: Holder] {
+    let names: [String] = Array(groups)
+    var holders: [String: Holder] = [:]
+    for start in stride(from: 0, to: names.count, by: Self.groupsAtOnce) {
+      let part: ArraySlice<String> = names[start...].prefix(Self.groupsAtOnce)
+      let answers: [Holder]? = try? node.eventLoop.submit { [node] in
+        let driver: NodeDriver = node.value.driver
+        return part.map { driver.status(of: WireID(name: $0)).map { Self.holder($0, driver) } ?? .nobody }
+      }.wait()
+      holders.merge(zip(part, answers ?? [])) { $1 }
+    }
+    return holders
+  }
+
+  /// Waits until the kernel's thread has done what was asked of it so far, or for a second.
+  func awaitKernel(_ kernel: Kernel) {
+    let done: EventLoopPromise<Void> = node.eventLoop.makePromise()
+    let timer: Scheduled<Void> = node.eventLoop.scheduleTask(in: .seconds(1)) { done.succeed() }
+    kernel.perform { done.succeed() }
+    try? done.futureResult.wait()
+    timer.cancel()
+  }
+
+  private static func holder(_ group: GroupStatus, _ driver: NodeDriver) -> Holder {
+    let settings: ClusterSettings = driver.settings
+    guard group.state == .master else { return group.master != nil || group.router != nil ? .elsewhere : .nobody }
+    if group.records.indices.contains(where: { $0 != settings.here && group.records[$0]?.state == .master }) {
+      return .contested
+    }
+    // Votes, or a ping that went unanswered, have shown that a silent peer does not serve.
+    if group.votes?.isInForce == true || settings.pingsVIP && settings.isGated && group.settings.isPingable {
+      return .here
+    }
+    let hasSilentPeer: Bool = driver.sessions.contains { (session: PeerSession) in
+      guard group.settings.priorities[session.node] != nil, case .dead(_, _, .silence) = session.liveness else {
+        return false
+      }
+      return true
+    }
+    return hasSilentPeer ? .hereUnverified : .here
+  }
+}

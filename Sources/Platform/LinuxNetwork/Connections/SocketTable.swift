@@ -1,0 +1,134 @@
+// The TCP sockets of some addresses, listed and destroyed by sock_diag(7). The kernel has no event for a new socket, so it is asked.
+
+import Base
+import CLinux
+import CNetlink
+import Connections
+import Glibc
+import System
+
+/// The TCP sockets in the network namespace of the thread that made it.
+package struct SocketTable: ~Copyable {
+  private var socket: NetlinkSocket
+
+  package init() throws(SystemError) {
+    do throws(Errno) {
+      socket = try NetlinkSocket(family: NETLINK_SOCK_DIAG)
+    } catch {
+      throw SystemError("open a sock_diag socket", cause: error)
+    }
+  }
+
+  /// Bits of ESTABLISHED, SYN_SENT, FIN_WAIT1, FIN_WAIT2, CLOSE_WAIT, LAST_ACK and CLOSING. SYN_RECV is left out, because a flood
+  /// with forged senders would fill the list.
+  private static let states: UInt32 = [1, 2, 4, 5, 8, 9, 11].reduce(0) { $0 | 1 << $1 }
+  /// `idiag_timer` of what remains of a closed socket.
+  private static let timeWait: UInt8 = 3
+  /// The kernel tries the conditions of a filter one by one.
+  private static let mostFiltered: Int = 32
+
+  /// The sockets whose own address is one of these, and if asked for, those whose peer is.
+  package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool) throws(SystemError)
+    -> [LocalConnection]
+  {
+    let filter: [UInt8] = addresses.count <= Self.mostFiltered ? Self.filter(addresses, withClients: withClients) : []
+    var found: [LocalConnection] = []
+    // IPv4 clients of a dual-stack listener have IPv6 sockets.
+    for family in addresses.contains(where: { $0.family == .v4 }) ? [AF_INET, AF_INET6] : [AF_INET6] {
+      var request: inet_diag_req_v2 = Self.request(family: family)
+      request.idiag_states = Self.states
+      do throws(Errno) {
+        _ = try socket.dump(Int(SOCK_DIAG_BY_FAMILY), payload: withUnsafeBytes(of: request) { Array($0) } + filter) {
+          Self.read($0, addresses, withClients: withClients, into: &found)
+          return nil as Never?
+        }
+      } catch {
+        throw SystemError("list TCP sockets", cause: error)
+      }
+    }
+    return found
+  }
+
+  private static func read(
+    _ message: NetlinkMessage,
+    _ addresses: Set<IPAddress>,
+    withClients: Bool,
+    into found: inout [LocalConnection]
+  ) {
+    guard message.payload.count >= MemoryLayout<inet_diag_msg>.size else { return }
+    let entry: inet_diag_msg = message.payload.withUnsafeBytes { $0.loadUnaligned(as: inet_diag_msg.self) }
+    guard entry.idiag_timer != timeWait else { return }
+    let (id, isV4): (inet_diag_sockid, Bool) = (entry.id, Int32(entry.idiag_family) == AF_INET)
+    let (own, peer): (IPAddress, IPAddress) = (address(id.idiag_src, isV4: isV4), address(id.idiag_dst, isV4: isV4))
+    let (ownPort, peerPort): (UInt16, UInt16) = (UInt16(bigEndian: id.idiag_sport), UInt16(bigEndian: id.idiag_dport))
+    let cookie: UInt64 = UInt64(id.idiag_cookie.1) << 32 | UInt64(id.idiag_cookie.0)
+    if addresses.contains(own) {
+      let flow: Flow = Flow(remote: peer, remotePort: peerPort, port: ownPort)
+      found.append(LocalConnection(own, flow, kind: .service, identity: cookie, interface: id.idiag_if))
+    }
+    if withClients, peer != own, addresses.contains(peer) {
+      let flow: Flow = Flow(remote: own, remotePort: ownPort, port: peerPort)
+      found.append(LocalConnection(peer, flow, kind: .client, identity: cookie, interface: id.idiag_if))
+    }
+  }
+
+  /// Destroys sockets; their owners get ECONNABORTED.
+  ///
+  /// - Returns: For each nil, or the cause. ENOENT and ESTALE mean that it was gone.
+  package mutating func destroy(_ connections: [LocalConnection]) -> [Errno?] {
+    socket.perform(count: connections.count) { (number: Int) throws(Errno) -> RouteRequest in
+      let connection: LocalConnection = connections[number]
+      let family: IPAddress.Family = connection.address.family
+      let virtual = (Self.words(connection.address), connection.flow.port.bigEndian)
+      let remote = (Self.words(connection.flow.remote(family)), connection.flow.remotePort.bigEndian)
+      // The kernel finds an IPv6 socket with IPv4 addresses among those of IPv4.
+      var request: inet_diag_req_v2 = Self.request(family: family == .v4 ? AF_INET : AF_INET6)
+      (request.id.idiag_src, request.id.idiag_sport) = connection.kind == .client ? remote : virtual
+      (request.id.idiag_dst, request.id.idiag_dport) = connection.kind == .client ? virtual : remote
+      request.id.idiag_if = connection.interface
+      request.id.idiag_cookie = (UInt32(truncatingIfNeeded: connection.identity), UInt32(connection.identity >> 32))
+      return try RouteRequest(SOCK_DESTROY, 0, request)
+    }
+  }
+
+  /// Why this kernel cannot destroy sockets; nil when it can. It is asked for one that cannot exist.
+  package mutating func destructionFault() -> Errno? {
+    let nowhere: IPAddress = IPAddress(v4: 0)
+    let none = LocalConnection(nowhere, Flow(remote: nowhere, remotePort: 0, port: 0), kind: .service, identity: 0)
+    return destroy([none]).compactMap(\.self).first { $0.code != ENOENT }
+  }
+
+  private static func request(family: Int32) -> inet_diag_req_v2 {
+    var request: inet_diag_req_v2 = inet_diag_req_v2()
+    (request.sdiag_family, request.sdiag_protocol) = (UInt8(family), UInt8(IPPROTO_TCP))
+    return request
+  }
+
+  /// A program (`struct inet_diag_bc_op`) that accepts a socket by jumping to its end, and rejects it by jumping beyond.
+  private static func filter(_ addresses: Set<IPAddress>, withClients: Bool) -> [UInt8] {
+    func operation(_ code: Int, yes: Int, no: Int) -> [UInt8] { [UInt8(code), UInt8(yes)] + bytes(of: UInt16(no)) }
+    var program: [UInt8] = operation(INET_DIAG_BC_JMP, yes: 4, no: 8)
+    for address in addresses {
+      // struct inet_diag_hostcond: family, prefix length, padding, any port.
+      let family: UInt8 = UInt8(address.family == .v4 ? AF_INET : AF_INET6)
+      let condition: [UInt8] = [family, UInt8(address.width), 0, 0] + bytes(of: Int32(-1)) + address.bytes
+      for code in withClients ? [INET_DIAG_BC_S_COND, INET_DIAG_BC_D_COND] : [INET_DIAG_BC_S_COND] {
+        let test: [UInt8] = operation(code, yes: condition.count + 4, no: condition.count + 8) + condition
+        program = test + operation(INET_DIAG_BC_JMP, yes: 4, no: program.count + 4) + program
+      }
+    }
+    return attribute(INET_DIAG_REQ_BYTECODE, program)
+  }
+
+  private typealias Words = (UInt32, UInt32, UInt32, UInt32)
+
+  private static func address(_ words: Words, isV4: Bool) -> IPAddress {
+    if isV4 { return IPAddress(v4: UInt32(bigEndian: words.0)) }
+    return IPAddress(v6: withUnsafeBytes(of: words) { UInt128(bigEndian: $0.loadUnaligned(as: UInt128.self)) }).unmapped
+  }
+
+  private static func words(_ address: IPAddress) -> Words {
+    if address.family == .v4 { return (UInt32(truncatingIfNeeded: address.number).bigEndian, 0, 0, 0) }
+    return withUnsafeBytes(of: address.number.bigEndian) { $0.loadUnaligned(as: Words.self) }
+  }
+}

@@ -1,0 +1,43 @@
+// What on this host keeps connections from being reset after a move.
+
+import Glibc
+import LinuxNetwork
+import System
+
+/// The kernel's part in resetting connections.
+enum ResetCheck {
+  /// What is wrong, each with its way out.
+  static func problems() -> [(message: String, suggestion: String)] { [kernel(), filter()].compactMap(\.self) }
+
+  private static let optOut: String = "or set `reset-connections: false` in the groups"
+
+  private static func kernel() -> (String, String)? {
+    do throws(SystemError) {
+      var table: SocketTable = try SocketTable()
+      _ = try table.connections(of: [], withClients: false)
+      // Only root may destroy a socket, and the kernel says nothing else to others.
+      guard let cause = table.destructionFault(), cause.code == EOPNOTSUPP else { return nil }
+      return (
+        "this kernel cannot destroy sockets, so services and clients on this host keep dead connections after a move: \(cause)",
+        "use a kernel with CONFIG_INET_DIAG_DESTROY, \(optOut)"
+      )
+    } catch {
+      return (
+        "this kernel does not list TCP sockets, so clients may hang after a move: \(error)",
+        "run `modprobe tcp_diag`, \(optOut)"
+      )
+    }
+  }
+
+  /// Without `tcp_loose`, a tickle and its answer are invalid, and a stateful filter drops at least the answer.
+  private static func filter() -> (String, String)? {
+    guard Conntrack.setting("tcp_loose") == 0, (try? PacketFilter())?.isStateful ?? Conntrack.isInUse else {
+      return nil
+    }
+    return (
+      "`nf_conntrack_tcp_loose` is 0, so this host's firewall takes the packets of a moved connection for invalid; if it drops "
+        + "them, clients hang after a move to this host",
+      "run `sysctl net.netfilter.nf_conntrack_tcp_loose=1`, \(optOut)"
+    )
+  }
+}
