@@ -80,16 +80,16 @@ package struct ConnectionTracker {
   /// Takes notices in their order. Those of thousands of groups cost little more together than one.
   package mutating func follow(_ notices: [ConnectionNotice], at now: Instant) {
     var (mastered, contested): (Set<String>, Set<String>) = ([], [])
-    var removed: Set<IPAddress> = []
+    var (removed, returned): (Set<IPAddress>, Set<IPAddress>) = ([], [])
     for notice in notices {
       switch notice {
       case .adding(let addresses):
         // What was seen before the VIPs came back still counts.
         noteMasters(of: &mastered, at: now)
         held.formUnion(addresses.lazy.map(\.address))
-        for virtual in addresses { releases.forget(virtual.address) }
+        for virtual in addresses where releases.regain(virtual.address) { returned.insert(virtual.address) }
       case .announcing(let addresses):
-        if !removed.isEmpty { takeovers.release(exchanging(&removed)) }
+        if !removed.isEmpty { takeovers.release(Swift.exchange(&removed, with: [])) }
         takeovers.serve(addresses.map(\.address), at: now)
       case .removing(let addresses):
         for virtual in addresses {
@@ -101,6 +101,7 @@ package struct ConnectionTracker {
       }
     }
     if !removed.isEmpty { takeovers.release(removed) }
+    if !returned.isEmpty { exchange.publish([:], for: returned) }
     noteMasters(of: &mastered, at: now)
     guard !contested.isEmpty else { return }
     let addresses: Set<IPAddress> = Set(plan.targets.lazy.filter { contested.contains($0.value.group) }.map(\.key))
@@ -108,14 +109,9 @@ package struct ConnectionTracker {
     takeovers.review(addresses, at: now)
   }
 
-  private func exchanging<Element>(_ set: inout Set<Element>) -> Set<Element> {
-    defer { set = [] }
-    return set
-  }
-
   private mutating func noteMasters(of groups: inout Set<String>, at now: Instant) {
     guard !groups.isEmpty else { return }
-    let seen: Set<String> = exchanging(&groups)
+    let seen: Set<String> = Swift.exchange(&groups, with: [])
     releases.noteMasters(of: seen, plan, at: now)
     exchange.dropOrphans { [plan] in plan.targets[$0].map { seen.contains($0.group) } ?? true }
   }

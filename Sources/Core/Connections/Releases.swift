@@ -41,8 +41,13 @@ struct Releases {
     listAt = listAt ?? now + Self.listingDelay
   }
 
-  /// The VIP is back, or no longer Baton's business. What is doomed stays so, since its clients have been reset.
-  mutating func forget(_ address: IPAddress) { (unlisted[address], untaken[address], taken[address]) = (nil, nil, nil) }
+  /// The VIP is back. What is doomed stays so, since its clients have been reset.
+  ///
+  /// - Returns: Whether another host has served it meanwhile.
+  mutating func regain(_ address: IPAddress) -> Bool {
+    (unlisted[address], untaken[address]) = (nil, nil)
+    return taken.removeValue(forKey: address) != nil
+  }
 
   /// Another node is seen to be master of some groups.
   mutating func noteMasters(of groups: Set<String>, _ plan: ResetPlan, at now: Instant) {
