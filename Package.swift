@@ -240,6 +240,7 @@ let package = Package(
       "ConfigurationTests",
       ["Balancing", "Base", "Configuration", "Election", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
     ),
+    unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
     unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),
     unit.tests(
       "DocumentTests",
@@ -267,7 +268,10 @@ let package = Package(
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),
-    unit.tests("WireTests", ["Balancing", "Base", "Election", "Health", "Protocols", "Settings", "Wire"]),
+    unit.tests(
+      "WireTests",
+      ["Balancing", "Base", "Connections", "Election", "Health", "Protocols", "Settings", "Wire"]
+    ),
 
     // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.
     integration.tests(
@@ -285,7 +289,10 @@ let package = Package(
     ),
     integration.tests("HelperTests", ["Helper", "System"]),
     integration.tests("LinuxNetworkTests", ["Balancing", "Base", "CLinux", "CNetlink", "LinuxNetwork", "System"]),
-    integration.tests("NamespaceTests", ["Base", "Control", "Drill", "Election", "Recording", "Settings", "Testbed"]),
+    integration.tests(
+      "NamespaceTests",
+      ["Base", "Control", "Drill", "Election", "Recording", "Settings", "System", "Testbed"]
+    ),
     integration.tests(
       "ProbesTests",
       ["Base", "CLinux", "Etcd", "Health", "Probes", "Protocols", "System", "Testbed", nioCore, nioEmbedded, nioPosix]
