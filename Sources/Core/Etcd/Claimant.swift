@@ -11,8 +11,8 @@
 // - After a request of which nobody knows what became of it, all is read again.
 // - Each agent is registered as that of its node, and nobody claims in the name of another one that lives.
 
-import Protocols
 import Base
+import Protocols
 
 /// One node's dealings with the store.
 package struct Claimant: Hashable, Sendable {

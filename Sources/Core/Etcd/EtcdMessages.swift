@@ -1,7 +1,7 @@
 // The few calls of etcd's interface that an arbiter needs (version 3; api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto).
 
-import Protocols
 import Base
+import Protocols
 
 extension StoreRequest {
   /// The method that is called.

@@ -1,7 +1,7 @@
 // Where etcd is, and how it is spoken with.
 
-import Protocols
 import Base
+import Protocols
 
 /// An etcd cluster that serves as the arbiter.
 package struct EtcdSettings: Codable, Hashable, Sendable {

@@ -1,8 +1,8 @@
 // What must be equal of probes. The numbers of cases never change, and none is used again for something else.
 
-import Protocols
-import Health
 import Base
+import Health
+import Protocols
 
 extension ProbeSpecification: Canonical {
   func write(to bytes: inout CanonicalBytes) {

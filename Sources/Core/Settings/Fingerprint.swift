@@ -1,8 +1,8 @@
 // What must be equal on all nodes, as one number: two nodes with different ones are told so. Whoever adds a setting adds it
 // here as well, unless it is each node's own; a test asks for it.
 
-import VRRP
 import Base
+import VRRP
 
 extension ClusterSettings {
   /// The wire identity of the cluster.

@@ -1,7 +1,7 @@
 // Where a group speaks VRRP, and which addresses it names there.
 
-import VRRP
 import Base
+import VRRP
 
 extension GroupSettings {
   /// The interface of its advertisements; nil without VRRP.

@@ -1,9 +1,9 @@
 // What the configuration says of one group.
 
 import Balancing
+import Base
 import Health
 import VRRP
-import Base
 
 /// What is guaranteed when the network splits.
 package enum Safety: String, Hashable, Codable, Sendable, CaseIterable {

@@ -1,9 +1,9 @@
 // One file serves all hosts, and hosts may call their interfaces otherwise. The groups' names are those of the file; each node
 // says what its host calls them.
 
+import Base
 import Health
 import VRRP
-import Base
 
 extension NodeSettings {
   /// What the host calls an interface of the file.

@@ -2,8 +2,8 @@
 // the group's virtual services may send clients.
 
 import Balancing
-import Health
 import Base
+import Health
 
 /// One probe that a node runs.
 package struct ProbeQuestion: Hashable, Sendable {

@@ -1,9 +1,9 @@
 // A lab with everything running in it: services, agents, the client and the bystander. One bench for one run of one
 // scenario, so that nothing of an earlier run can show in a later one.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 
 /// A lab in operation.
 package final class Bench {

@@ -1,8 +1,8 @@
 // What a measurement found, as a table for people and as JSON for machines. Keys are added, never renamed.
 
 import Base
-import Testbed
 import FoundationEssentials
+import Testbed
 
 /// One thing that was measured.
 package struct Finding: Sendable {

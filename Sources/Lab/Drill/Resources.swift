@@ -1,7 +1,7 @@
 // What the agents cost while nothing happens: processor time by the scheduler's own count, and memory.
 
-import Testbed
 import Base
+import Testbed
 
 /// What one agent on one host used.
 package struct ResourceUse: Encodable, Sendable {

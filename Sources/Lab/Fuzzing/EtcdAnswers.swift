@@ -1,11 +1,11 @@
 // What etcd answers, or whoever stands in its place: as HTTP/2 to the real connection, and as messages to a node's claimant.
 
-import Protocols
 import Base
 import Etcd
 import Health
 import NIOEmbedded
 import Probes
+import Protocols
 
 enum EtcdAnswers {
   /// The first byte chooses the portions in which the answers to three calls arrive. Promises that each call ends exactly

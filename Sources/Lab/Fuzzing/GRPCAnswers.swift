@@ -1,10 +1,10 @@
 // What a gRPC server answers to a probe, layer by layer: protobuf, the health service's message, and HTTP/2.
 
-import Protocols
 import Base
 import Health
 import NIOCore
 import Probes
+import Protocols
 
 enum GRPCAnswers {
   /// Promises that the fields are written as a message that is no longer and reads the same, also out of its frame.

@@ -1,7 +1,7 @@
 // Regular expressions: the operator writes the pattern, and a probed service the text.
 
-import Protocols
 import Health
+import Protocols
 
 enum Patterns {
   /// The first line is the pattern, and the rest the text. Promises that it makes no difference when the text comes byte by

@@ -3,9 +3,9 @@
 //
 // The first byte chooses who is asked and for what, the second the portions in which the answer arrives.
 
-import Protocols
 import Base
 import Health
+import Protocols
 
 enum ProbeAnswers {
   /// Promises that the portions make no difference to the verdict, and that what is shown of an answer fits into a line.

@@ -1,10 +1,10 @@
 // The command line of a campaign.
 
-import Testbed
 import ArgumentParser
 import Drill
 import Election
 import Settings
+import Testbed
 
 extension Trial.Kind: ExpressibleByArgument {}
 

@@ -1,11 +1,11 @@
 // The command line of what is measured while nothing goes wrong.
 
-import Testbed
 import ArgumentParser
 import Drill
 import Election
 import Glibc
 import Settings
+import Testbed
 
 extension ServiceMeasurement.Part: ExpressibleByArgument {}
 extension FloodKind: ExpressibleByArgument {}

@@ -1,13 +1,13 @@
 // The command line of the scenarios: what to drill, who is drilled, and how the result is shown. All the work is in the
 // Drill library.
 
-import Testbed
 import ArgumentParser
 import Base
 import Drill
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// A product that can be drilled.
 enum AgentName: String, ExpressibleByArgument, CaseIterable {

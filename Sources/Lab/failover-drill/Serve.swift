@@ -1,7 +1,7 @@
 // The service behind the virtual address where nginx is not installed: a process of its own, so that it can be killed.
 
-import Testbed
 import ArgumentParser
+import Testbed
 
 /// `failover-drill serve NAME FILE`: the service behind the address where nginx is not installed.
 struct Serve: ParsableCommand {

@@ -1,11 +1,11 @@
 // Where a drill takes place: enough privilege to make namespaces, a workspace that is cleared up whatever happens, the
 // programs beside this one, and a clock for what is said on the way. The same for every command.
 
-import Testbed
 import ArgumentParser
 import Base
 import Drill
 import Glibc
+import Testbed
 
 /// What a command needs in order to drill.
 struct Site: Sendable {

@@ -1,9 +1,9 @@
 // The command line of upgrades: from which release to which, and in which ways.
 
-import Testbed
 import ArgumentParser
 import Drill
 import Glibc
+import Testbed
 
 extension Upgrade.Manner: ExpressibleByArgument {}
 

@@ -1,10 +1,10 @@
 // A real pair of guardian and agent on one host of the drill's lab, and somebody on the other host who hears the
 // obituaries. The agent elects nothing (Tests/Integration/guarded-program); all that it learns it writes into files.
 
-import Testbed
 import Base
 import Glibc
 import Guardian
+import Testbed
 import Testing
 
 /// A guardian, its agent, and a witness.

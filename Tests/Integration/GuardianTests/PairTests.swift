@@ -1,5 +1,5 @@
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 @Suite(

@@ -1,7 +1,7 @@
 // The prober reads what strangers send, so it must be worth nothing to whoever takes it over.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 @Test(

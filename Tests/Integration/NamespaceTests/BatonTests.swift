@@ -3,9 +3,9 @@
 // This is a test, not a benchmark: it may run in a debug build on a busy machine, so the limits on time are wider than
 // the drill's budgets, but narrower than what a takeover by silence would take where one by handover is due.
 
-import Testbed
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 @Suite(

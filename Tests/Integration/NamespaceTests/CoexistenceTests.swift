@@ -1,8 +1,8 @@
 // Generated files of keepalived are refused, or give one master beside the real keepalived. `SEEDS="17 42"` tries just those.
 
-import Testbed
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // A node's own addresses as hosts have them: late, translated on the way, or behind a packet filter that forbids heartbeats.
 
-import Testbed
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

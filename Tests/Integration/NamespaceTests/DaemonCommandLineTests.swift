@@ -1,10 +1,10 @@
 // The command line against a real daemon: the JSON that scripts read, and the exit statuses that they branch on.
 
-import Testbed
 import Control
 import Drill
 import FoundationEssentials
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

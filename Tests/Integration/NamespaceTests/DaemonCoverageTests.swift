@@ -1,8 +1,8 @@
 // Hosts that cannot serve all addresses of a group: the rest is served all the same, by the host that can serve most.
 
-import Testbed
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

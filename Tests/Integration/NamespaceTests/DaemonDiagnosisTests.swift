@@ -1,9 +1,9 @@
 // What a real pair says of itself after something went wrong, for the morning after.
 
-import Testbed
 import Control
 import FoundationEssentials
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // Hooks of real daemons: scripts that write down what they hear.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // A host has addresses and interfaces for other ends than Baton's: they are left alone, and virtual addresses follow what becomes
 // of them.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // What is left of an agent that was killed: a journal that says so, and metrics that claim nothing.
 
-import Testbed
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // A master that dies, hangs or is tampered with, seen from outside: who answers then, what the survivors say about it,
 // and what is left on the host.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

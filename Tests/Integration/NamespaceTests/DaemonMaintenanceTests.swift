@@ -1,9 +1,9 @@
 // Maintenance: the node gives away what it can, takes nothing, and remembers that.
 
-import Testbed
 import Base
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,7 +1,7 @@
 // Hosts that come up where they can hear nobody yet: what they take for silence must not cost the other one the group.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

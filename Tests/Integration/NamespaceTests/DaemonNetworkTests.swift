@@ -1,8 +1,8 @@
 // Networks other than the drill's: IPv6 throughout, and a second path that keeps the session when the first is cut.
 
-import Testbed
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,11 +1,11 @@
 // Two real daemons in a lab, to be configured, signalled, asked and killed by a test. Everything is seen from outside:
 // over the control socket, by the command line, or in the kernel's tables.
 
-import Testbed
 import Base
 import Control
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 /// A pair of daemons, one on each host of a lab.

@@ -1,7 +1,7 @@
 // Services that the other node asks over the network, with real daemons, real services and a packet filter between them.
 
-import Testbed
 import Control
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,7 +1,7 @@
 // Real daemons whose heartbeats do not arrive while the VIP is served.
 
-import Testbed
 import Control
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // The flight recorder of a real pair: what is kept leads to the same decisions again.
 
-import Testbed
 import Glibc
 import Recording
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // SIGHUP: a new file comes into force as a whole and moves nothing, or is refused as a whole and changes nothing.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

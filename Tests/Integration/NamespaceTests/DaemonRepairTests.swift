@@ -1,8 +1,8 @@
 // The kernel's table of addresses is not the daemon's alone: others delete from it, and an earlier incarnation may have left
 // something in it.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // Routes and rules that come and go with the addresses, with real daemons: through a handover, a death, a reload, and whatever
 // others do to them.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

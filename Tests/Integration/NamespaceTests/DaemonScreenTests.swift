@@ -1,7 +1,7 @@
 // `baton status --watch` on a terminal: in place, at any size, and gone without a trace.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,8 +1,8 @@
 // What a service manager and the scheduler see of the daemon: sd_notify(3), and real-time threads.
 
-import Testbed
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

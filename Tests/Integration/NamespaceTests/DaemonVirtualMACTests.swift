@@ -1,8 +1,8 @@
 // A MAC address that moves along, with real daemons: what a client knows stays right through handovers, deaths and hangs, and no
 // host speaks from it that does not serve.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

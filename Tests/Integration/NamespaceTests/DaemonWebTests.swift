@@ -1,7 +1,7 @@
 // What baton-web says of a real pair, when the master's agent is killed.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

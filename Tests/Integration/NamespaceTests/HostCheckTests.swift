@@ -1,7 +1,7 @@
 // What `baton check` says on a host that is not as its file needs it.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

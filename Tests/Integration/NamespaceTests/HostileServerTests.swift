@@ -1,11 +1,11 @@
 // Servers that mean harm, and a daemon that asks them: each is found out in words, no more than a little memory goes
 // into it, and the probes of good servers go on.
 
-import Testbed
 import Base
 import Control
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,10 +1,10 @@
 // What `baton import` promises: the same host serves after each failure, under keepalived with its files and under Baton with what has
 // become of them.
 
-import Testbed
 import Base
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 /// Its check scripts start with setgroups(2), which a user namespace made without privilege forbids.

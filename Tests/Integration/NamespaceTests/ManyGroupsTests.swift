@@ -1,9 +1,9 @@
 // What only shows with many groups: buffers that fill, and work that grows with the square of their number.
 
-import Testbed
 import Base
 import Control
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

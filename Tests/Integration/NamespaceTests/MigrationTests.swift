@@ -1,10 +1,10 @@
 // The guide "From keepalived", step by step: a pair that runs keepalived changes to Baton, and from VRRP to Baton's own election,
 // while a client asks all the time.
 
-import Testbed
 import Base
 import Drill
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,7 +1,7 @@
 // Two real hosts and a witness, and cuts that would leave a pair with two masters.
 
-import Testbed
 import Drill
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,7 +1,7 @@
 // The processes beside agent and guardian: whatever becomes of them, the address stays where it is, and probes go on.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,7 +1,7 @@
 // Hosts get another program file while their daemons run. It is the same release here: `make test-upgrade` takes others.
 
-import Testbed
 import Drill
+import Testbed
 import Testing
 
 extension BatonTests {

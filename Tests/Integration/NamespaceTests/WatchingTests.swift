@@ -1,7 +1,7 @@
 // What the daemons watch of their hosts moves the addresses.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 extension BatonTests {

@@ -1,10 +1,10 @@
 // A real etcd as the arbiter: a vote that is granted, a member that is gone, and what is said of each trouble.
 
-import Protocols
 import Base
 import Etcd
 import Glibc
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

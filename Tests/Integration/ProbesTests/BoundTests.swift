@@ -4,12 +4,12 @@
 // How much later than computed is allowed is what the machine itself is late by meanwhile, as a thread sees it that does
 // nothing but sleep for a millisecond at a time.
 
-import Testbed
-import Protocols
 import Base
 import CLinux
 import Glibc
 import Health
+import Protocols
+import Testbed
 import Testing
 
 @testable import Probes

@@ -1,8 +1,8 @@
 // Certificates with each kind of key, and those that are for the address rather than the name, on a real server.
 
-import Protocols
 import Base
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

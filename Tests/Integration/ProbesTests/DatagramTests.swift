@@ -1,10 +1,10 @@
 // The kinds that ask in one datagram: what comes back, what does not, and what is not for us.
 
-import Protocols
 import Base
 import Health
 import NIOCore
 import NIOPosix
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,11 +1,11 @@
 // gRPC health with a real server, the reference implementation in Python.
 
-import Protocols
 import Base
 import CLinux
 import Glibc
 import Health
 import NIOCore
+import Protocols
 import Testing
 
 import enum Testbed.ServerPrograms

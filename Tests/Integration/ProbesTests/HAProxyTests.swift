@@ -1,9 +1,9 @@
 // HAProxy in front of the service: the TLS of another library, and a server that turns clients away in the handshake.
 
-import Protocols
 import Base
 import Glibc
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,7 +1,7 @@
 // What one answer, good, bad or hostile, is worth.
 
-import Protocols
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,10 +1,10 @@
 // Runs probes for the length of a test and hands over their results one by one.
 
-import Protocols
 import Base
 import Glibc
 import Health
 import Probes
+import Protocols
 import Testing
 
 /// All tests with sockets: one at a time, since they measure time and one that floods would disturb the others.

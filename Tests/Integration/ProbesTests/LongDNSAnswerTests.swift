@@ -1,8 +1,8 @@
 // Responses of name servers that do not fit into 512 bytes.
 
-import Protocols
 import Base
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

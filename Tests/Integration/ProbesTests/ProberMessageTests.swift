@@ -1,9 +1,9 @@
 // Every outcome must reach the agent as the prober found it.
 
-import Protocols
 import Base
 import Health
 import NIOCore
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,10 +1,10 @@
 // Real servers: Redis, PostgreSQL, a name server, and web and gRPC servers on sockets in the file system; well, stopped,
 // killed, hung, and each in trouble of its own.
 
-import Protocols
 import Base
 import Glibc
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

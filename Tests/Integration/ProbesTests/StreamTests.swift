@@ -1,9 +1,9 @@
 // The kinds that hold a dialogue over a stream, each against a server that does everything wrong that a server can.
 
-import Protocols
 import Glibc
 import Health
 import NIOCore
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,10 +1,10 @@
 // HTTPS with a real server: what is agreed, what is refused, and in which words.
 
-import Protocols
 import Base
 import CLinux
 import Glibc
 import Health
+import Protocols
 import Testing
 
 @testable import Probes

@@ -1,9 +1,9 @@
 // Commands that end, fail, hang, fork and shout: real processes, written as shell scripts.
 
-import Testbed
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 // Each command waits for its turn among tests that compute for long.

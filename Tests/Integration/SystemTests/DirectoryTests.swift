@@ -1,7 +1,7 @@
 // A directory that changes its owner.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 @testable import System

@@ -1,7 +1,7 @@
 // Who could put something else in the place of a file: whoever may write it, or a directory or link on the way to it.
 
-import Testbed
 import Glibc
+import Testbed
 import Testing
 
 @testable import System

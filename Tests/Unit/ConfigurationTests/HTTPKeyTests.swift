@@ -1,8 +1,8 @@
 // The keys of HTTP and gRPC probes: TLS, and what a good answer has.
 
-import Protocols
 import Base
 import Health
+import Protocols
 import Testing
 
 @testable import Configuration

@@ -1,8 +1,8 @@
 // The keys of probes that talk over a stream or in datagrams, and the places where streams are.
 
-import Protocols
 import Base
 import Health
+import Protocols
 import Testing
 
 @testable import Configuration

@@ -1,11 +1,11 @@
 // The fingerprint of a configuration changes with everything that must be equal on all nodes, and with nothing else. The
 // tests know each field by its name, so that a new one fails until somebody has decided.
 
-import Protocols
 import Balancing
 import Base
 import Election
 import Health
+import Protocols
 import Settings
 import Testing
 

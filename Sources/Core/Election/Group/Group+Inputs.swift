@@ -1,8 +1,8 @@
 // The facts that a group concludes from, and how they come in: links, faults of the host, and what the other nodes say. Nothing is
 // concluded here.
 
-import Etcd
 import Base
+import Etcd
 
 extension Group {
   // MARK: The host

@@ -1,8 +1,8 @@
 // A group under a new configuration: whoever serves goes on.
 
+import Base
 import Settings
 import VRRP
-import Base
 
 extension Group {
   /// Applies new settings: addresses that are new are added, and ones that are gone removed, in place.

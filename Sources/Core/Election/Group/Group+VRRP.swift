@@ -4,9 +4,9 @@
 //
 // VRRP knows no handover and no answer. Who gives a group up lets go of the addresses, says so, and another router takes them.
 
+import Base
 import Settings
 import VRRP
-import Base
 
 extension Group {
   /// What this host advertises. In maintenance, or without some of the addresses, it serves only if no better router does. A master

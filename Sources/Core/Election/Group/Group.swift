@@ -6,8 +6,8 @@
 // The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which concern
 // several. Docs/Design/Election.md describes the rules.
 
-import Health
 import Base
+import Health
 import Settings
 
 /// The state machine of one group on one node.

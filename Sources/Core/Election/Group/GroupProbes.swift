@@ -1,7 +1,7 @@
 // The verdicts of a group's probes: this node's own, and what the peers find of the service here.
 
-import Health
 import Base
+import Health
 import Settings
 
 /// The health of a group's service on this node.

@@ -1,7 +1,7 @@
 // What makes a node ineligible: it may not hold a group, for a reason that people can read.
 
-import Health
 import Base
+import Health
 
 /// What forbids a node to hold a group.
 package enum Ineligibility: Hashable, Codable, Sendable {

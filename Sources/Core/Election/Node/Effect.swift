@@ -1,8 +1,8 @@
 // Everything that a node wants done. The daemon carries these out in order, and so does the simulator (see `Execution`); those
 // that can fail report back as inputs.
 
-import Etcd
 import Base
+import Etcd
 import Settings
 import VRRP
 

@@ -1,7 +1,7 @@
 // What a node notes for people: journal, log and `baton why` are made of these.
 
-import Health
 import Base
+import Health
 
 /// What a journal notes.
 package enum Event: Hashable, Sendable {

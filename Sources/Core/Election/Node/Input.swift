@@ -1,7 +1,7 @@
 // Everything that can happen to a node. The daemon turns what happens on the host into these; nothing else reaches the state machines.
 
-import Etcd
 import Base
+import Etcd
 import Health
 import Settings
 import VRRP

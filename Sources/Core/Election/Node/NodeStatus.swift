@@ -1,8 +1,8 @@
 // How a node stands, as a plain value made by one function: whoever needs to look into a node, for a report, a metric, an
 // operator's answer or the driver itself, asks for this. Only the simulator looks deeper.
 
-import Health
 import Base
+import Health
 import Settings
 
 /// How a node stands at one moment.

@@ -1,9 +1,9 @@
 // Who elects a group's master: the nodes by their heartbeats, or routers by VRRP. Addresses, probes, hooks, permits and the guards of
 // the start are the same for both, and stand outside.
 
+import Base
 import Settings
 import VRRP
-import Base
 
 /// The kind of a group's election, with what only that kind needs.
 enum ElectionProtocol: Hashable, Codable, Sendable {

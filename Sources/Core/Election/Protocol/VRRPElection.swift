@@ -1,8 +1,8 @@
 // A group's part in VRRP, among this host and routers that may be no nodes of the cluster. `VirtualRouter` has the RFC's timers.
 
+import Base
 import Settings
 import VRRP
-import Base
 
 /// The VRRP election of one group.
 struct VRRPElection: Hashable, Codable, Sendable {

@@ -2,8 +2,8 @@
 // While another node may be using a different one, etcd's vote stands in for no node's. What a node said last holds beyond its silence,
 // which is just when it matters.
 
-import Etcd
 import Base
+import Etcd
 
 /// Why the arbiter's vote does not stand in for a node's.
 package struct ArbiterDispute: Hashable, Codable, Sendable, CustomStringConvertible {

@@ -2,8 +2,8 @@
 // votes of all nodes together. It is asked only when the nodes alone are no majority: when one of them is not heard, or two want the same
 // group. So nothing that is planned waits for it, and a host that dies had most often no promise of it that would have to run out.
 
-import Etcd
 import Base
+import Etcd
 import Settings
 
 extension Node {

@@ -6,8 +6,8 @@
 //
 // Docs/Design/Quorum.md has the argument for each rule.
 
-import Etcd
 import Base
+import Etcd
 import Settings
 
 /// Whether a group's voters know that they are asked.

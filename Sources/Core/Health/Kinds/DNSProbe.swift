@@ -1,7 +1,7 @@
 // What a probe asks of a name server, and what counts as an answer.
 
-import Protocols
 import Base
+import Protocols
 
 /// A question to a name server.
 package struct DNSProbe: Codable, Hashable, Sendable {

@@ -1,7 +1,7 @@
 // What an HTTP probe asks, and what it takes for a good answer.
 
-import Protocols
 import Base
+import Protocols
 
 /// An HTTP request and what counts as a good answer.
 package struct HTTPProbe: Codable, Hashable, Sendable {

@@ -3,9 +3,9 @@
 // The plain query comes first because every server understands it, and nearly every response fits. So a server or a
 // firewall that drops EDNS cannot fail a probe that has no need of it.
 
-import Protocols
 import Health
 import NIOCore
+import Protocols
 
 /// A question to a name server.
 struct DNSQuestion: DatagramQuestion {

@@ -4,11 +4,11 @@
 // through what the service sends and nothing else, and tells at once when it hears that nothing listens (ICMP port
 // unreachable). Answers to other questions are passed over, a bounded number of them.
 
-import Protocols
 import Base
 import Health
 import NIOCore
 import NIOPosix
+import Protocols
 
 /// A question in one datagram.
 protocol DatagramQuestion {

@@ -1,11 +1,11 @@
 // One connection to a member of etcd: calls over HTTP/2, several at the same time, each with one message there and one back.
 
-import Protocols
 import Base
 import Etcd
 import Health
 import NIOCore
 import NIOHPACK
+import Protocols
 
 /// Why etcd has not done what it was asked for, for people.
 package struct EtcdFault: Error, Hashable {

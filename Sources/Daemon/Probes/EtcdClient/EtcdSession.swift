@@ -1,10 +1,10 @@
 // A connection to one endpoint, and which etcd cluster is behind it. Nothing is asked for a vote before that is known.
 
-import Protocols
 import Base
 import Etcd
 import Health
 import NIOCore
+import Protocols
 
 /// Asks one endpoint. Lives on one event loop.
 final class EtcdSession {

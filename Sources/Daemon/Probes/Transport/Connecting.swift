@@ -1,12 +1,12 @@
 // What all probes share about sockets: how they are opened, and how an error of the kernel becomes an outcome.
 
-import Protocols
 import Base
 import CLinux
 import Glibc
 import Health
 import NIOCore
 import NIOPosix
+import Protocols
 import System
 
 /// Opens connections and tells why one failed.

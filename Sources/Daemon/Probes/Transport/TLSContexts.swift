@@ -4,11 +4,11 @@
 // certificates. So there is one for each way to speak TLS, made when it is first needed, and made anew when a file has
 // changed since: a renewed client certificate is used from the next connection on.
 
-import Protocols
 import Base
 import Glibc
 import Health
 import NIOSSL
+import Protocols
 import Synchronization
 import System
 

@@ -5,12 +5,12 @@
 // certificate without noticing, while new clients are turned away; so its end is remembered and looked at with each
 // answer.
 
-import Protocols
 import Glibc
 import Health
 import NIOCore
 import NIOSSL
 import NIOTLS
+import Protocols
 
 /// TLS on one connection. Lives on the connection's event loop.
 struct TLSLayer {

@@ -1,9 +1,9 @@
 // The product under drill: batond on each host, asked over its control socket.
 
-import Testbed
 import Base
 import Control
 import Glibc
+import Testbed
 
 /// The daemon of this package, release build.
 package struct Baton: FailoverAgent {

@@ -1,10 +1,10 @@
 // What the drill needs to know of a failover agent in order to drill it: how it is configured and started, when it has
 // settled, and how to ask for a handover. Everything else is seen from outside, the same for every agent.
 
-import Testbed
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// What the agents of a scenario are to be configured with; equal for every agent that is compared.
 package struct ClusterPlan: Hashable, Sendable {

@@ -2,9 +2,9 @@
 // unicast as Baton's, the same priorities, a check script that asks the same question as Baton's HTTP probe, and,
 // where the hosts have a second network, the advertisements there and the clients' interface tracked.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 
 /// The installed keepalived.
 package struct Keepalived: FailoverAgent {

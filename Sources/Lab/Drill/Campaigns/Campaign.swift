@@ -1,11 +1,11 @@
 // A thousand failures, each at a moment of its own: what goes wrong once in a hundred times is found by doing it a
 // thousand times. Daemons mostly wait, so several labs go through runs at the same time.
 
-import Testbed
 import Base
 import Election
 import Settings
 import Synchronization
+import Testbed
 
 /// Many runs of one kind, each drawn from a seed.
 package struct Campaign: Sendable {

@@ -1,11 +1,11 @@
 // One lab of a campaign: a pair that is broken again and again and must come back each time. The agents live on from run
 // to run, as they do in a data centre; only a pair that does not come back is replaced.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// What a run of a campaign showed, from the bystander's questions alone.
 package struct Outcome: Sendable {

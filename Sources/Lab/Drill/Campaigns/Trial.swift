@@ -1,11 +1,11 @@
 // What one run of a campaign does to a pair, drawn from its seed: the same seed does the same, though not to the
 // microsecond what the pair makes of it.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// The random numbers of a run: SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators", 2014).
 struct SeededGenerator: RandomNumberGenerator {

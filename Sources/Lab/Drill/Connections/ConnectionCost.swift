@@ -1,7 +1,7 @@
 // What it costs to keep the backup's list of connections up to date, while nothing moves.
 
-import Testbed
 import Base
+import Testbed
 
 /// Compares the processor time of agents that replicate connections with that of agents that do not.
 struct ConnectionCost {

@@ -1,10 +1,10 @@
 // How soon many waiting clients learn that their address has moved.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// Measures the resets of connections.
 package struct ConnectionMeasurement: Sendable {

@@ -1,8 +1,8 @@
 // Thousands of waiting clients, and servers that hold their connections. A process may open only so many files and a client
 // has only so many ports, so each ten thousand have a client process, a server process and a port of their own.
 
-import Testbed
 import Base
+import Testbed
 
 /// Many idle TCP connections to the virtual address of a lab.
 struct Crowd {

@@ -1,10 +1,10 @@
 // Clients that keep a connection open and say nothing, as a subscriber or a connection pool does. They send nothing until
 // the run is over, so they add no traffic to the outage that is measured beside them.
 
-import Testbed
 import Base
 import Glibc
 import Synchronization
+import Testbed
 
 /// A few idle HTTP connections to the virtual address, and when they end.
 final class WaitingClients: Sendable {

@@ -1,9 +1,9 @@
 // Whether `baton check` and `baton import` take time in proportion to the number of groups. Processor time is compared, not
 // wall time, so the verdict holds on a slow or busy machine.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 
 /// Measures the commands that read large files.
 package struct FileMeasurement {

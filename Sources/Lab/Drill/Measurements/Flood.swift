@@ -1,13 +1,13 @@
 // A flood of datagrams, as somebody without the key can send it: from one thread on a host of its own, at low priority, so that
 // the agents are measured and not the sender.
 
-import Testbed
 import Base
 import CLinux
 import Election
 import Glibc
 import Settings
 import Synchronization
+import Testbed
 
 /// What a flood is made of.
 package enum FloodKind: String, CaseIterable, Sendable {

@@ -1,10 +1,10 @@
 // What floods of worthless datagrams do to a pair: nothing but cost processor time.
 
-import Testbed
 import Base
 import Control
 import Election
 import Settings
+import Testbed
 
 /// Floods both hosts of a pair with each kind of datagram, with slow and quick heartbeats, with real-time priority and without.
 package struct FloodMeasurement: Sendable {

@@ -1,10 +1,10 @@
 // What the lease costs those who should not notice it: a connection that lives through a thousand renewals, the
 // throughput with the gate in the packets' way and without it, and the machine the agents run on.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// Measures what the lease costs while nothing goes wrong.
 package struct LeaseMeasurement: Sendable {

@@ -1,10 +1,10 @@
 // What clients see when two hosts have a witness, or etcd in its place: the cuts that leave a pair with two masters or with none.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// Measures how a quorum bears partitions and deaths.
 package struct QuorumMeasurement: Sendable {

@@ -1,9 +1,9 @@
 // What renewing the lease costs an idle host, and whether it survives another program's large ruleset.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// Measures the renewal of the lease.
 package struct RenewalMeasurement: Sendable {

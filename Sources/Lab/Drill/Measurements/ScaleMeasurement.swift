@@ -1,12 +1,12 @@
 // What many groups and many addresses take: until all are up, while nothing happens, for a handover of all, through a
 // reload and a flush of the firewall, and after the master's host has lost power.
 
-import Testbed
 import Base
 import Control
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// Measures how a pair of hosts bears many groups.
 package struct ScaleMeasurement: Sendable {

@@ -1,9 +1,9 @@
 // What those who look at a pair cost it: Prometheus, a hundred viewers of the page, and somebody who asks nonsense as fast as he can.
 
-import Testbed
 import Base
 import Control
 import Election
+import Testbed
 
 /// Measures how late heartbeats are while nobody looks, and while everybody does.
 package struct WebMeasurement: Sendable {

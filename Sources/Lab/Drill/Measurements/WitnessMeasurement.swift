@@ -1,10 +1,10 @@
 // What a witness costs that votes in one cluster, and in many. Each cluster has two hosts that serve an address, so there is as much to
 // answer as there ever is while nothing happens.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// Measures the process of a witness.
 package struct WitnessMeasurement: Sendable {

@@ -13,11 +13,11 @@
 // the answer's arrival, which the kernel notes. So two answers count as two hosts only if both arrived within less time
 // than an address needs to move from one host to another.
 
-import Testbed
 import Base
 import CLinux
 import Glibc
 import Synchronization
+import Testbed
 
 /// Who answered each question.
 package struct AnswerLog: Hashable, Sendable {

@@ -2,12 +2,12 @@
 // heartbeat was: several runs spread their faults evenly over that time, so that their median says something about the
 // agent and little about luck.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
 import Synchronization
+import Testbed
 
 /// Waits for heartbeats.
 enum HeartbeatTap {

@@ -2,11 +2,11 @@
 // One thread, non-blocking sockets, a timer on an absolute schedule; connections are reset when done, so that neither
 // side keeps a thousand dead ones a second in TIME_WAIT.
 
-import Testbed
 import Base
 import CLinux
 import Glibc
 import Synchronization
+import Testbed
 
 /// A client that asks for an answer all the time and writes down what it got.
 package final class Prober: Sendable {

@@ -2,11 +2,11 @@
 // it comes late. Where it may, it goes just before the agents. Then all that can hold them up holds it up too: another
 // virtual machine, the kernel, or a program that goes first. An agent that is slow by itself does not, and is not excused.
 
-import Testbed
 import Base
 import CLinux
 import Glibc
 import Synchronization
+import Testbed
 
 /// Watches whether the processors run what is due.
 final class ProcessorWatch: Sendable {

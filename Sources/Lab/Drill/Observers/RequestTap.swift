@@ -1,10 +1,10 @@
 // When an agent asks, seen on its host's loopback interface: the first request that a hung server leaves without an
 // answer is the beginning of what a verdict may take.
 
-import Testbed
 import Base
 import Glibc
 import Synchronization
+import Testbed
 
 /// Writes down when each port was last asked for something.
 package final class RequestTap: Sendable {

@@ -1,11 +1,11 @@
 // A client that stays: one TCP connection to the virtual address over which it asks all the time. What it loses it loses
 // for good, and the kernel counts every segment that had to be sent twice.
 
-import Testbed
 import Base
 import CLinux
 import Glibc
 import Synchronization
+import Testbed
 
 /// What became of a connection.
 package struct StandingConnection: Sendable {

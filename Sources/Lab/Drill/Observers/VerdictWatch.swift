@@ -1,9 +1,9 @@
 // When an agent changes its mind about a service: its journal, followed over the control socket, by the drill's clock.
 
-import Testbed
 import Base
 import Control
 import Synchronization
+import Testbed
 
 /// Follows the verdicts of one agent until that ends.
 package final class VerdictWatch: Sendable {

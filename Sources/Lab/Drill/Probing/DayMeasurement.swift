@@ -1,11 +1,11 @@
 // A day without a false alarm, compressed: as many attempts as a day has seconds, at the shortest interval, several
 // probes side by side, of servers that are well.
 
-import Testbed
 import Base
 import Control
 import Election
 import Settings
+import Testbed
 
 /// Measures what probes say of servers that are well.
 struct DayMeasurement {

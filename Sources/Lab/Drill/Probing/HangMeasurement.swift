@@ -1,10 +1,10 @@
 // How soon a hang is a verdict: from the first request that goes without an answer, and from the hang itself, which
 // nobody can notice before that request.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// Measures hangs.
 struct HangMeasurement {

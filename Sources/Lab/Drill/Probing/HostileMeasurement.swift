@@ -1,9 +1,9 @@
 // What hostile servers cost the agent that asks them: memory, and the regularity of its heartbeats.
 
-import Testbed
 import Base
 import Glibc
 import Synchronization
+import Testbed
 
 /// Measures an agent under hostile servers.
 struct HostileMeasurement {

@@ -1,9 +1,9 @@
 // What many probes cost: the agents with a thousand of them, and without any, while all services answer.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// Measures what probes cost.
 package struct ProbeMeasurement: Sendable {

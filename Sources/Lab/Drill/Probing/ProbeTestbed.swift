@@ -1,9 +1,9 @@
 // A test stand: one host of a lab with servers and an agent that asks them. Nothing is taken over here; what counts is
 // what the agent finds, and when.
 
-import Testbed
 import Base
 import Control
+import Testbed
 
 /// One agent and the servers that it asks.
 package final class ProbeTestbed {

@@ -1,11 +1,11 @@
 // What probes make of real servers: whether each way to fail has its own words, how soon a failure is a verdict and the
 // address elsewhere, whether a day of answers is a day without a false alarm, and what hostile servers cost.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// Measures probes of real servers.
 package struct ServiceMeasurement: Sendable {

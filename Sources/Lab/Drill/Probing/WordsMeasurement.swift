@@ -4,11 +4,11 @@
 // everywhere: a service that was stopped and one that died leave the same trace, a closed connection and a port where
 // nothing listens, unless the protocol has a goodbye.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// Measures the words for each failure mode.
 struct WordsMeasurement {

@@ -2,11 +2,11 @@
 // either host's cable, whoever it claims to be from. She does not know the key.
 
 import Base
-import Testbed
 import Election
 import Glibc
 import Settings
 import Synchronization
+import Testbed
 
 /// What an attacker without the key can make of a recorded heartbeat.
 enum Forgery: String, CaseIterable, Sendable {

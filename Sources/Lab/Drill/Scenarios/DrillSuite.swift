@@ -1,10 +1,10 @@
 // The whole drill: every scenario asked for, as often as asked for, for each agent in turn, so that two agents that
 // are compared have met the same machine at nearly the same time.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// What to drill.
 package struct DrillSuite {

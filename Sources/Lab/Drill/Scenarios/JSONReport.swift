@@ -1,7 +1,7 @@
 // What the drill found, for machines. Times are in milliseconds. Keys are added, never renamed.
 
-import Testbed
 import FoundationEssentials
+import Testbed
 
 /// The results of a drill as JSON.
 package struct JSONReport: Encodable {

@@ -1,7 +1,7 @@
 // What one run of a scenario showed, from outside: the client's attempts and the bystander's questions.
 
-import Testbed
 import Base
+import Testbed
 
 /// The figures of one run.
 package struct Measurement: Hashable, Sendable {

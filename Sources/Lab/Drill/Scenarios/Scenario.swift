@@ -1,10 +1,10 @@
 // What can happen to a pair of hosts, and what may come of it. The budgets are what the product promises, as formulas
 // of the heartbeat interval: a table that says "pass" has measured them.
 
-import Testbed
 import Base
 import Election
 import Settings
+import Testbed
 
 /// One thing that happens to a pair of hosts.
 package enum Scenario: String, CaseIterable, Sendable {

@@ -1,9 +1,9 @@
 // One run of one scenario: a fresh lab, some quiet, then the fault at some moment between two heartbeats, then
 // watching until the dust has settled.
 
-import Testbed
 import Base
 import Glibc
+import Testbed
 
 /// One run of a scenario.
 package struct ScenarioRun {

@@ -1,10 +1,10 @@
 // The cluster of an upgrade, in which some hosts run one release and some another. It changes in steps. After each of them the
 // first host must hold the address again, all others must stand ready, and every host must say who runs what.
 
-import Testbed
 import Base
 import Control
 import Glibc
+import Testbed
 
 /// A cluster on its way from one release to another.
 final class MixedCluster {

@@ -1,11 +1,11 @@
 // Hosts that run one release of Baton get another one, and then the first one back, while a client asks all the time. Every
 // message between them is between two releases for a while: heartbeats, handovers, and what agent and guardian tell each other.
 
-import Testbed
 import Base
 import Election
 import Glibc
 import Settings
+import Testbed
 
 /// An upgrade of a cluster and the way back.
 package struct Upgrade: Sendable {

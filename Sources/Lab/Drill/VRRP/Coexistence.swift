@@ -2,10 +2,10 @@
 // host, move to Baton when its priority is raised, and come back. A master gives way only to one that it hears, so the two moves
 // show that each hears the other.
 
-import Testbed
 import Base
 import Glibc
 import Synchronization
+import Testbed
 
 /// Tries generated files, in several labs at once.
 package struct Coexistence: Sendable {

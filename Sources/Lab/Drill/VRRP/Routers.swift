@@ -1,7 +1,7 @@
 // What speaks VRRP in a lab: Baton, keepalived, and FRR's vrrpd.
 
-import Testbed
 import Glibc
+import Testbed
 
 /// Baton as the only node of its cluster.
 struct BatonRouter: VRRPRouter {

@@ -1,10 +1,10 @@
 // Baton beside others that speak VRRP: what clients see while hosts are exchanged one by one, and what they see of two hosts with
 // keepalived.
 
-import Testbed
 import Base
 import Election
 import Glibc
+import Testbed
 
 /// Measures how Baton gets on with other routers.
 package struct VRRPMeasurement: Sendable {

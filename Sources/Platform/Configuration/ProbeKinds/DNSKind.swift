@@ -1,8 +1,8 @@
 // `dns: ADDRESS`: a query, and what a good answer has in it.
 
-import Protocols
 import Base
 import Health
+import Protocols
 
 extension ProbeKind {
   static var dns: ProbeKind {

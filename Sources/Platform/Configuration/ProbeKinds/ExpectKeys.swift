@@ -1,8 +1,8 @@
 // What a good answer has in its header and its body.
 
-import Protocols
 import Base
 import Health
+import Protocols
 
 extension Reader where Value == [HeaderRule] {
   /// `expect-header`: names with what is asked of each.

@@ -1,8 +1,8 @@
 // The keys that say how a probe speaks TLS.
 
-import Protocols
 import Base
 import Health
+import Protocols
 
 /// Reads the TLS keys of a probe.
 enum TLSKeys {
