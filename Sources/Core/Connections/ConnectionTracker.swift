@@ -134,7 +134,7 @@ package struct ConnectionTracker {
     exchange.transmit(host)
     abort(host)
     tickle(host)
-    if releases.isAborting || takeovers.queue.isBusy { return host.now }
+    if releases.isAborting || takeovers.isBusy { return host.now }
     return [listAt, reportAt, releases.deadline, takeovers.deadline, exchange.deadline].compactMap(\.self).min()
   }
 
@@ -162,6 +162,9 @@ package struct ConnectionTracker {
   }
 
   private mutating func tickle(_ host: some ConnectionHost) {
+    // These are counted with their tickles.
+    let clients: ArraySlice<LocalConnection> = takeovers.nextDoomed(atMost: Self.slice)
+    if !clients.isEmpty { _ = host.abort(clients) }
     var room: Int = Self.slice
     while room > 0, let slice = takeovers.queue.next(atMost: room, at: host.now) {
       room -= slice.flows.count

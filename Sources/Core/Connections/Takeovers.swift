@@ -9,7 +9,10 @@ struct Takeovers {
   private(set) var served: Set<IPAddress> = []
   /// Those whose local clients have not been looked for.
   private var unsurveyed: Set<IPAddress> = []
-  private var localClients: ConnectionList = [:]
+  /// Sockets on this host that were connected to a VIP at its takeover, without their other end here.
+  private var localClients: [IPAddress: [LocalConnection]] = [:]
+  /// Those of them that a peer has served. A tickle does not end an IPv6 one, which goes on using its route to the old holder.
+  private var doomed: ArraySlice<LocalConnection> = []
   /// Those that may have connections to be tickled.
   private var pending: Set<IPAddress> = []
   private var reviewAt: Instant?
@@ -25,6 +28,14 @@ struct Takeovers {
   private static let longestPause: Duration = .seconds(1)
 
   var deadline: Instant? { [reviewAt, queue.nextRound].compactMap(\.self).min() }
+
+  var isBusy: Bool { queue.isBusy || !doomed.isEmpty }
+
+  /// The next local clients to be aborted, at most so many.
+  mutating func nextDoomed(atMost count: Int) -> ArraySlice<LocalConnection> {
+    defer { doomed = doomed.count > count ? doomed.dropFirst(count) : [] }
+    return doomed.prefix(count)
+  }
 
   mutating func serve(_ addresses: [IPAddress], at now: Instant) {
     let new: [IPAddress] = addresses.filter { served.insert($0).inserted }
@@ -57,7 +68,14 @@ struct Takeovers {
   mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
     guard let due = reviewAt, due <= host.now else { return }
     survey(plan, host)
-    let fresh: ConnectionList = untickled(plan, in: exchange.replicas + [localClients])
+    let replicas: [ConnectionList] = exchange.replicas
+    let isListed: (LocalConnection) -> Bool = { client in
+      replicas.contains { $0[client.address]?.contains(client.flow) == true }
+    }
+    var fresh: ConnectionList = untickled(plan, in: replicas + [localClients.mapValues { Set($0.map(\.flow)) }])
+    for (address, clients) in localClients where fresh[address] == nil && clients.contains(where: isListed) {
+      fresh[address] = []
+    }
     let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
     let doubtful: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified }
@@ -65,6 +83,9 @@ struct Takeovers {
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
     for (address, flows) in fresh where !pending.contains(address) {
       guard let target = plan.targets[address], [.here, .hereUnverified].contains(holder(address)) else { continue }
+      doomed += localClients[address]?.filter(isListed) ?? []
+      localClients[address]?.removeAll(where: isListed)
+      guard !flows.isEmpty else { continue }
       tickled[address, default: []].formUnion(flows)
       queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
     }
@@ -87,7 +108,7 @@ struct Takeovers {
     let living: ConnectionList = found.served
     for connection in found where living[connection.address]?.contains(connection.flow) != true {
       guard plan.targets[connection.address]?.isBalanced(connection.flow) == false else { continue }
-      localClients[connection.address, default: []].insert(connection.flow)
+      localClients[connection.address, default: []].append(connection)
     }
   }
 

@@ -36,6 +36,10 @@ struct DaemonConnectionTests {
     try Tool.run(["ip", "netns", "exec", namespace, "sh", "-ec", script])
   }
 
+  private static func reaches(_ address: String, from namespace: String) -> Bool {
+    (try? shell(namespace, "ping -c 1 -W 0.2 \(address)")) != nil
+  }
+
   /// Connections to both VIPs on alpha.
   private func connect(_ pair: DaemonPair, from namespaces: [String]) throws -> [IdleConnection] {
     try namespaces.flatMap { source in
@@ -90,24 +94,13 @@ struct DaemonConnectionTests {
       let inner: [String] = try ["container", "server"].enumerated().map { number, name in
         try pair.lab.addHost(name, number: 10 + number, address: "10.77.0.\(20 + number)").namespace
       }
-      try pair.ip(
-        pair.alpha.namespace,
-        "link",
-        "add",
-        "veth0",
-        "type",
-        "veth",
-        "peer",
-        "name",
-        "in0",
-        "netns",
-        inner[0]
-      )
+      try Self.shell(pair.alpha.namespace, "ip link add veth0 type veth peer name in0 netns \(inner[0])")
       try Self.shell(
         inner[0],
         "ip link set eth0 down; ip addr add 172.17.0.2/24 dev in0; ip link set in0 up; ip route add default via 172.17.0.1"
       )
       try Self.shell(pair.alpha.namespace, Self.publishing)
+      try pair.wait(for: "the bridge to forward") { Self.reaches("172.17.0.2", from: pair.alpha.namespace) }
       let client: String = pair.lab.clientNamespace
       let published: IdleConnection = try IdleConnection(
         from: client,

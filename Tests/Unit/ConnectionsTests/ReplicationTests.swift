@@ -22,11 +22,11 @@ struct ReplicationTests {
     )
   }
 
-  @Test func `the copy catches up though every third datagram is lost`() {
-    var count: Int = 0
+  @Test func `the copy catches up though a third of the datagrams are lost`() {
+    var state: UInt64 = 1
     pair.passes = {
-      count += 1
-      return count % 3 != 0
+      state = state &* 6_364_136_223_846_793_005 &+ 1
+      return (state >> 33) % 3 != 0
     }
     pair.alpha.kernel = []
     pair.alpha.open(flows(2..<3000))

@@ -121,6 +121,17 @@ struct ResetTests {
     #expect(beta.tickled == flows(0..<3).union(flows(4..<5)))
   }
 
+  @Test func `the new holder aborts a local client only if a peer has served it, however late that is learnt`() {
+    alpha.open(flows(3..<4))
+    beta.open(flows(2..<5), as: .client)
+    beta.acquire()
+    pair.run(.milliseconds(10))
+    #expect(Set(beta.aborted.map(\.flow)) == flows(2..<3))
+    alpha.release()
+    pair.run(.milliseconds(20))
+    #expect(Set(beta.aborted.map(\.flow)) == flows(2..<4))
+  }
+
   @Test func `a restarted agent cleans up, and the list of its predecessor still counts`() {
     (alpha.tracker, alpha.identity) = (ConnectionTracker(), ListPeer(id: alpha.identity.id, bootID: 2))
     alpha.tracker.configure(plan())
