@@ -91,6 +91,10 @@ package struct Baton: FailoverAgent {
     return groups.reduce(0) { $0 + Int(truncatingIfNeeded: $1.term) }
   }
 
+  package func listedConnections(on host: Host) -> Int {
+    (try? client(of: host).status())?.groups.first?.connections?.listed ?? 0
+  }
+
   package func handOver(from: Host, to: Host) throws(DrillError) {
     let group = ClusterPlan.groupName(0)
     do {

@@ -117,6 +117,9 @@ package protocol FailoverAgent: Sendable {
   /// Whether it promises that no client is left hanging when an address moves.
   var resetsConnections: Bool { get }
 
+  /// How many connections of the first group the agent on a host knows of.
+  func listedConnections(on host: Host) -> Int
+
   /// Why it cannot take part in a scenario on this machine, or nil when it can.
   func obstacle(to scenario: Scenario) -> String?
 
@@ -136,6 +139,8 @@ package protocol FailoverAgent: Sendable {
 
 extension FailoverAgent {
   package var resetsConnections: Bool { false }
+
+  package func listedConnections(on host: Host) -> Int { 0 }
 
   /// The agent's log on a host.
   package func logPath(on host: Host) -> String { host.directory + "/agent.log" }

@@ -37,6 +37,8 @@ package struct ConnectionMeasurement: Sendable {
     let tally: ConnectionTally
     let outage: Duration
     let lostLeases: Int
+    /// From the last new connection until the backup knew all, where that was awaited.
+    var replication: Duration?
   }
 
   package init(agent: Baton) {
@@ -99,10 +101,9 @@ package struct ConnectionMeasurement: Sendable {
     let resets: Bool = agent.resetsConnections
     let isPlanned: Bool = [.handover, .stop].contains(move)
     try bench.startClient()
-    // The small planned moves find the connections young, so that the final list is what counts.
-    if resets, !isPlanned || count > Self.promised {
-      MonotonicClock.sleep(until: opened + ConnectionTally.replicatedAge)
-    }
+    // No age is promised for larger numbers, so it is measured. A small planned move has to rely on the final list.
+    let replication: Duration? = count > Self.promised ? awaitList(of: count, on: bench.beta) - opened : nil
+    if resets, !isPlanned { MonotonicClock.sleep(until: opened + ConnectionTally.replicatedAge) }
 
     let begin: Instant = MonotonicClock.now
     switch move {
@@ -123,8 +124,17 @@ package struct ConnectionMeasurement: Sendable {
     return Outcome(
       tally: crowd.tally(since: isPlanned ? begin : takeover),
       outage: client.longestOutage,
-      lostLeases: bench.lostLeases
+      lostLeases: bench.lostLeases,
+      replication: replication
     )
+  }
+
+  /// - Returns: When a host's copy of the list had so many connections, or the wait for that was given up.
+  private func awaitList(of count: Int, on host: Host) -> Instant {
+    _ = MonotonicClock.wait(atMost: .seconds(30), every: .milliseconds(100)) {
+      agent.listedConnections(on: host) >= count
+    }
+    return MonotonicClock.now
   }
 
   private static func dropInvalidPackets(in namespace: String) throws(DrillError) {
@@ -162,6 +172,7 @@ package struct ConnectionMeasurement: Sendable {
 
   private static func text(of outcome: Outcome) -> String {
     "reset \(outcome.tally.resetSummary), \(outcome.tally.hung) hung; outage \(outcome.outage.readable)"
+      + (outcome.replication.map { ", replicated in \($0.readable)" } ?? "")
   }
 
   private static func figures(of outcome: Outcome) -> [String: Double] {
@@ -173,6 +184,7 @@ package struct ConnectionMeasurement: Sendable {
       figures["slowestReset"] = slowest.milliseconds
       figures["medianReset"] = tally.resets.median.milliseconds
     }
+    figures["replication"] = outcome.replication?.milliseconds
     return figures
   }
 }

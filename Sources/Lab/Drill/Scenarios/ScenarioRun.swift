@@ -70,7 +70,11 @@ package struct ScenarioRun {
     try bench.startClient(awaitsLateHandshakes: true)
     MonotonicClock.sleep(for: .milliseconds(200))
     if promisesResets, scenario.isUnannounced {
-      MonotonicClock.sleep(until: waiting.opened + ConnectionTally.replicatedAge)
+      // No longer than promised, and no longer than needed.
+      let rest: Duration = waiting.opened + ConnectionTally.replicatedAge - MonotonicClock.now
+      _ = MonotonicClock.wait(atMost: rest, every: .milliseconds(50)) {
+        agent.listedConnections(on: bench.beta) >= WaitingClients.count
+      }
     }
     try HeartbeatTap.waitForHeartbeat(of: bench.alpha, in: bench.lab, atMost: interval * 2)
     MonotonicClock.sleep(for: interval.scaled(by: agent.meanIntervalShare * phase))
@@ -84,7 +88,7 @@ package struct ScenarioRun {
     let (client, answers) = try bench.finish()
     let machine = try processors.stop()
     // A client that missed the first tickle answers another only half a second later.
-    if promisesResets, scenario.budget(interval: interval).takeovers != 0 {
+    if promisesResets, partition == nil, scenario.budget(interval: interval).takeovers != 0 {
       _ = MonotonicClock.wait(atMost: .seconds(1)) { waiting.haveAllEnded }
     }
 
