@@ -69,13 +69,7 @@ package struct ScenarioRun {
     defer { _ = try? processors.stop() }
     try bench.startClient(awaitsLateHandshakes: true)
     MonotonicClock.sleep(for: .milliseconds(200))
-    if promisesResets, scenario.isUnannounced {
-      // No longer than promised, and no longer than needed.
-      let rest: Duration = waiting.opened + ConnectionTally.replicatedAge - MonotonicClock.now
-      _ = MonotonicClock.wait(atMost: rest, every: .milliseconds(50)) {
-        agent.listedConnections(on: bench.beta) >= WaitingClients.count
-      }
-    }
+    if promisesResets, scenario.isUnannounced { awaitReplication(of: waiting, bench) }
     try HeartbeatTap.waitForHeartbeat(of: bench.alpha, in: bench.lab, atMost: interval * 2)
     MonotonicClock.sleep(for: interval.scaled(by: agent.meanIntervalShare * phase))
 
@@ -128,6 +122,14 @@ package struct ScenarioRun {
     try bench.settle()
     try prepare(bench)
     return try WaitingClients(in: bench.lab.clientNamespace)
+  }
+
+  /// Waits until the backup knows the connections, but no longer than is promised.
+  private func awaitReplication(of waiting: WaitingClients, _ bench: Bench) {
+    let rest: Duration = waiting.opened + ConnectionTally.replicatedAge - MonotonicClock.now
+    _ = MonotonicClock.wait(atMost: rest, every: .milliseconds(50)) {
+      agent.listedConnections(on: bench.beta) >= WaitingClients.count
+    }
   }
 
   /// What has to be so before the fault.
