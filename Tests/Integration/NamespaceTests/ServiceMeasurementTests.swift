@@ -27,8 +27,7 @@ struct FindingTests {
     #expect(bounds["dns"] == Baton.PrintedBound(error: .milliseconds(31), hang: .seconds(120)))
   }
 
-  private func sighting(_ mode: FailureMode, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting
-  {
+  private func sighting(_ mode: FailureMode, _ words: String?, isTellable: Bool = true) -> WordsMeasurement.Sighting {
     WordsMeasurement.Sighting(
       mode: mode,
       title: "a server",
