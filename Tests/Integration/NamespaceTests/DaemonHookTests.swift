@@ -97,7 +97,7 @@ extension BatonTests {
         try pair.wait(for: "it to be gone") { pair.group(on: beta)?.hooks?[0].runningSince == nil }
         let (_, output) = try pair.baton(beta, "status", "web")
         #expect(output.contains("timed out after 2 s"), "\(output)")
-        #expect(pair.log(of: beta).contains("hook master stopped"))
+        #expect(pair.log(of: beta).contains("hook master timed out after 2 s"))
       }
     }
 
