@@ -32,7 +32,7 @@ package enum HostileServer {
     Behaviour(
       name: "chunks",
       question: plain(9005) + ", max-body: 64KiB",
-      outcome: "malformed answer: no end after 208 KiB"
+      outcome: "malformed answer: more than 208 KiB, mostly outside the body"
     ),
     Behaviour(name: "garbage", question: "http: \"https://127.0.0.1:9006/\"", outcome: "TLS failed"),
     Behaviour(name: "stuck", question: "http: \"https://127.0.0.1:9007/\"", outcome: "timeout in the TLS handshake"),
