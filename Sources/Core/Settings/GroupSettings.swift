@@ -71,6 +71,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isDirectReturn = false
   /// Whether TCP connections are to be reset when the addresses have moved.
   package var resetsConnections: Bool = true
+  /// How long open TCP connections may finish on the old master after a planned move; nil if they are reset at once.
+  package var drain: Duration?
   /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
