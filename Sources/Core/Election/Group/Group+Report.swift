@@ -76,6 +76,8 @@ extension Group {
       hindrance: publicState == .backup ? ineligibility(context) : nil,
       claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
+      drain: nil,
+      forwardsTo: [],
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: peers.indices.map { node in

@@ -36,6 +36,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var masterSince: Instant?
   /// When the program of `master` or `before-promote` last ended on the sender, by its clock. A master does not say so.
   package var hookEndedAt: Instant?
+  /// The sender's drain. That of a master is only wanted, and comes with an offer.
+  package var drain: DrainRecord?
+  /// Whether the sender forwards to the receiver what belongs to none of its own connections.
+  package var forwards: Bool = false
   /// The step of a handover that the sender is at.
   package var handover: HandoverPhase
   /// Whom that step addresses; nobody when there is none, or for a release that is withdrawn.

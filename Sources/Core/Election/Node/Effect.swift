@@ -27,6 +27,8 @@ package enum Effect: Hashable, Sendable {
   case renewLease(LeaseKind, until: Instant)
   /// Open the gate for these addresses, up to the end of the lease.
   case openGate([VirtualAddress], until: Instant)
+  /// Let only TCP and its ICMP errors through the open gate for these addresses, up to the end of the lease. Fails like `openGate`.
+  case drainGate([VirtualAddress], until: Instant)
   /// Close the gate for these addresses. Without effect where it is closed; failing it only leaves work to the kernel.
   case closeGate([VirtualAddress])
   /// Let the kernel keep these addresses for another lifetime.
@@ -37,6 +39,15 @@ package enum Effect: Hashable, Sendable {
   case addAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Take these addresses off this host; answered by `Input.addressesChanged` with the same operation.
   case removeAddresses(group: WireID, operation: UInt64, [VirtualAddress])
+  /// Keep these addresses for the connections that are open, and give up all else that a master has; answered by
+  /// `Input.addressesChanged` with the same operation. `removeAddresses` or `addAddresses` ends that.
+  case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
+  /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
+  case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
+  /// Forward like this, in place of what was asked for before; answered by `Input.forwardingChanged` with the same operation.
+  case forward(group: WireID, operation: UInt64, Forwarding)
+  /// Forward nothing of this group any more, whatever is still under way.
+  case stopForwarding(group: WireID)
   /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by `Input.arbiter`.
   case claimVotes([LockRequest])
   /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
@@ -72,11 +83,12 @@ extension Effect {
   /// what is answered for here either.
   package var isUnderLease: Bool {
     switch self {
-    case .send, .renewLease, .openGate: true
+    case .send, .renewLease, .openGate, .drainGate: true
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
-      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left:
+      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
+      .forward, .stopForwarding:
       false
     }
   }

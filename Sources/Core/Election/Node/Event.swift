@@ -11,6 +11,15 @@ package enum Event: Hashable, Sendable {
   case handoverBegan(group: String, to: String, cause: HandoverCause)
   /// A handover that was begun here came to nothing; the group stays.
   case handoverFailed(group: String, to: String, cause: String)
+  /// The group was handed over, and its open connections may finish here for so long.
+  case drainBegan(group: String, to: String, limit: Duration)
+  /// The drain is over. So many connections had finished at the last count, and so many were left, which are reset unless the group
+  /// was taken back.
+  case drainEnded(group: String, DrainEnd, finished: Int, left: Int, after: Duration)
+  /// A group with `drain` is handed over without one, so its connections are reset.
+  case drainSkipped(group: String, cause: String)
+  /// This node cannot forward to draining nodes, or cannot go on.
+  case forwardingFailed(group: String, cause: String)
   /// A group stays here although something forbids it, since no live node may hold it.
   case kept(group: String, though: Ineligibility)
   /// Another node is seen to be the group's master.

@@ -30,6 +30,14 @@ package enum Input: Hashable, Codable, Sendable {
   case barred([VirtualAddress: AddressFault])
   /// An effect on addresses is done.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
+  /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the configuration has.
+  case hardwareAddresses([String: HardwareAddress])
+  /// `Effect.forward` is done.
+  case forwardingChanged(group: WireID, operation: UInt64, failure: String?)
+  /// The kernel cannot go on forwarding, for this cause.
+  case forwardingLost(group: WireID, cause: String)
+  /// `Effect.countConnections` is done; nil when the kernel does not say.
+  case connectionsCounted(group: WireID, operation: UInt64, count: Int?)
   /// A hook that was waited for has ended, or its time is up; why it refuses what it was run for, if it does.
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
   /// The program of `master` or `before-promote` has ended, also one that was stopped or that nobody waits for.
@@ -55,6 +63,8 @@ package enum Input: Hashable, Codable, Sendable {
   case reconfigure(ClusterSettings, fingerprint: UInt64)
   /// The agent is asked to stop: hand everything over, then say so.
   case leave
+  /// The agent is asked to stop once more: it waits for no drain any longer.
+  case leaveNow
 
   /// The same for a caller that has the time.
   package static func reconfigure(_ settings: ClusterSettings) -> Input {

@@ -75,6 +75,8 @@ package struct Node: Hashable, Codable, Sendable {
   package var isLeaving: Bool { shutdown != .none }
   /// Whether it has let go: its last effects end it, and it concludes nothing more.
   package var hasLeft: Bool { shutdown == .done }
+  /// When a stop is over at the latest; nil unless one is under way.
+  package var stopDeadline: Instant? { if case .under(let deadline) = shutdown { deadline } else { nil } }
   /// The time spans of the interval that this node lives by.
   package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.interval) }
   /// Whether any group is on its way to another node or from there.
@@ -91,6 +93,9 @@ package struct Node: Hashable, Codable, Sendable {
   package var held: [(group: WireID, addresses: [VirtualAddress])] {
     groups.compactMap { $0.isHolding ? ($0.id, $0.servable) : nil }
   }
+
+  /// The addresses of each group that are here for a drain.
+  package var draining: [(group: WireID, addresses: [VirtualAddress])] { [] }
 
   /// Whether this node and another, by its position, hear each other.
   package func isTwoWay(with node: Int) -> Bool { sessions.contains { $0.node == node && $0.isTwoWay } }
@@ -211,6 +216,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .leave: leave(&turn)
+    case .leaveNow, .hardwareAddresses, .forwardingChanged, .forwardingLost, .connectionsCounted: break
     }
   }
 

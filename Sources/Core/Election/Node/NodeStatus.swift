@@ -15,6 +15,8 @@ package struct NodeStatus: Sendable {
   package let maintenance: Maintenance
   /// When the lease ends; nil when nothing is held.
   package let leaseEnds: Instant?
+  /// When a stop is over at the latest; nil unless the agent is stopping.
+  package let stopDeadline: Instant?
   /// How often the agent was late by more than an interval.
   package let timesLate: Int
   /// Heartbeats that were authentic and changed nothing.
@@ -60,6 +62,10 @@ package struct GroupStatus: Sendable {
   package let claims: [AddressConflict]
   /// The positions of the nodes of which one serves the VIPs though it is not heard; none while nobody is known to.
   package let unheardMasters: [Int]
+  /// This node's drain, until its VIPs are removed; nil when there is none.
+  package let drain: DrainStatus?
+  /// The names of the nodes that this one forwards to.
+  package let forwardsTo: [String]
   /// The probes and their verdicts.
   package let health: GroupHealth
   /// How the voters stand; nil where no master needs them.
@@ -78,6 +84,7 @@ extension Node {
       fingerprint: settingsIndex.fingerprint,
       maintenance: maintenance,
       leaseEnds: lease.isRunning ? lease.ends : nil,
+      stopDeadline: stopDeadline,
       timesLate: health.timesLate,
       rejected: rejected,
       sessions: sessions,

@@ -1,0 +1,60 @@
+// What is told of a drain: to the peers, to the journal, and to whoever asks for the status.
+
+import Base
+
+/// What a node reports that drains a group, or offers it and wants to.
+package struct DrainRecord: Hashable, Codable, Sendable {
+  /// Where the sender takes frames for one of its interfaces. Hosts may name interfaces differently, so a VIP stands for it.
+  package struct Link: Hashable, Codable, Sendable {
+    package let address: IPAddress
+    package let mac: HardwareAddress
+
+    package init(address: IPAddress, mac: HardwareAddress) { (self.address, self.mac) = (address, mac) }
+  }
+
+  /// The term in which the sender was master, or still is. It orders the drains of a group.
+  package var term: UInt64
+  /// Rounded up.
+  package var secondsLeft: UInt32
+  /// The connections that are left; nil until they have been counted. Less than `UInt32.max`.
+  package var connections: UInt32?
+  package var links: [Link]
+
+  package static let mostLinks: Int = 8
+
+  package init(term: UInt64, secondsLeft: UInt32, connections: UInt32?, links: [Link]) {
+    (self.term, self.secondsLeft, self.connections, self.links) = (term, secondsLeft, connections, links)
+  }
+}
+
+/// How the drain of a group stands on this node.
+package struct DrainStatus: Hashable, Sendable {
+  package let since: Instant
+  package let deadline: Instant
+  /// The connections that are left; nil until they have been counted.
+  package let connections: Int?
+
+  package init(since: Instant, deadline: Instant, connections: Int?) {
+    (self.since, self.deadline, self.connections) = (since, deadline, connections)
+  }
+}
+
+/// Why a drain ended.
+package enum DrainEnd: Hashable, Codable, Sendable, CustomStringConvertible {
+  /// No connection is left.
+  case finished
+  case deadline
+  /// This node is master again, so its connections live on.
+  case takenBack
+  /// Something ended it early, for this cause.
+  case aborted(String)
+
+  package var description: String {
+    switch self {
+    case .finished: "no connection is left"
+    case .deadline: "the drain time is over"
+    case .takenBack: "this node is master again"
+    case .aborted(let cause): cause
+    }
+  }
+}
