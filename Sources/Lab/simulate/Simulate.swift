@@ -14,7 +14,7 @@ struct Simulate: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "simulate",
     abstract: "Lives through what can happen to a cluster, in virtual time.",
-    subcommands: [Seeds.self, Run.self, Replay.self, Year.self],
+    subcommands: [Seeds.self, Run.self, RunVariants.self, Replay.self, Year.self],
     defaultSubcommand: Seeds.self
   )
 }

@@ -24,8 +24,13 @@ struct BatonTests {
     return String(bundle[..<(bundle.lastIndex(of: "/") ?? bundle.startIndex)])
   }
 
-  @Test("A pair of daemons comes through", arguments: Scenario.allCases)
-  func comesThrough(scenario: Scenario) throws {
+  @Test("A pair of daemons comes through", arguments: Scenario.allCases.filter { $0 != .stress })
+  func comesThrough(scenario: Scenario) throws { try expectWithinBudget(scenario) }
+
+  @Test("It also comes through when the processors are overloaded")
+  func stress() throws { try expectWithinBudget(.stress) }
+
+  private func expectWithinBudget(_ scenario: Scenario) throws {
     try #require(scenario.obstacle == nil)
     let workspace = try Workspace()
     defer { workspace.close() }

@@ -1,6 +1,8 @@
 // Scripted scenarios, and one for each defect that the simulation has found: none may break a promise, and each must come out as
 // it once did. Below a scenario stands who changed from what to what, and in which term. Beside one that is worth reading
 // lies its transcript instead, of which each line must come out again. `make golden` keeps both anew.
+//
+// Only the short ones run here. Tests/seeds runs all of them in an optimised build.
 
 import Foundation
 import Simulation
@@ -16,11 +18,12 @@ struct ScenarioTests {
     return files.filter { $0.hasSuffix(".txt") }.map { String($0.dropLast(4)) }.sorted()
   }()
 
-  @Test("comes out as it once did", arguments: names)
+  @Test("can be read, and if it is short, comes out as it once did", arguments: names)
   func scenario(name: String) throws {
     let text = try String(contentsOf: Self.directory.appending(path: "\(name).txt"), encoding: .utf8)
     let scenario = try Scenario(parsing: text)
     #expect(scenario.commands.contains { $0.isExpecting }, "a scenario says what must be so")
+    guard scenario.isShort else { return }
     let outcome = scenario.run(keepsLines: true)
     #expect(outcome.violation == nil)
     let transcript = Self.directory.appending(path: "\(name).transcript")
@@ -47,6 +50,17 @@ struct ScenarioTests {
     } throws: { error in
       (error as? ScenarioError)?.line == 3
     }
+  }
+}
+
+extension Scenario {
+  /// Whether a debug build runs it in about a second: it takes a millisecond for each heartbeat.
+  var isShort: Bool {
+    let time: Duration = commands.reduce(.zero) { sum, command in
+      if case .advance(let span) = command { sum + span } else { sum }
+    }
+    let routes: Int = plan.nodes * (plan.nodes - 1) * plan.paths
+    return time / plan.interval * Double(routes * (1 + plan.groups / 10)) <= 800
   }
 }
 
