@@ -27,7 +27,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections
+    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain
   }
 
   static let configuration = CommandConfiguration(
@@ -75,6 +75,9 @@ struct MeasureCommand: ParsableCommand {
       and 100000, which must grow linearly. Then the processor time at rest and with 10000 connections, beside --baseline \
       or else beside reset-connections: false.
 
+      drain: --moves handovers among three hosts under load, five a second, so that drains overlap. Counts the connections \
+      that finished, broke, hung or lost a SYN: with `drain`, without it, and for keepalived if it is installed.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -105,6 +108,12 @@ struct MeasureCommand: ParsableCommand {
 
   @Option(help: "With connections: how long each processor time is measured.")
   var window: Span = Span(duration: .seconds(10))
+
+  @Option(help: "With drain: how many handovers.")
+  var moves: Int = 100
+
+  @Flag(name: .customLong("virtual-mac"), help: "With drain: the group has a virtual MAC.")
+  var virtualMAC: Bool = false
 
   @Option(help: "How many probes each agent has, each asking once a second.")
   var probes = 1_000
@@ -172,6 +181,7 @@ struct MeasureCommand: ParsableCommand {
     guard connections.allSatisfy((1...500_000).contains) else {
       throw ValidationError("--connections must be between 1 and 500000.")
     }
+    guard moves > 0 else { throw ValidationError("--moves must be at least 1.") }
     guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
@@ -195,6 +205,7 @@ struct MeasureCommand: ParsableCommand {
         case .vrrp: try vrrp(site, narrate)
         case .files: try files(site, narrate)
         case .connections: try resets(site, narrate)
+        case .drain: try drains(site, narrate)
         }
       let title = subject.rawValue
       write(
@@ -318,6 +329,16 @@ struct MeasureCommand: ParsableCommand {
     measurement.keepalived = try? Keepalived()
     measurement.interval = interval.duration
     measurement.window = window.duration
+    measurement.fallbackService = site.fallbackService
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func drains(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: DrainMeasurement = DrainMeasurement(agent: try Baton(directory: site.programs))
+    measurement.keepalived = try? Keepalived()
+    measurement.interval = interval.duration
+    measurement.moves = moves
+    measurement.virtualMAC = virtualMAC
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

@@ -18,16 +18,16 @@ final class DaemonPair {
   var alpha: Host { lab.hosts[0] }
   var beta: Host { lab.hosts[1] }
 
-  private init(workspace: Workspace, paths: Int) throws {
+  private init(workspace: Workspace, paths: Int, size: Int) throws {
     self.workspace = workspace
-    lab = try Lab(workspace: workspace, paths: paths)
+    lab = try Lab(workspace: workspace, paths: paths, size: size)
   }
 
   /// Gives a lab without daemons to a test, and takes everything away afterwards.
-  static func inLab(paths: Int = 1, _ body: (DaemonPair) throws -> Void) throws {
+  static func inLab(paths: Int = 1, size: Int = 2, _ body: (DaemonPair) throws -> Void) throws {
     let workspace = try Workspace()
     defer { workspace.close() }
-    let pair = try DaemonPair(workspace: workspace, paths: paths)
+    let pair = try DaemonPair(workspace: workspace, paths: paths, size: size)
     let key = DaemonKey(id: 1)
     for host in pair.lab.hosts { try pair.write(keys: [key], on: host) }
     try body(pair)
@@ -68,9 +68,9 @@ final class DaemonPair {
   /// Starts the daemon of a host, with the file that was written.
   ///
   /// - Parameter environment: What to set for it, as `NAME=VALUE`, and then a command that begins another one, if any.
-  func start(on host: Host, environment: [String] = []) throws {
+  func start(on host: Host, environment: [String] = [], programs: String = BatonTests.programs) throws {
     let command = [
-      BatonTests.programs + "/batond", "--config", configurationPath(on: host),
+      programs + "/batond", "--config", configurationPath(on: host),
       "--runtime-directory", runtime(of: host),
     ]
     try Files.makeDirectory(runtime(of: host))

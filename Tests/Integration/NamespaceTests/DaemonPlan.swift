@@ -29,6 +29,8 @@ struct DaemonPlan {
   /// In the order of the hosts.
   var priorities = [200, 100]
   var preempt = true
+  /// How long a planned move waits for open connections, such as `30s`.
+  var drain: String?
   /// In the words of `ip route` and `ip rule`.
   var routes: [String] = []
   var rules: [String] = []
@@ -68,6 +70,7 @@ struct DaemonPlan {
           virtual-addresses: [ \(virtual.joined(separator: ", ")) ]
           priority: { \(ranks.joined(separator: ", ")) }
           preempt: \(preempt)
+      \(drain.map { "    drain: \($0)\n    safety: available" } ?? "")
       \(routes.isEmpty ? "" : "    routes: [ \(Self.quoted(routes)) ]")
       \(rules.isEmpty ? "" : "    rules: [ \(Self.quoted(rules)) ]")
       \(virtualRouter.map { "    virtual-mac: true\n    virtual-router: \($0)\n" } ?? "")

@@ -42,6 +42,13 @@ final class IdleConnection {
     return send(client, &byte, 1, Int32(MSG_NOSIGNAL)) == 1 && recv(server, &byte, 1, 0) == 1
   }
 
+  /// Whether some bytes still get from the server to the client.
+  func answers(bytes count: Int = 1) -> Bool {
+    var bytes: [UInt8] = [UInt8](repeating: 1, count: count)
+    return send(server, bytes, count, Int32(MSG_NOSIGNAL)) == count
+      && recv(client, &bytes, count, Int32(MSG_WAITALL)) == count
+  }
+
   private static func isReadable(_ descriptor: Int32) -> Bool {
     var entry: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     return poll(&entry, 1, 0) > 0

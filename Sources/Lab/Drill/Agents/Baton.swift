@@ -213,6 +213,8 @@ package struct Baton: FailoverAgent {
             preempt: \(plan.preempt)
         \(plan.virtualMAC && number == 0 ? "    virtual-mac: true\n    virtual-router: 1" : "")
         \(plan.resetsConnections ? "" : "    reset-connections: false")
+        \(plan.drain.map { "    drain: \(milliseconds($0))" } ?? "")
+        \(plan.allowsQuorum ? "" : "    safety: available")
         \(plan.hasRoute ? "    routes: [\(Lab.routeBack)]" : "")
         \(probes.isEmpty ? "" : "    probes:\n" + probes.joined(separator: "\n") + "\n")
         """

@@ -38,6 +38,10 @@ package struct ClusterPlan: Hashable, Sendable {
   package var realtime = false
   /// Whether connections are to be reset when their address moves, for a product that can.
   package var resetsConnections: Bool = true
+  /// Whether three hosts may form a quorum, as they do by default. That rules out a drain.
+  package var allowsQuorum: Bool = true
+  /// How long a planned move lets open connections finish, for a product that can.
+  package var drain: Duration?
 
   /// Probes of one kind, spread over the groups.
   package struct ManyProbes: Hashable, Sendable {
