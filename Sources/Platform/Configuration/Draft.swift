@@ -105,6 +105,7 @@ struct DraftGroup {
   var announcement: Located<AnnouncementSettings>?
   var isDirectReturn: Bool
   var resetsConnections: Bool
+  var drain: Located<Duration>?
   var availabilityTarget: Double?
   var hooks: [Hook: HookCommand]
 }

@@ -58,6 +58,8 @@ package struct FirstConfiguration: Hashable, Sendable {
     package let options: [String]
     /// The name of a process that is watched beside it; nil for none.
     package let process: String?
+    /// Whether the service is a web server or proxy, which may serve on two hosts at once.
+    package var isOfWebServer: Bool = false
 
     /// Confirms a first failure in a fifth of a second instead of two seconds.
     package static let quickRetry: String = "fast-interval: 100ms"
@@ -77,9 +79,11 @@ package struct FirstConfiguration: Hashable, Sendable {
     package init(_ text: String) throws(UnreadableText) {
       if text.hasPrefix("http://") || text.hasPrefix("https://") {
         self.init(name: "http", key: "http", target: text, options: [Self.quickRetry])
+        isOfWebServer = true
       } else if text.utf8.allSatisfy({ (48...57).contains($0) }) {
         let port: UInt16 = try AddressText.port(text)
         self.init(name: "service", key: "tcp", target: "127.0.0.1:\(port)", options: [Self.quickRetry])
+        isOfWebServer = [80, 443].contains(port)
       } else {
         let endpoint: Endpoint = try AddressText.endpoint(text)
         self.init(name: "service", key: "tcp", target: "\(endpoint)", options: [Self.quickRetry])
@@ -142,7 +146,19 @@ extension FirstConfiguration {
       \(addresses.joined())\
           # The highest host whose service is well has them.
           priority: { \(ranks) }
-      \(probes)
+      \(drain)\(probes)
+      """
+  }
+
+  /// Only a comment: whether two hosts may serve at once is for the operator to say.
+  private var drain: String {
+    guard probe?.isOfWebServer == true, witness == nil else { return "" }
+    // An odd number of nodes has a quorum unless the file says otherwise.
+    let safety: String = nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # needed for it; allows split brain\n"
+    return """
+          # Lets open connections finish on the old master after a planned move. Two hosts serve meanwhile.
+          #drain: 30s
+      \(safety)
       """
   }
 

@@ -130,6 +130,15 @@ extension ConfigurationReport.Group {
     ranking.count > 1 && (settings.rule != nil || settings.probes.contains { $0.consequence == .ineligible })
   }
 
+  private var drainLines: [String] {
+    guard let drain = settings.drain else { return [] }
+    return [
+      "  drain     after a planned move, open TCP connections finish on the old master for up to \(drain.readable); a stop "
+        + "waits for them",
+      "            two hosts serve meanwhile, each its own connections: right for a web server, wrong for a database",
+    ]
+  }
+
   fileprivate func lines(wait: Duration) -> [String] {
     var lines = ["Group \(settings.name)"]
     lines += settings.virtualAddresses.map { "  VIP       \($0)" }
@@ -147,6 +156,7 @@ extension ConfigurationReport.Group {
     } else if settings.preemptDelay > .zero {
       lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
     }
+    lines += drainLines
     if probes.isEmpty {
       lines.append(
         "  probes    none: host, link and agent failures cause a failover, but service failures do not"

@@ -5,7 +5,7 @@ import Base
 
 /// Whether an address is where the state of its group says.
 package enum Presence {
-  case expected, missing, stray
+  case expected, missing, stray, draining
 }
 
 extension GroupReport {
@@ -16,11 +16,11 @@ extension GroupReport {
   }
 
   /// Compares what the kernel of the reporting node has with what its state calls for.
-  package func presence(of address: VirtualAddressReport) -> Presence {
+  package func presence(of address: VirtualAddressReport, on node: String) -> Presence {
     switch (state == .master, address.present) {
     case (true, true), (false, false): .expected
     case (true, false): .missing
-    case (false, true): .stray
+    case (false, true): draining(on: node) == nil ? .stray : .draining
     }
   }
 
@@ -49,8 +49,8 @@ extension GroupReport {
   package func misplacements(on node: String) -> [String] {
     virtualAddresses.compactMap { address in
       let place = "\(address.address) on \(address.interface)"
-      return switch presence(of: address) {
-      case .expected: nil
+      return switch presence(of: address, on: node) {
+      case .expected, .draining: nil
       case .missing: "\(place) is missing"
       case .stray: "\(place) is present though \(node) is not master"
       }

@@ -3,7 +3,7 @@
 import ArgumentParser
 import Control
 
-/// `baton handover GROUP [--to NODE]`
+/// `baton handover GROUP [--to NODE] [--wait]`
 struct Handover: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Move a group to another node.",
@@ -24,19 +24,30 @@ struct Handover: ParsableCommand {
   )
   var node: String?
 
+  @Flag(help: "Return when the old master has drained its connections.")
+  var wait: Bool = false
+
   @Flag(help: "Print JSON.")
   var json = false
 
   @OptionGroup var daemon: DaemonOptions
 
   func run() throws {
-    try daemon.ask { (client) throws(ControlError) in
+    let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
       let report = try client.handover(group: group, to: node)
       if json {
         try printJSON(report, pretty: true)
       } else {
         Terminal.write(handoverText(report))
       }
+      return report
+    }
+    guard let former = report.from, former != report.to else { return }
+    let drain: DrainWait = DrainWait(node: former, group: group)
+    if wait {
+      try drain.wait(daemon, isQuiet: json)
+    } else if !json {
+      drain.show(daemon)
     }
   }
 }

@@ -3,7 +3,7 @@
 import ArgumentParser
 import Control
 
-/// `baton maintenance on|off [--for 30m]`
+/// `baton maintenance on|off [--for 30m] [--wait]`
 struct Maintenance: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Move all groups off this node and keep it from becoming master.",
@@ -27,6 +27,9 @@ struct Maintenance: ParsableCommand {
   )
   var span: Span?
 
+  @Flag(help: "Return when this host serves no clients and can be rebooted; fail if it has to keep a group.")
+  var wait: Bool = false
+
   @Flag(help: "Print JSON.")
   var json = false
 
@@ -34,16 +37,24 @@ struct Maintenance: ParsableCommand {
 
   func validate() throws {
     guard span == nil || state == .on else { throw ValidationError("--for is only valid with `on`") }
+    guard !wait || state == .on else { throw ValidationError("--wait is only valid with `on`") }
   }
 
   func run() throws {
-    try daemon.ask { (client) throws(ControlError) in
+    let node: String = try daemon.ask { (client) throws(ControlError) in
       let outcome = try client.maintenance(on: state == .on, forSeconds: span?.seconds)
       if json {
         try printJSON(outcome, pretty: true)
       } else {
         Terminal.write(maintenanceText(outcome, at: .now))
       }
+      return outcome.node
+    }
+    let drain: DrainWait = DrainWait(node: node, group: nil)
+    if wait {
+      try drain.wait(daemon, isQuiet: json)
+    } else if state == .on, !json {
+      drain.show(daemon)
     }
   }
 }

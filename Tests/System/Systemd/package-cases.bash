@@ -3,6 +3,7 @@
 # try_package FILE.deb
 try_package() {
   try "package: upgrade" upgrades "$1"
+  try "package: upgrade with a drain" drains 2 upgrades "$1"
   try "package: removal" is_removed "$1"
   try "package: installed again, with a configuration" is_installed_again "$1"
   try "package: purge" is_purged

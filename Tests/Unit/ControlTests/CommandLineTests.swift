@@ -37,6 +37,7 @@ struct CommandLineTests {
   func parsing() throws {
     for line in [
       "status", "status web --json --watch", "handover web --to b", "maintenance on --for 30m", "maintenance off",
+      "handover web --wait", "maintenance on --wait --json",
       "events --follow --json", "events -n 5 --since 7", "events --since 2h --group web --kind peer --node b",
       "why web --at 2026-01-02T03:04:05Z", "is-master web", "metrics", "why web --runtime-directory /run/x",
     ] {
@@ -44,7 +45,7 @@ struct CommandLineTests {
     }
     for line in [
       "handover", "why", "maintenance", "maintenance maybe", "maintenance off --for 5m", "events -n -1",
-      "events --since soon", "why web --at tomorrow", "is-master",
+      "events --since soon", "why web --at tomorrow", "is-master", "maintenance off --wait",
     ] {
       let error = #expect(throws: (any Error).self) {
         try Baton.parseAsRoot(line.split(separator: " ").map(String.init))

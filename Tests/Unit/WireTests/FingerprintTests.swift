@@ -150,7 +150,7 @@ struct FingerprintTests {
         "priorities": { $0.priorities.reverse() }, "preempt": { $0.preempt = false },
         "preemptDelay": { $0.preemptDelay = .zero }, "probes": { $0.probes = [] }, "rule": { $0.rule = .probe("port") },
         "whenAllFail": { $0.whenAllFail = .drop }, "isDirectReturn": { $0.isDirectReturn = true },
-        "resetsConnections": { $0.resetsConnections = false },
+        "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],

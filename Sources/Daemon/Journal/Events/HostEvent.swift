@@ -139,7 +139,7 @@ package enum HostEvent: Sendable {
         + (cause.hasPrefix("EMFILE") ? "; raise LimitNOFILE= of the service" : "")
     case .reset(let group, let count):
       (group.map { "\($0): " } ?? "")
-        + (ConnectionsReport(listed: 0, aborted: count.aborted, tickled: count.tickled).resetNote ?? "reset nothing")
+        + (ConnectionsReport(listed: 0, aborted: count.aborted, tickled: count.tickled).note ?? "reset nothing")
     case .started(let version, let former): "agent started, version \(version)" + (former.map { "; \($0)" } ?? "")
     case .clockSet(let step):
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"

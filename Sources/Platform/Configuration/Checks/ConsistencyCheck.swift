@@ -34,6 +34,7 @@ struct ConsistencyCheck {
     VRRPCheck(draft: draft, diagnostics: diagnostics).check()
     AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
+    DrainCheck(draft: draft, diagnostics: diagnostics).check()
     guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
     let nodes = draft.nodes.map { node in
       var settings = NodeSettings(
@@ -116,6 +117,7 @@ struct ConsistencyCheck {
     settings.announcement = group.announcement?.value ?? AnnouncementSettings()
     settings.isDirectReturn = group.isDirectReturn
     settings.resetsConnections = group.resetsConnections
+    settings.drain = group.drain?.value
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
     if let router = group.router {

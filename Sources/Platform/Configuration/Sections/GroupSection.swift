@@ -54,6 +54,7 @@ extension Reader where Value == DraftGroup {
         announcement: map.located("announce", .announcement),
         isDirectReturn: isDirectReturn,
         resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
+        drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
         availabilityTarget: map.optional("availability-target", .percentage),
         hooks: map.optional("hooks", .hooks) ?? [:]
       )

@@ -128,6 +128,24 @@ extension Metrics {
       "How many TCP connections this node has reset: by `abort` as old master, by `tickle` as new one.",
       labels: ["group", "method"]
     ) { $0.connections { [.init($0, "abort", value: $1.aborted), .init($0, "tickle", value: $1.tickled)] } },
+    Definition(
+      "baton_connections_drained_total",
+      .counter,
+      "How many TCP connections have finished on this node while it drained as old master.",
+      labels: ["group"]
+    ) { $0.connections { [.init($0, value: $1.drained)] } },
+    Definition(
+      "baton_group_draining",
+      .gauge,
+      "Whether this node is draining the group's connections as old master.",
+      labels: ["group"]
+    ) { $0.draining { $0 == nil ? 0 : 1 } },
+    Definition(
+      "baton_group_draining_connections",
+      .gauge,
+      "How many TCP connections this node has left to drain.",
+      labels: ["group"]
+    ) { $0.draining { Double($0?.connections ?? 0) } },
   ]
 }
 
@@ -147,6 +165,11 @@ extension StatsReport {
     .Definition.Sample]
   {
     status.groups.flatMap { group in group.connections.map { samples(group.name, $0) } ?? [] }
+  }
+
+  /// A sample of each group, from this node's drain in it.
+  fileprivate func draining(_ value: (DrainingReport?) -> Double) -> [Metrics.Definition.Sample] {
+    groups { value($0.draining(on: status.node)) }
   }
 
   /// A sample of each group.

@@ -142,6 +142,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var found: [PeerProbeReport]?
   /// The group's addresses that this node has in a group of another name, as a text; nil when there are none.
   @Nullable package var elsewhere: String?
+  /// The connections that it still serves as former master; nil when it does not drain.
+  @Nullable package var draining: DrainingReport?
 
   package init(
     node: String,
@@ -153,8 +155,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
     term: UInt64?,
     probes: [PeerProbeReport],
     found: [PeerProbeReport]? = nil,
-    elsewhere: String? = nil
+    elsewhere: String? = nil,
+    draining: DrainingReport? = nil
   ) {
+    self.draining = draining
     self.node = node
     self.state = state
     self.priority = priority

@@ -44,7 +44,8 @@ struct GroupsPart {
       <p class="holder">\(group.master.map { "master <b>\($0)</b>" as HTML } ?? "<b>no master</b>")\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: Self.coarse(status.time - group.since)))</p>\
-      \(group.connections?.resetNote.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
+      \(group.drainingNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
+      \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>
       """

@@ -25,7 +25,9 @@ struct ProbeChoice {
   var probe: FirstConfiguration.Probe {
     switch service.program {
     case let program where Self.webServers.contains(program):
-      return http() ?? polled("tcp", endpoint)
+      var probe: FirstConfiguration.Probe = http() ?? polled("tcp", endpoint)
+      probe.isOfWebServer = true
+      return probe
     case "redis-server", "valkey-server":
       guard trial("PING\r\n", service.port) == "+PONG\r\n" else { return polled("tcp", endpoint) }
       return FirstConfiguration.Probe(name: service.program, key: "redis", target: endpoint)

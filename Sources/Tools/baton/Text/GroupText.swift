@@ -6,7 +6,7 @@ import Control
 /// The text of one group.
 func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
   var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
-  blocks.append(addressTable(group).lines(on: canvas))
+  blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
   let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
@@ -29,7 +29,8 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
-  if let note = group.connections?.resetNote { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
+  lines += group.drainingNotes
+  if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose else { return lines }
   if let connections = group.connections {
     lines.append(canvas.paint("\(counted(connections.listed, "connection")) listed, to be reset after a move", .faint))
@@ -42,13 +43,14 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   return lines
 }
 
-private func addressTable(_ group: GroupReport) -> Table {
+private func addressTable(_ group: GroupReport, on node: String) -> Table {
   var table = Table("VIP", "INTERFACE", "LOCAL")
   for address in group.virtualAddresses {
     let here =
-      switch group.presence(of: address) {
+      switch group.presence(of: address, on: node) {
       case .expected: address.present ? Cell("present", .good) : Cell("absent", .faint)
       case .missing: Cell("missing", .bad)
+      case .draining: Cell("draining")
       case .stray: Cell("present though not master", .bad)
       }
     let interface = address.interface + (address.virtualMAC.map { " as \($0)" } ?? "")

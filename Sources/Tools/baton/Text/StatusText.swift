@@ -14,9 +14,10 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   let total: ConnectionsReport = ConnectionsReport(
     listed: 0,
     aborted: reset.reduce(0) { $0 &+ $1.aborted },
-    tickled: reset.reduce(0) { $0 &+ $1.tickled }
+    tickled: reset.reduce(0) { $0 &+ $1.tickled },
+    drained: reset.reduce(0) { $0 &+ $1.drained }
   )
-  if let note = total.resetNote { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
+  if let note = total.note { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
   let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
   // Every restart of a peer causes a few of these.
@@ -178,6 +179,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
     if !group.reason.isEmpty, !group.isOnlyVotedFor { table.note("↳ \(group.reason)") }
+    for note in group.drainingNotes { table.note("↳ \(note)") }
     for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes {
       table.note("↳ \(note)", .warning)
     }

@@ -1,0 +1,50 @@
+// During a drain two hosts serve one VIP, each its own connections. Some settings forbid that, and some lack the means.
+
+import Base
+import Settings
+
+/// Refuses `drain` where it cannot be honoured.
+struct DrainCheck {
+  let draft: Draft
+  let diagnostics: DiagnosticCollector
+
+  func check() {
+    for group in draft.groups {
+      guard let drain = group.drain else { continue }
+      for (cause, wayOut) in obstacles(in: group) {
+        diagnostics.error(at: drain.position, "`drain` in group \(quoted(group.name.value)): \(cause)", wayOut)
+      }
+    }
+  }
+
+  private func obstacles(in group: DraftGroup) -> [(cause: String, wayOut: String)] {
+    if group.electionProtocol?.value == .vrrp {
+      return [("VRRP has no handover in which two nodes could agree on a drain", "remove `drain`")]
+    }
+    if group.isDirectReturn {
+      return [("with `direct-return`, connections survive a move anyway", "remove `drain`")]
+    }
+    var found: [(cause: String, wayOut: String)] = []
+    let written: Safety? = (group.safety ?? draft.safety)?.value
+    if written ?? draft.defaultSafety == .quorum {
+      let origin: String = written == nil ? ", the default in this cluster," : ""
+      found.append(
+        (
+          "two hosts serve during a drain, and `safety: quorum`\(origin) promises that only one does",
+          "remove `drain`; or write `safety: available` in the group, if the service may run on two hosts at once"
+        )
+      )
+    }
+    if !draft.gate {
+      found.append(
+        ("without the gate, the old master would go on answering ARP for the VIPs", "remove `drain` or `gate: off`")
+      )
+    }
+    if !group.resetsConnections {
+      found.append(
+        ("a drain ends by resetting the connections that remain", "remove `drain` or `reset-connections: false`")
+      )
+    }
+    return found
+  }
+}

@@ -1,0 +1,31 @@
+import Base
+
+/// A former master that lets its open connections finish. `DrainReport` is about a real server instead.
+package struct DrainingReport: Codable, Hashable, Sendable {
+  /// How many are still open; nil until they have been counted.
+  @Nullable package var connections: Int?
+  /// How long it is until the rest is reset.
+  package var remainingMilliseconds: Int64
+
+  package init(connections: Int?, remainingMilliseconds: Int64) {
+    self.connections = connections
+    self.remainingMilliseconds = remainingMilliseconds
+  }
+
+  /// `alpha is draining 3 connections of web, for at most 29 s more`
+  ///
+  /// - Parameter group: Nil where the reader knows which one is meant.
+  package func note(node: String, group: String? = nil) -> String {
+    let what: String = connections.map { counted($0, "connection") } ?? "its connections"
+    let rest: Duration = .seconds((min(max(remainingMilliseconds, 1), .max - 999) + 999) / 1000)
+    return "\(node) is draining \(what)\(group.map { " of \($0)" } ?? ""), for at most \(rest.readable) more"
+  }
+}
+
+extension GroupReport {
+  /// The drain of one node; nil when it has none, or is not heard.
+  package func draining(on node: String) -> DrainingReport? { nodes.first { $0.node == node }?.draining }
+
+  /// A sentence for each node that drains.
+  package var drainingNotes: [String] { nodes.compactMap { $0.draining?.note(node: $0.node) } }
+}

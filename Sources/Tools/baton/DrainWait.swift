@@ -1,0 +1,104 @@
+// What `handover` and `maintenance on` say of the connections that the old master still has, and `--wait`.
+
+import Base
+import Control
+import Glibc
+
+/// Follows a node that has given groups away, until it serves none of their clients.
+struct DrainWait {
+  /// How far the node has come.
+  enum Progress: Equatable {
+    case done
+    /// What it is still busy with, a sentence each.
+    case pending([String])
+    /// Why waiting is of no use.
+    case stuck(String, hint: String)
+  }
+
+  /// The former master.
+  let node: String
+  /// The group that was handed over; nil for maintenance, which concerns all.
+  let group: String?
+
+  private static let pollMicroseconds: UInt32 = 100_000
+  private static let mostNotes: Int = 8
+
+  func progress(in status: StatusReport) -> Progress {
+    if group == nil, !status.maintenance.on {
+      return .stuck("\(node) is no longer in maintenance", hint: "run `baton maintenance on --wait` again")
+    }
+    var notes: [String] = []
+    for report in status.groups where group == nil || report.name == group {
+      guard let own = report.nodes.first(where: { $0.node == node }) else { continue }
+      if let drain = own.draining {
+        notes.append(drain.note(node: node, group: report.name))
+      } else if own.state == nil {
+        return .stuck("\(node) is unreachable, so its connections are unknown", hint: "run `baton status` there")
+      } else if own.state == .master {
+        if let obstacle = obstacle(toLeaving: report) { return obstacle }
+        notes.append("\(node) is handing \(report.name) over")
+      }
+    }
+    let more: Int = notes.count - Self.mostNotes
+    if more > 0 { notes = notes.prefix(Self.mostNotes) + ["and \(counted(more, "more group"))"] }
+    return notes.isEmpty ? .done : .pending(notes)
+  }
+
+  /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the release.
+  private func obstacle(toLeaving report: GroupReport) -> Progress? {
+    guard report.master == node else { return nil }
+    let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
+    if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
+    return report.standbys.isEmpty ? .stuck("no other node can take \(report.name) from \(node)", hint: hint) : nil
+  }
+
+  /// The last line of a wait that has succeeded.
+  func conclusion(in status: StatusReport) -> String {
+    let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
+    guard others > 0 else { return "\(node) serves no clients, and can be rebooted" }
+    return "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
+      + "before a reboot, run `baton maintenance on --wait` there"
+  }
+
+  /// Says once what remains. The move has succeeded, so a daemon that does not answer now is no failure.
+  func show(_ daemon: DaemonOptions) {
+    guard let first = try? daemon.client.status(group: group) else { return }
+    var status: StatusReport = first
+    // The first count takes a moment.
+    for _ in 0..<10 where status.groups.contains(where: isUncounted) {
+      usleep(Self.pollMicroseconds / 2)
+      status = (try? daemon.client.status(group: group)) ?? status
+    }
+    status.groups.removeAll { $0.draining(on: node) == nil }
+    if case .pending(let notes) = progress(in: status) { Terminal.write(notes.joined(separator: "\n") + "\n") }
+  }
+
+  private func isUncounted(_ report: GroupReport) -> Bool {
+    report.draining(on: node).map { $0.connections == nil } ?? false
+  }
+
+  /// Returns when the node is done, and throws if it will not be. Unless quiet, it reports changes, once a second at most.
+  func wait(_ daemon: DaemonOptions, isQuiet: Bool) throws {
+    var shown: (counts: [Int?], time: Timestamp)?
+    while true {
+      let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status(group: group) }
+      switch progress(in: status) {
+      case .done:
+        guard !isQuiet else { return }
+        let whole: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
+        return Terminal.write(conclusion(in: whole) + "\n")
+      case .stuck(let cause, let hint):
+        Terminal.complain(cause, hint: hint)
+        throw Exit.failed
+      case .pending(let notes):
+        let counts: [Int?] = status.groups.map { $0.draining(on: node)?.connections }
+        let isNews: Bool = shown.map { $0.counts != counts && status.time - $0.time >= .seconds(1) } ?? true
+        if isNews, !isQuiet, !status.groups.contains(where: isUncounted) {
+          Terminal.write(notes.joined(separator: "\n") + "\n")
+          shown = (counts, status.time)
+        }
+      }
+      usleep(Self.pollMicroseconds)
+    }
+  }
+}
