@@ -154,7 +154,8 @@ extension FirstConfiguration {
   private var drain: String {
     guard probe?.isOfWebServer == true, witness == nil else { return "" }
     // An odd number of nodes has a quorum unless the file says otherwise.
-    let safety: String = nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # needed for it; allows split brain\n"
+    let safety: String =
+      nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # needed for it; allows split brain\n"
     return """
           # Lets open connections finish on the old master after a planned move. Two hosts serve meanwhile.
           #drain: 30s

@@ -137,6 +137,8 @@ extension ConfigurationReport.Group {
         + "waits for them",
       "            two hosts serve meanwhile, each its own connections: right for a web server, wrong for a database",
     ]
+      + (settings.hooks[.beforeRelease] == nil
+        ? [] : ["            before-release runs first, and must not stop the service"])
   }
 
   fileprivate func lines(wait: Duration) -> [String] {

@@ -56,7 +56,8 @@ struct DrainWait {
   func conclusion(in status: StatusReport) -> String {
     let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
     guard others > 0 else { return "\(node) serves no clients, and can be rebooted" }
-    return "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
+    return
+      "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
       + "before a reboot, run `baton maintenance on --wait` there"
   }
 

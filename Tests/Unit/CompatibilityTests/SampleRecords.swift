@@ -23,6 +23,8 @@ private let events: [Event] = [
   .transition(group: "web", from: .backup, to: .master, term: 1, reason: .listened),
   .handoverBegan(group: "web", to: "beta", cause: .shutdown),
   .kept(group: "web", though: .maintenance),
+  .drainBegan(group: "web", to: "beta", limit: .seconds(30)),
+  .drainEnded(group: "web", .deadline, finished: 3, left: 1, after: .seconds(30)),
   .masterSeen(group: "web", node: "beta", term: 1),
   .vacant(group: "web", for: .seconds(1)),
   .heartbeatsBlocked(group: "web", node: "beta"),

@@ -52,6 +52,21 @@ import Testing
     #expect(lines.contains("            any one may fail or be partitioned; one more failure takes the VIPs down"))
   }
 
+  @Test(arguments: [2, 3]) func `a web server gets a drain as a comment, which works once it is uncommented`(count: Int)
+    throws
+  {
+    let nodes: [String] = (1...count).map { "n\($0)=192.0.2.\($0)" }
+    var web: FirstConfiguration = try first(nodes, ["192.0.2.10/24 on eth0"], probe: "80")
+    let uncommented: String = web.text.replacing("#drain", with: "drain").replacing("#safety", with: "safety")
+    let drains: [Duration?] = try [web.text, uncommented].map {
+      try NodeConfiguration.parse(text: $0, fileName: "/x/baton.yaml", hostName: "n1").settings.groups[0].drain
+    }
+    #expect(drains == [nil, .seconds(30)])
+    web.witness = try FirstConfiguration.Node("w=192.0.2.9")
+    #expect(!web.text.contains("drain"))
+    #expect(try !first(nodes, ["192.0.2.10/24 on eth0"], probe: "5432").text.contains("drain"))
+  }
+
   @Test func `the first host is preferred, the last one least`() throws {
     #expect(try first(["a=192.0.2.1", "b=192.0.2.2", "c=192.0.2.3"], [], probe: nil).priorities == [200, 150, 100])
   }

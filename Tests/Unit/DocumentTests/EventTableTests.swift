@@ -41,7 +41,11 @@ private func event(after event: Event) -> Event? {
   switch event {
   case .transition: .handoverBegan(group: "web", to: "beta", cause: .shutdown)
   case .handoverBegan: .handoverFailed(group: "web", to: "beta", cause: "refused")
-  case .handoverFailed: .kept(group: "web", though: .maintenance)
+  case .handoverFailed: .drainBegan(group: "web", to: "beta", limit: .seconds(30))
+  case .drainBegan: .drainEnded(group: "web", .deadline, finished: 3, left: 1, after: .seconds(30))
+  case .drainEnded: .drainSkipped(group: "web", cause: "beta does not forward")
+  case .drainSkipped: .forwardingFailed(group: "web", cause: "the set is full")
+  case .forwardingFailed: .kept(group: "web", though: .maintenance)
   case .kept: .masterSeen(group: "web", node: "beta", term: 1)
   case .masterSeen: .vacant(group: "web", for: .seconds(1))
   case .vacant: .rivalSeen(group: "web", node: "beta")
@@ -96,6 +100,7 @@ private let otherLevels: [Event] = [
   .linkChanged(interface: "eth0", isUp: false),
   .addressBarred(group: "web", virtual, nil),
   .arbiterDisputed(nil),
+  .drainEnded(group: "web", .aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1)),
 ]
 
 private let hostEvents: [HostEvent] = [

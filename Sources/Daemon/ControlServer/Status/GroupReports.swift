@@ -199,7 +199,22 @@ extension Snapshot {
       term: record?.term,
       probes: zip(group.settings.probes, verdicts).map { PeerProbeReport(name: $0.name, outcome: "\($1)") },
       found: found(of: settings.nodes[index].name, in: group),
-      elsewhere: node.disagreements.first { $0.node == index && $0.group == group.settings.name }?.addresses
+      elsewhere: node.disagreements.first { $0.node == index && $0.group == group.settings.name }?.addresses,
+      draining: drain(of: index, in: group)
+    )
+  }
+
+  private func drain(of index: Int, in group: GroupStatus) -> DrainingReport? {
+    if index == settings.here {
+      return group.drain.map {
+        DrainingReport(connections: $0.connections, remainingMilliseconds: max(-milliseconds(since: $0.deadline), 0))
+      }
+    }
+    // A master's drain is only wanted.
+    guard let record = group.records[index], record.state != .master, let drain = record.drain else { return nil }
+    return DrainingReport(
+      connections: drain.connections.map { Int($0) },
+      remainingMilliseconds: Int64(drain.secondsLeft) * 1000
     )
   }
 

@@ -44,7 +44,7 @@ struct EventDigest {
     record.message = "\(groups.count) groups: \(events[0].cause)"
     record.fields["groups"] = "\(groups.count)"
     // Each group has its own.
-    record.fields["term"] = nil
+    for key in ["term", "finished", "left"] { record.fields[key] = nil }
     return record
   }
 }
@@ -55,6 +55,7 @@ extension Event {
     switch self {
     case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
     case .masterSeen(_, let node, _): "\(node) is master"
+    case .drainEnded(_, let end, _, _, _): "drain ended: \(end)"
     case .vipUnanswered(_, let node, _): "\(node) no longer answers pings of the VIP"
     case .addressRepaired: "another program removed addresses; restored"
     default: String(message.dropFirst((group ?? "").count + 2))

@@ -35,6 +35,9 @@ extension Event {
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
     case .probeWeighs: .info
+    case .drainBegan: .info
+    case .drainEnded(_, let end, _, _, _): end.isFailure ? .warning : .info
+    case .drainSkipped, .forwardingFailed: .warning
     case .arbiterDisputed(let dispute): dispute == nil ? .info : .warning
     case .linkChanged(_, let isUp): isUp ? .info : .warning
     case .addressBarred(_, _, let bar): bar == nil ? .info : .warning
@@ -52,6 +55,9 @@ extension Event {
       .probeSeen(let group, _, _, _), .probeWeighs(let group, _, _), .termRefused(let group, _, _):
       group
     case .heartbeatsBlocked(let group, _), .vipUnanswered(let group, _, _): group
+    case .drainBegan(let group, _, _), .drainEnded(let group, _, _, _, _), .drainSkipped(let group, _),
+      .forwardingFailed(let group, _):
+      group
     case .configurationsDisagree(let disagreement, _): disagreement.group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
@@ -66,6 +72,7 @@ extension Event {
     case .transition: "transition"
     case .handoverBegan, .handoverFailed: "handover"
     case .kept: "kept"
+    case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "draining"
     case .masterSeen, .vacant, .rivalSeen: "master"
     case .termRefused: "term"
     case .addressRepaired, .addressBarred, .addressesFailed: "addresses"
@@ -93,6 +100,7 @@ extension Event {
       "\(group): \(from) -> \(to) (term \(term)): \(reason)"
     case .handoverBegan(let group, let to, let cause): "\(group): offered to \(to): \(cause)"
     case .handoverFailed(let group, _, let cause): "\(group): handover failed: \(cause)"
+    case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "\(group ?? ""): \(drainText?.sentence ?? "")"
     case .kept(let group, let ineligibility):
       "\(group): still master, because no live node is eligible: \(ineligibility)"
     case .masterSeen(let group, let node, let term): "\(group): \(node) is master (term \(term))"
@@ -160,6 +168,7 @@ extension Event {
       ]
     case .handoverBegan(_, let to, let cause): ["to": to, "cause": "\(cause)"]
     case .handoverFailed(_, let to, let cause): ["to": to, "cause": cause]
+    case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: drainText?.fields ?? [:]
     case .kept(_, let ineligibility): ["reason": "\(ineligibility)"]
     case .masterSeen(_, let node, let term), .termRefused(_, let node, let term): ["node": node, "term": "\(term)"]
     case .vacant(_, let span): ["vacantMicroseconds": "\(span.nanoseconds / 1000)"]

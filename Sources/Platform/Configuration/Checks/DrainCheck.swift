@@ -14,6 +14,13 @@ struct DrainCheck {
       for (cause, wayOut) in obstacles(in: group) {
         diagnostics.error(at: drain.position, "`drain` in group \(quoted(group.name.value)): \(cause)", wayOut)
       }
+      for virtual in group.virtualAddresses where virtual.value.address.isLinkLocal {
+        diagnostics.warning(
+          at: virtual.position,
+          "connections to the link-local VIP \(quoted("\(virtual.value.address)")) do not drain, and are reset after a move",
+          "have clients use another VIP, or move this one to a group without `drain`"
+        )
+      }
     }
   }
 

@@ -1,0 +1,79 @@
+// What an operator sees of a drain, and when `--wait` returns.
+
+import Control
+import Testing
+
+@testable import baton
+
+@Suite struct DrainWaitTests {
+  private let handover: DrainWait = DrainWait(node: "alpha", group: "web")
+  private let maintenance: DrainWait = DrainWait(node: "alpha", group: nil)
+
+  /// As alpha sees it, in maintenance.
+  private func status(master: String, connections: Int? = nil) -> StatusReport {
+    var group: GroupReport = Samples.web
+    group.master = master
+    group.state = master == "alpha" ? .master : .backup
+    group.nodes[0].state = group.state
+    group.nodes[1].state = master == "beta" ? .master : .backup
+    group.nodes[0].draining = connections.map { DrainingReport(connections: $0, remainingMilliseconds: 28_400) }
+    var status: StatusReport = Samples.status
+    status.groups = [group]
+    status.maintenance.on = true
+    return status
+  }
+
+  private func isStuck(_ wait: DrainWait, _ status: StatusReport) -> Bool {
+    if case .stuck = wait.progress(in: status) { true } else { false }
+  }
+
+  @Test func `both wait for the last connection`() {
+    for wait in [handover, maintenance] {
+      #expect(
+        wait.progress(in: status(master: "beta", connections: 3))
+          == .pending(["alpha is draining 3 connections of web, for at most 29 s more"])
+      )
+      #expect(wait.progress(in: status(master: "beta")) == .done)
+      #expect(wait.conclusion(in: status(master: "beta")) == "alpha serves no clients, and can be rebooted")
+    }
+  }
+
+  @Test func `a host that is master of another group cannot be rebooted`() {
+    var status: StatusReport = status(master: "beta")
+    status.groups.append(Samples.web)
+    status.groups[1].name = "mail"
+    #expect(handover.progress(in: status) == .done)
+    #expect(handover.conclusion(in: status).contains("still serves 1 group"))
+    #expect(maintenance.progress(in: status) == .pending(["alpha is handing mail over"]))
+  }
+
+  @Test func `waiting fails when the group stays or comes back`() {
+    var back: StatusReport = status(master: "alpha")
+    #expect(isStuck(handover, back) && !isStuck(maintenance, back))
+    back.groups[0].nodes[1].eligible = false
+    #expect(isStuck(maintenance, back))
+  }
+
+  @Test func `waiting fails when the old master is unreachable, or maintenance has ended`() {
+    var status: StatusReport = status(master: "beta")
+    #expect(isStuck(DrainWait(node: "gamma", group: "web"), status))
+    status.maintenance.on = false
+    #expect(isStuck(maintenance, status))
+  }
+
+  @Test func `a VIP that drains is not misplaced`() {
+    let draining: StatusReport = status(master: "beta", connections: 1)
+    #expect(draining.groups[0].misplacements(on: "alpha").isEmpty)
+    #expect(status(master: "beta").groups[0].misplacements(on: "alpha").count == 1)
+    for text in [statusText(draining, on: Canvas()), groupText(draining.groups[0], in: draining, on: Canvas())] {
+      #expect(text.contains("alpha is draining 1 connection, for at most 29 s more"))
+    }
+  }
+
+  @Test func `drained and reset connections are told apart`() {
+    #expect(
+      ConnectionsReport(listed: 0, aborted: 1, tickled: 0, drained: 40).note
+        == "drained 40 connections, and reset 1 connection (1 aborted as old master)"
+    )
+  }
+}
