@@ -25,6 +25,8 @@ enum BlockType: UInt8, CaseIterable {
   case hook = 9
   /// The etcd cluster whose votes the sender counts. In a heartbeat.
   case arbiter = 10
+  /// The sender's drain, or its wish for one.
+  case drain = 11
 }
 
 extension ByteWriter {
@@ -59,8 +61,21 @@ extension ByteWriter {
       }
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
       if let end = record.hookEndedAt { writer.writeBlock(BlockType.hook.rawValue) { $0.write(end.nanoseconds) } }
+      if let drain = record.drain { writer.writeBlock(BlockType.drain.rawValue) { $0.write(drain) } }
       if !record.addresses.isEmpty { writer.writeBlock(BlockType.addresses.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
+    }
+  }
+
+  private mutating func write(_ drain: DrainRecord) {
+    write(drain.term)
+    write(drain.secondsLeft)
+    write(drain.connections ?? .max)
+    write(UInt8(clamping: drain.links.count))
+    for link in drain.links {
+      write(link.address.family.rawValue)
+      write(link.address)
+      write(contentsOf: link.mac.bytes)
     }
   }
 
@@ -110,6 +125,7 @@ extension ByteReader {
       reason: reason
     )
     (record.grants, record.votes, record.hearsMaster) = (flags & 16 != 0, flags & 32 != 0, flags & 64 != 0)
+    record.forwards = flags & 128 != 0
     var typesRead: UInt64 = 0
     while !isAtEnd {
       guard var block = readBlock() else { return nil }
@@ -154,8 +170,31 @@ extension ByteReader {
     case .hook:
       guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return false }
       record.hookEndedAt = Instant(nanoseconds: end)
+    case .drain:
+      guard let drain = readDrain() else { return false }
+      record.drain = drain
     }
     return true
+  }
+
+  /// Nil when it is cut short, has too many links, or names a MAC address that is no host's.
+  private mutating func readDrain() -> DrainRecord? {
+    guard let term = read(UInt64.self), let seconds = read(UInt32.self), let connections = read(UInt32.self),
+      let count = read(UInt8.self), count <= DrainRecord.mostLinks
+    else { return nil }
+    var links: [DrainRecord.Link] = []
+    for _ in 0..<count {
+      guard let family = read(UInt8.self).flatMap(IPAddress.Family.init(rawValue:)), let address = readAddress(family),
+        let mac = HardwareAddress(bytes: (0..<6).compactMap { _ in read(UInt8.self) }), mac.isOfHost
+      else { return nil }
+      links.append(DrainRecord.Link(address: address, mac: mac))
+    }
+    return DrainRecord(
+      term: term,
+      secondsLeft: seconds,
+      connections: connections == .max ? nil : connections,
+      links: links
+    )
   }
 
   /// Reads spans, up to a family that is none; nil when there is none, or one is cut short or ends before it begins.
@@ -189,6 +228,6 @@ extension ByteReader {
 extension GroupRecord {
   fileprivate var flags: UInt8 {
     (isEligible ? 1 : 0) | (isClaiming ? 2 : 0) | (hearsClaim ? 4 : 0) | (hasYielded ? 8 : 0)
-      | (grants ? 16 : 0) | (votes ? 32 : 0) | (hearsMaster ? 64 : 0)
+      | (grants ? 16 : 0) | (votes ? 32 : 0) | (hearsMaster ? 64 : 0) | (forwards ? 128 : 0)
   }
 }

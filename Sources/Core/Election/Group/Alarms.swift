@@ -19,6 +19,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case addressPause, foreignOwner
   // In a handover.
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
+  // In a drain.
+  case drain, connectionCount, forwarding
   // For an operator.
   case request
   // As a voter.

@@ -55,6 +55,10 @@ package struct Context: Sendable {
   /// Whether VIPs are pinged while their master is not heard, and the peers that are being challenged.
   package var pingsVIP: Bool = false
   package var suspects: [Int] = []
+  /// The agent is stopping, and waits for no drain.
+  package var isHurried: Bool = false
+  /// This host's real MAC addresses, by interface.
+  package var hardwareAddresses: [String: HardwareAddress] = [:]
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

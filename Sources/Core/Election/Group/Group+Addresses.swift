@@ -24,6 +24,7 @@ extension Group {
   ) {
     if let failure { outbox.journal(.addressesFailed(group: settings.name, failure)) }
     if addresses.departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
+    drainedAddressesChanged(operation: operation, failure: failure, at: context.now)
     switch state {
     case .initial(_, operation): cleaned(failure: failure, context)
     case .master(let mastership):
@@ -101,6 +102,9 @@ extension Group {
 
   /// Addresses vanished without our doing: they are put back, and the neighbours are told.
   mutating func repair(_ some: [VirtualAddress], _ context: Context, _ outbox: inout Outbox) {
+    if isDraining, let lost = some.first(where: Set(drained).contains) {
+      endDrain(.aborted("another program has removed \(lost)"), at: context.now, &outbox)
+    }
     guard case .holding(var holding) = phase else { return }
     var wanted = Set(servable).subtracting(holding.repairs.missing)
     let lost = some.filter { wanted.remove($0) != nil }
@@ -159,6 +163,7 @@ extension Group {
   /// Has the addresses removed; what follows then is kept with the operation. A master that hands over serves until they
   /// are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel says.
   mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
+    drain = nil
     if case .handOver = next {} else { outbox.effects.append(.closeGate(settings.virtualAddresses)) }
     let operation = remove(settings.virtualAddresses, &outbox)
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
@@ -190,6 +195,7 @@ extension Group {
         return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
       }
       // The old master goes on serving: what may be gone already is put back.
+      drain = nil
       failOffer(to: successor, because: failure, context, &outbox)
       return state.enter(.acquiring(operation: acquire(&outbox)))
     }
@@ -210,16 +216,22 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    outbox.effects.append(.closeGate(settings.virtualAddresses))
     let ineligibility = ineligibility(context)
     let name = context.names[successor]
+    drain?.stage = .running
+    if let status = drain?.status {
+      outbox.journal(.drainBegan(group: settings.name, to: name, limit: status.deadline - status.since))
+    } else {
+      outbox.effects.append(.closeGate(settings.virtualAddresses))
+    }
     handovers.isPreemptionHeld = cause == .operator && ineligibility == nil
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&outbox)
     if let quorum = quorum(context), !quorum.isSuspended { voting.pass(to: successor) }
     handovers.begin(Handover(.release, with: successor, cause: cause, context), context, &alarms, &outbox)
-    let next = ineligibility.flatMap { $0.isFault ? State.fault($0) : nil } ?? .backup(Backup(successor: name))
+    let fault: Ineligibility? = isDraining || ineligibility?.isFault != true ? nil : ineligibility
+    let next: State = fault.map(State.fault) ?? .backup(Backup(successor: name))
     become(next, because: .handedOverTo(node: name, cause: cause), context, &outbox)
   }
 

@@ -10,12 +10,13 @@ import Settings
 extension Group {
   mutating func concludeBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
-    if let ineligibility, ineligibility.isFault {
+    // A stopping node stays a backup while it drains, so that it can take the group back.
+    if let ineligibility, ineligibility.isFault, !isDraining {
       become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
       return true
     }
     let master = peers.incumbent(context)
-    let isAble = ineligibility == nil || mayTakeBack(ineligibility, context)
+    let isAble = ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
     if !isAble || master != nil && peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
     if reviewPromotionHook(context, &outbox) { return true }
     if ineligibility == nil {
@@ -69,7 +70,7 @@ extension Group {
     if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.
-    let better = peers.contenders(above: ownRank(context), in: settings, context)
+    let better = isDraining ? [] : peers.contenders(above: ownRank(context), in: settings, context)
     // For as long as this node could not take over itself, it has not waited for anybody.
     backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
     let waitingSince = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? context.now)
@@ -80,6 +81,11 @@ extension Group {
     let contenders = isOverdue ? [] : contenders(among: better, backup.contest.contenders, isFirstLook: isFirstLook)
     backup.contest.update(contenders, at: context.now)
     state = .backup(backup)
+    // The newest drain goes before every rank: its connections live on only there.
+    if !isOverdue, peers.hasDrainer(since: isDraining ? drain?.term : nil, context) {
+      promotion.permits.drop(&outbox)
+      return false
+    }
     let able = candidacyEnds(context)
     let begin = max(start + handoverTimeout(context), able, backup.contest.since)
     if alarms.wait(for: .rankDelay, until: begin + delay * contenders.count, context) {

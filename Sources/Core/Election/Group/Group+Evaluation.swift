@@ -12,6 +12,7 @@ extension Group {
       alarms = Alarms()
       peers.request.takesAnyReport = false
       noteCandidacy(context, &outbox)
+      reviewDrain(context, &outbox)
       reviewPing(context, &outbox)
       castVote(context, &outbox)
       resolveRequest(context, &outbox)
@@ -19,6 +20,7 @@ extension Group {
         promotion.settleSlot(context, &alarms)
         sendPing(context, &outbox)
         settleMasterHook(context, &outbox)
+        notifyPostponedHook(&outbox)
         observeMaster(context, &outbox)
         cancelUnneededHooks(&outbox)
         if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
@@ -43,6 +45,7 @@ extension Group {
     if isMaster, isClaiming { return "a master asks for permits" }
     if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
     if handover?.phase == .release, isMaster { return "a master says that it has released the group" }
+    if isMaster, isDraining { return "a master drains" }
     if isHolding, hooks.notified != .master { return "the addresses are here, and the hooks do not know" }
     if peers.count != context.peers.count { return "the group knows other nodes than the agent" }
     if let next = alarms.next, next.at < context.now { return "the alarm \(next.alarm) lies in the past" }
@@ -154,8 +157,8 @@ extension Group {
     }
     if publicState != .backup { promotion.permits.drop(&outbox) }
     addresses.enter(publicState)
-    // A master notifies when the addresses are here.
-    if publicState != .master { notifyHook(of: publicState, &outbox) }
+    // A master notifies when the addresses are here, and a draining node when they are gone.
+    if publicState != .master, drain == nil { notifyHook(of: publicState, &outbox) }
   }
 
   private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {
@@ -172,9 +175,10 @@ extension Group {
   /// Begins or ends the pings of the VIPs as the facts call for.
   private mutating func reviewPing(_ context: Context, _ outbox: inout Outbox) {
     guard case .native(var native) = election, context.pingsVIP || native.ping != nil else { return }
-    if context.pingsVIP, !isMaster, !context.isLeaving, handover?.phase != .release, settings.isPingable,
+    let isCandidate: Bool = promotion.candidacy != nil || isDraining
+    if context.pingsVIP, !isMaster, !context.isLeaving || isDraining, handover?.phase != .release, settings.isPingable,
       settings.priorities[context.here] != nil,
-      native.needsPing(after: promotion.candidacy == nil ? nil : handovers.lastMaster, settings, peers, context)
+      native.needsPing(after: isCandidate ? handovers.lastMaster : nil, settings, peers, context)
     {
       native.keepPinging(id, isListening: publicState == .initial, settings, peers, context, &alarms, &outbox)
     } else {

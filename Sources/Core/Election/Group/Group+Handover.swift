@@ -23,7 +23,7 @@ extension Group {
       if answer == .ready {
         let reason: Reason = .handedOverTo(node: context.names[handover.peer], cause: handover.cause)
         guard prepareRelease(because: reason, context, &outbox) else { break }
-        release(next: .handOver(to: handover.peer, cause: handover.cause), &outbox)
+        release(to: handover.peer, cause: handover.cause, context, &outbox)
         return true
       }
       if answer == .refuse || !peers.canSucceed(handover.peer, context) {
@@ -106,7 +106,8 @@ extension Group {
     _ outbox: inout Outbox
   ) -> Bool {
     if cause != .operator, waitForSlot(of: .handover, context, &outbox) { return false }
-    let timeout = settings.hooks[.beforePromote]?.timeout ?? .zero
+    let timeout =
+      (settings.hooks[.beforePromote]?.timeout ?? .zero) + (settings.drain == nil ? .zero : Forwarder.timeout)
     handovers.begin(
       Handover(.offer, with: successor, cause: cause, timeout: timeout, context),
       context,
@@ -144,6 +145,7 @@ extension Group {
     let ineligibility = ineligibility(context)
     let mayTakeBack =
       switch state {
+      case .backup where isDraining: mayTakeBackDrained(context)
       // What it has just read may be older than what it has just sent.
       case .backup: (ineligibility == nil || ineligibility == .maintenance) && !context.isHeldDown
       case .fault: ineligibility.map { mayStay(though: $0, context) } ?? false
@@ -210,7 +212,7 @@ extension Group {
     if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
     let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)
-    guard obtain(.hook, for: reason, context, &outbox) else { return }
+    guard obtain(.hook, for: reason, context, &outbox), prepareForwarding(for: master, context, &outbox) else { return }
     let timeout = settings.hooks[.beforeRelease]?.timeout ?? .zero
     handovers.begin(
       Handover(.ready, with: master, cause: record.cause, timeout: timeout, context),

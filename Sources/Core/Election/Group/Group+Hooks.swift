@@ -12,6 +12,11 @@ extension Group {
     hooks.notify(of: state, term: terms.current, reason: reason, settings, &outbox)
   }
 
+  /// Notifies the hook that has waited for the end of a drain, since it may stop the service.
+  mutating func notifyPostponedHook(_ outbox: inout Outbox) {
+    if hooks.notified == .master, !isMaster, drain == nil { notifyHook(of: publicState, &outbox) }
+  }
+
   /// What a hook is told of a state that has not changed.
   private var standingTransition: Transition {
     Transition(from: publicState, to: publicState, term: terms.current, reason: reason)

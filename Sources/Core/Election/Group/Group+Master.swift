@@ -41,7 +41,8 @@ extension Group {
   }
 
   /// Lets go because the agent was late for longer than its lease: a backup may hold the group by now.
-  mutating func stepDown(because reason: Reason, _ outbox: inout Outbox) {
+  mutating func stepDown(because reason: Reason, at now: Instant, _ outbox: inout Outbox) {
+    endDrain(.aborted("the lease has ended"), at: now, &outbox)
     guard isMaster else { return }
     handovers.current = nil
     release(next: .backup(reason, hasYielded: false), &outbox)
@@ -49,6 +50,7 @@ extension Group {
 
   /// Lets go because the kernel refuses the lease, without which nothing can be answered for here.
   mutating func leaseRefused(_ cause: String, _ context: Context, _ outbox: inout Outbox) {
+    endDrain(.aborted(cause), at: context.now, &outbox)
     guard needsLease else { return }
     handovers.current = nil
     addresses.pause.refuse(because: cause, at: context.now)
@@ -78,6 +80,7 @@ extension Group {
       if let successor = peers.bestSuccessor(context) {
         return offer(to: successor, cause: ineligibility.cause, context, &outbox)
       }
+      if servesOutDrain(context) { return false }
       if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
       release(next: .fault(ineligibility), &outbox)
       return true
@@ -100,6 +103,8 @@ extension Group {
   /// isolation of its own, and lets go; one that keeps the group already has heard that the others are sick.
   func mayStay(though ineligibility: Ineligibility, _ context: Context) -> Bool {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
+    // A node that drains is well, and takes the group back even in maintenance.
+    guard peers.drainers(context).isEmpty else { return false }
     let isKept: Bool = state.mastership?.keptThough != nil
     let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)

@@ -28,11 +28,14 @@ extension Group {
     for permit in [.majority(term)] + needed where !obtain(permit, for: reason, context, &outbox) { return false }
     // A node in maintenance takes back what its successor dropped, in spite of an earlier refusal.
     promotion.permits.forgetRefusals()
+    takeBackDrained(context, &outbox)
     terms.take(term)
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)
     keepTerm(&outbox)
-    let mastership: Mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
+    var mastership: Mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
+    // After a drain the hooks here know of no change, but the successor's has run.
+    if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: context.now, dueAt: context.now) }
     become(.master(mastership), because: reason, context, &outbox)
     return true
   }

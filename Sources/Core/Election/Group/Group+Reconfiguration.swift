@@ -22,6 +22,7 @@ extension Group {
     survey(host, &outbox)
     movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
+      abandonDrain(sparing: staying, at: context.now, &outbox)
       changeAddresses(from: old, staying, &outbox)
     }
     if old.announcement != new.announcement { announceAnew(context) }
@@ -47,8 +48,10 @@ extension Group {
     if isCopy {
       handovers.disownRequest()
       hooks.disown()
+      (drain, forwarder) = (nil, Forwarder())
     } else {
       handovers.answer(.refused("the configuration has changed, and the group was renamed"), &outbox)
+      forwarder.stop(id, &outbox)
       abandonMove()
     }
     (handovers.current, promotion.permits) = (nil, Permits())
@@ -70,6 +73,7 @@ extension Group {
   /// - Returns: The operation that removes its addresses.
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ context: Context, _ outbox: inout Outbox) -> UInt64 {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &outbox)
+    abandonDrain(sparing: staying, at: context.now, &outbox)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
     election.stop(settings, at: context.now, &outbox)
     (handovers.current, promotion.permits) = (nil, Permits())
@@ -87,6 +91,8 @@ extension Group {
       let next: Mastership.AfterRelease =
         position(peer).map { .handOver(to: $0, cause: cause) } ?? .backup(.noMaster, hasYielded: false)
       state.enter(.releasing(operation: operation, next: next, retryAt: retryAt))
+      // The operation that is under way would keep the addresses.
+      if drain != nil, position(peer) == nil { release(next: next, &outbox) }
     }
     handovers.movePeers(to: position, &outbox)
     voting.movePeers(to: position)

@@ -26,11 +26,13 @@ extension Group {
     record.lacking = UInt16(clamping: addresses.availability.gaps.count)
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
+    record.drain = drainRecord(context)
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
       record.grants = voting.grants(to: node)
       record.hearsMaster = peers.hasMaster(besides: node, context)
+      record.forwards = forwarder.forwards(to: context.names[node])
       record.findings = probes.findings(of: node, context)
     }
     return record
@@ -76,8 +78,8 @@ extension Group {
       hindrance: publicState == .backup ? ineligibility(context) : nil,
       claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
-      drain: nil,
-      forwardsTo: [],
+      drain: drain?.stage == .switching ? nil : drain?.status,
+      forwardsTo: forwarder.chain.map(\.node),
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: peers.indices.map { node in
@@ -100,12 +102,12 @@ extension Group {
 
   /// What is counted of this group.
   var traits: GroupCounters.Traits {
-    var traits: GroupCounters.Traits = needsLease ? .needsLease : []
+    var traits: GroupCounters.Traits = isUnderLease ? .needsLease : []
     if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
     if isCleaning { traits.insert(.isCleaning) }
     if publicState == .initial { traits.insert(.isListening) }
     if isMoving { traits.insert(.isMoving) }
-    if isMaster || isCleaning || handover?.phase == .release { traits.insert(.isOwed) }
+    if isMaster || isCleaning || drain != nil || handover?.phase == .release { traits.insert(.isOwed) }
     return traits
   }
 

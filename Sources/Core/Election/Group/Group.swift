@@ -29,6 +29,10 @@ package struct Group: Hashable, Codable, Sendable {
   var promotion: Promotion = Promotion()
   var handovers: Handovers = Handovers()
   var hooks: HookLedger = HookLedger()
+  var drain: Drain?
+  var forwarder: Forwarder = Forwarder()
+  /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
+  var servesUntil: Instant?
   /// What `evaluate` waits for.
   package internal(set) var alarms: Alarms = Alarms()
   private var operations: UInt64 = 0
@@ -93,6 +97,9 @@ package struct Group: Hashable, Codable, Sendable {
     case nil, .releasing: false
     }
   }
+
+  /// Whether anything of the group is served here that ends with the lease.
+  var isUnderLease: Bool { needsLease || isDraining }
 
   /// Whether the kernel is adding the addresses.
   var isAcquiring: Bool {

@@ -51,6 +51,7 @@ extension GroupRecord {
     if handover != .none { size += Self.blockSize + 6 }
     if verdicts != 0 { size += Self.blockSize + Self.size(ofVerdicts: verdicts) }
     if let findings { size += Self.blockSize + 4 + Self.size(ofVerdicts: findings.verdicts) }
+    if let drain { size += drain.links.reduce(Self.blockSize + 17) { $0 + 7 + $1.address.width / 8 } }
     if lacking > 0 { size += Self.blockSize + 2 }
     if !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
     if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }

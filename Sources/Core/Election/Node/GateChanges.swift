@@ -24,7 +24,7 @@ extension Effect {
   /// Whether it has the gate changed. What begins or renews a lease parts what comes before from what comes after.
   fileprivate var isGateChange: Bool {
     switch self {
-    case .openGate, .closeGate, .beginLease, .renewLease: true
+    case .openGate, .drainGate, .closeGate, .beginLease, .renewLease: true
     default: false
     }
   }
@@ -36,6 +36,12 @@ extension Effect {
       self = .left
       addresses += more
       self = .openGate(addresses, until: until)
+      return true
+    }
+    if case .drainGate(let more, _) = other, case .drainGate(var addresses, let until) = self {
+      self = .left
+      addresses += more
+      self = .drainGate(addresses, until: until)
       return true
     }
     if case .closeGate(let more) = other, case .closeGate(var addresses) = self {

@@ -51,6 +51,8 @@ struct LocalAddressState: Hashable, Codable, Sendable {
 /// The host's links, as the election knows them.
 struct HostLinks: Hashable, Codable, Sendable {
   var faults: HostFaults = HostFaults()
+  /// The real MAC addresses, by interface.
+  var hardwareAddresses: [String: HardwareAddress] = [:]
   private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
   private var fading: [String: Instant] = [:]

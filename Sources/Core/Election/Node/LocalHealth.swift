@@ -46,10 +46,10 @@ extension Node {
       holdDown(at: turn.now)
     }
     // What was being taken may have been taken back: nobody has heard of it if the agent hung before it said so.
-    let isLost = { (group: Group) in isOver && group.needsLease || group.isAcquiring }
+    let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
     if groups.contains(where: isLost) { noteLeaseLoss(&turn) }
-    updateAll(&turn) { group, _, outbox in
-      if isLost(group) { group.stepDown(because: .late(lateness), &outbox) }
+    updateAll(&turn) { group, context, outbox in
+      if isLost(group) { group.stepDown(because: .late(lateness), at: context.now, &outbox) }
     }
   }
 
@@ -62,11 +62,11 @@ extension Node {
     guard let span = sessions[peer].standstill(shownBy: heartbeat, lease: timing.lease, at: turn.now) else { return }
     // The others' clocks will show the same once more.
     for index in sessions.indices { sessions[index].forgetClock() }
-    guard groups.contains(where: \.needsLease), health.damping.isPaid(at: turn.now) else { return }
+    guard groups.contains(where: \.isUnderLease), health.damping.isPaid(at: turn.now) else { return }
     turn.outbox.journal(.stoodStill(span, seenBy: settingsIndex.members.names[sessions[peer].node]))
     holdDown(at: turn.now)
     noteLeaseLoss(&turn)
-    updateAll(&turn) { group, _, outbox in group.stepDown(because: .stoodStill(span), &outbox) }
+    updateAll(&turn) { $0.stepDown(because: .stoodStill(span), at: $1.now, &$2) }
   }
 
   /// Whoever was late promotes nothing for a detection time, and judges nobody by a silence that may be its own.

@@ -37,7 +37,7 @@ extension Node {
     guard lease.isRunning else { return }
     turn.outbox.effects.append(.renewLease(.node, until: lease.ends ?? turn.now))
     guard lease.isRefreshDue(at: turn.now, every: addressLifetime.refresh) else { return }
-    let held = groups.indices.flatMap { groups.ask($0) { $0.isHolding ? $0.servable : [] } }
+    let held = groups.indices.flatMap { groups.ask($0) { $0.isHolding ? $0.servable : $0.drained } }
     let next = lease.takeRefresh(of: held.count, atOnce: addressLifetime.atOnce, at: turn.now)
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }
@@ -46,7 +46,7 @@ extension Node {
   /// before any new addresses, which may keep the kernel busy for seconds.
   func refreshAddresses(given former: AddressLifetime, _ turn: inout Turn) {
     guard lease.isRunning, former.isTooShort(forPaceOf: addressLifetime) else { return }
-    let addresses: [VirtualAddress] = held.flatMap { $0.addresses }
+    let addresses: [VirtualAddress] = (held + draining).flatMap { $0.addresses }
     if !addresses.isEmpty { turn.outbox.effects.append(.refreshAddresses(addresses)) }
   }
 
@@ -62,7 +62,7 @@ extension Node {
       // It may have been noticed already.
       if !health.isNoted { holdDown(at: turn.now) }
       if counters.contains(.needsLease) { noteLeaseLoss(&turn) }
-      updateAll(&turn) { group, _, outbox in group.stepDown(because: .leaseExpired, &outbox) }
+      updateAll(&turn) { $0.stepDown(because: .leaseExpired, at: $1.now, &$2) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, $1, &$2) }
     }

@@ -29,23 +29,26 @@ extension Node {
 
   // MARK: Leaving
 
-  mutating func leave(_ turn: inout Turn) {
-    guard !isLeaving else { return }
+  mutating func leave(isHurried: Bool, _ turn: inout Turn) {
+    guard !isLeaving || isHurried && !shutdown.isHurried else { return }
     let timeout = groups.map(\.settings.hookTimeout).max() ?? .zero
     let pacing = Pacer.delay(of: .handover, settings.groups.map(\.safety))
-    shutdown = .under(deadline: turn.now + Self.leaveTime + timeout + pacing)
+    let drain: Duration = isHurried ? .zero : settings.groups.compactMap(\.drain).max() ?? .zero
+    let deadline: Instant = turn.now + Self.leaveTime + timeout + pacing + drain
+    shutdown = .under(deadline: min(deadline, stopDeadline ?? deadline), isHurried: isHurried)
     updateAll(&turn)
   }
 
   /// Ends when nothing is held here any more and every successor has what it was promised.
   mutating func concludeShutdown(_ turn: inout Turn) {
-    guard case .under(let deadline) = shutdown else { return }
+    guard let deadline = stopDeadline else { return }
     guard !counters.contains(.isOwed) || turn.now >= deadline else { return }
     shutdown = .done
     // What would not go in time is asked to go once more, before anybody is told that this node is gone.
     for index in groups.indices where groups[index].isMaster {
       groups[index].withdraw(groups[index].settings.virtualAddresses, &turn.outbox)
     }
+    for index in groups.indices { groups[index].endDrain(.deadline, at: turn.now, &turn.outbox) }
     // Sent three times: nobody repeats it later.
     for _ in 0..<3 {
       for index in sessions.indices { sendAll(to: index, flags: .leaving, &turn) }
@@ -53,6 +56,6 @@ extension Node {
     turn.outbox.effects.append(.left)
   }
 
-  /// The longest that a departure may take, apart from hooks that it waits for.
+  /// The longest that a departure may take, apart from hooks and drains that it waits for.
   static let leaveTime: Duration = .seconds(3)
 }

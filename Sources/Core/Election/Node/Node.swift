@@ -76,7 +76,7 @@ package struct Node: Hashable, Codable, Sendable {
   /// Whether it has let go: its last effects end it, and it concludes nothing more.
   package var hasLeft: Bool { shutdown == .done }
   /// When a stop is over at the latest; nil unless one is under way.
-  package var stopDeadline: Instant? { if case .under(let deadline) = shutdown { deadline } else { nil } }
+  package var stopDeadline: Instant? { if case .under(let deadline, _) = shutdown { deadline } else { nil } }
   /// The time spans of the interval that this node lives by.
   package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.interval) }
   /// Whether any group is on its way to another node or from there.
@@ -95,7 +95,9 @@ package struct Node: Hashable, Codable, Sendable {
   }
 
   /// The addresses of each group that are here for a drain.
-  package var draining: [(group: WireID, addresses: [VirtualAddress])] { [] }
+  package var draining: [(group: WireID, addresses: [VirtualAddress])] {
+    groups.compactMap { $0.isDraining ? ($0.id, $0.drained) : nil }
+  }
 
   /// Whether this node and another, by its position, hear each other.
   package func isTwoWay(with node: Int) -> Bool { sessions.contains { $0.node == node && $0.isTwoWay } }
@@ -109,7 +111,7 @@ package struct Node: Hashable, Codable, Sendable {
     earliest = min(earliest, counters.deadlines.earliest ?? earliest)
     earliest = min(earliest, maintenance.until ?? earliest, health.holdDownUntil ?? earliest)
     earliest = min(earliest, reconciliation.reviewAt ?? earliest, links.nextDeadline ?? earliest)
-    if case .under(let deadline) = shutdown { earliest = min(earliest, deadline) }
+    earliest = min(earliest, stopDeadline ?? earliest)
     if lease.isRunning { earliest = min(earliest, lease.quorumEnds ?? earliest, quorumState.askAt ?? earliest) }
     return earliest
   }
@@ -215,8 +217,14 @@ package struct Node: Hashable, Codable, Sendable {
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
-    case .leave: leave(&turn)
-    case .leaveNow, .hardwareAddresses, .forwardingChanged, .forwardingLost, .connectionsCounted: break
+    case .leave: leave(isHurried: false, &turn)
+    case .leaveNow: leave(isHurried: true, &turn)
+    case .hardwareAddresses(let all): links.hardwareAddresses = all
+    case .forwardingChanged(let id, let operation, let failure):
+      update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
+    case .forwardingLost(let id, let cause): update(id, &turn) { $0.forwardingFailed(cause, $1, &$2) }
+    case .connectionsCounted(let id, let operation, let count):
+      update(id, &turn) { group, context, _ in group.drain?.counted(count, operation: operation, at: context.now) }
     }
   }
 
@@ -283,7 +291,9 @@ package struct Node: Hashable, Codable, Sendable {
       contactUntil: sessions.compactMap(\.contactUntil).max(),
       quorum: quorum,
       pingsVIP: settings.pingsVIP && settings.isGated,
-      suspects: suspects
+      suspects: suspects,
+      isHurried: shutdown.isHurried,
+      hardwareAddresses: links.hardwareAddresses
     )
   }
 

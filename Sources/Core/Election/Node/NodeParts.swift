@@ -14,10 +14,12 @@ package struct Maintenance: Hashable, Codable, Sendable {
 /// Whether the agent is to end.
 enum Shutdown: Hashable, Codable, Sendable {
   case none
-  /// It lets go of what it holds, until this time at the latest.
-  case under(deadline: Instant)
+  /// It lets go of what it holds, until this time at the latest. In a hurry it waits for no drain.
+  case under(deadline: Instant, isHurried: Bool)
   /// It has let go.
   case done
+
+  var isHurried: Bool { if case .under(_, true) = self { true } else { false } }
 }
 
 extension Node {

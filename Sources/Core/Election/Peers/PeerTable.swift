@@ -150,6 +150,20 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return record
   }
 
+  // MARK: Drains
+
+  /// The live nodes that drain the group, newest first.
+  func drainers(_ context: Context) -> [Int] {
+    indices.filter { context.peers[$0].isAlive && peers[$0].record?.drain != nil && peers[$0].record?.state != .master }
+      .sorted { peers[$0].record?.drain?.term ?? 0 > peers[$1].record?.drain?.term ?? 0 }
+  }
+
+  /// Whether a live node drains that was master in a term or a later one; nil for any.
+  func hasDrainer(since term: UInt64?, _ context: Context) -> Bool {
+    guard let newest = drainers(context).first.flatMap({ peers[$0].record?.drain }) else { return false }
+    return term.map { newest.term >= $0 } ?? true
+  }
+
   // MARK: Missing reports
 
   /// Whether a report is missing from a live node that knows the group. It may have become eligible, or even master, and its

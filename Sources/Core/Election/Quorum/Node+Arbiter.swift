@@ -46,7 +46,7 @@ extension Node {
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true
     else { return }
     let reason = noMajority(at: turn.now, groups[index].support(of: settings.here))
-    update([index], &turn) { group, _, outbox in group.stepDown(because: reason, &outbox) }
+    update([index], &turn) { $0.stepDown(because: reason, at: $1.now, &$2) }
   }
 
   /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.

@@ -121,8 +121,10 @@ extension Node {
 
   mutating func stepDownWithoutMajority(_ turn: inout Turn) {
     let reason = noMajority(at: turn.now)
-    updateAll(&turn) { group, _, outbox in
-      if group.needsLease, group.settings.safety == .quorum { group.stepDown(because: reason, &outbox) }
+    updateAll(&turn) { group, context, outbox in
+      if group.needsLease, group.settings.safety == .quorum {
+        group.stepDown(because: reason, at: context.now, &outbox)
+      }
     }
   }
 
@@ -136,7 +138,7 @@ extension Node {
     for index in groups.indices {
       guard let support = counters.tally[index].support, ending.contains(support) else { continue }
       let reason = noMajority(at: end, support)
-      update([index], &turn) { group, _, outbox in group.stepDown(because: reason, &outbox) }
+      update([index], &turn) { $0.stepDown(because: reason, at: $1.now, &$2) }
     }
   }
 

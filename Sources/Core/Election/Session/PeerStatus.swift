@@ -12,6 +12,8 @@ package struct PeerStatus: Hashable, Sendable {
   package let deafSince: Instant?
   /// The fingerprint of its configuration; nil before it has said anything.
   package let fingerprint: UInt64?
+  /// Whether its version forwards to a draining node, and lets one take the group back.
+  package let knowsDrains: Bool
   /// What it is known to be dead by, if it was alive.
   package let death: Death?
 
@@ -27,6 +29,7 @@ package struct PeerStatus: Hashable, Sendable {
     isTwoWay = session.isTwoWay
     deafSince = session.isAlive ? session.report?.deafSince : nil
     fingerprint = session.report?.fingerprint
+    knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
       self.death = nil
       return
@@ -39,7 +42,9 @@ package struct PeerStatus: Hashable, Sendable {
       }
   }
 
-  private init() { (isAlive, isTwoWay, deafSince, fingerprint, death) = (false, false, nil, nil, nil) }
+  private init() {
+    (isAlive, isTwoWay, deafSince, fingerprint, knowsDrains, death) = (false, false, nil, nil, false, nil)
+  }
 
   /// A node without a session: this one itself, which is nobody's peer.
   static let none = PeerStatus()

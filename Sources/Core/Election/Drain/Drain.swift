@@ -1,0 +1,140 @@
+// After a planned move the old master keeps the VIPs for its open connections, under its lease, and answers for nothing else.
+// Docs/Design/Election.md, "Drain".
+
+import Base
+import Settings
+
+/// The drain of one group on this node.
+struct Drain: Hashable, Codable, Sendable {
+  enum Stage: Hashable, Codable, Sendable {
+    /// The kernel is told to stop answering; this node is still master.
+    case switching
+    case running
+    /// The gate is closed, and the kernel is removing the VIPs; after a failure it is asked again at this time.
+    case removing(operation: UInt64, retryAt: Instant?)
+  }
+
+  var stage: Stage = .switching
+  /// The term in which this node was master.
+  let term: UInt64
+  /// The VIPs that are removed in the end, and those of them that are on this host.
+  var addresses: [VirtualAddress]
+  let kept: [VirtualAddress]
+  private let links: [DrainRecord.Link]
+  private let since: Instant
+  private(set) var deadline: Instant
+  private var census: ConnectionCensus
+  /// From when on no new connection arrives here; nil until the successor is seen to be master.
+  private var settledAt: Instant?
+
+  /// Neighbours have had two announcements by then, and what they sent before has arrived.
+  static let settlingTime: Duration = .milliseconds(300)
+
+  init(
+    term: UInt64,
+    _ settings: GroupSettings,
+    kept: [VirtualAddress],
+    links: [DrainRecord.Link],
+    from now: Instant,
+    until deadline: Instant
+  ) {
+    (self.term, addresses, self.kept, self.links) = (term, settings.virtualAddresses, kept, links)
+    (since, self.deadline, census) = (now, deadline, ConnectionCensus(at: now))
+  }
+
+  /// Follows a reload, which can shorten a drain but not prolong it.
+  mutating func limit(to time: Duration) { deadline = min(deadline, since + time) }
+
+  /// Takes that a master forwards to this node.
+  mutating func noteMaster(at now: Instant) { settledAt = settledAt ?? now + Self.settlingTime }
+
+  /// Whether no connection is left, and none can follow.
+  var isEmpty: Bool { settledAt.map(census.isEmpty) ?? false }
+
+  /// Whether the connections are to be counted now; if not, it waits for that.
+  func isCountDue(_ context: Context, _ alarms: inout Alarms) -> Bool {
+    census.dueAt.map { !alarms.wait(for: .connectionCount, until: $0, context) } ?? false
+  }
+
+  mutating func count(_ operation: UInt64, of group: WireID, at now: Instant, _ outbox: inout Outbox) {
+    census.ask(operation, at: now)
+    outbox.effects.append(.countConnections(group: group, operation: operation, kept))
+  }
+
+  mutating func counted(_ count: Int?, operation: UInt64, at now: Instant) {
+    census.hear(count, operation: operation, at: now)
+  }
+
+  // MARK: Reports
+
+  /// What the peers are told; nothing once the gate is closed.
+  func record(at now: Instant) -> DrainRecord? {
+    if case .removing = stage { return nil }
+    let connections: UInt32? = census.left.map { min(UInt32(clamping: $0), .max - 1) }
+    return DrainRecord(term: term, left: deadline - now, connections: connections, links: links)
+  }
+
+  var status: DrainStatus { DrainStatus(since: since, deadline: deadline, connections: census.left) }
+
+  func event(of end: DrainEnd, in group: String, at now: Instant) -> Event {
+    .drainEnded(group: group, end, finished: census.finished, left: census.left ?? 0, after: now - since)
+  }
+}
+
+/// The counts of a drain's connections. The kernel does not say when the last one ends, so it is asked again and again.
+private struct ConnectionCensus: Hashable, Codable, Sendable {
+  private(set) var left: Int?
+  /// When the next count is due; nil while one is under way.
+  private(set) var dueAt: Instant?
+  private var most: Int = 0
+  private var operation: UInt64 = 0
+  private var askedAt: Instant
+  /// When the count was asked for that found `left`.
+  private var countedAt: Instant
+
+  private static let shortestPause: Duration = .milliseconds(100)
+  private static let longestPause: Duration = .seconds(5)
+
+  init(at now: Instant) { (dueAt, askedAt, countedAt) = (now, now, now) }
+
+  var finished: Int { most - (left ?? 0) }
+
+  func isEmpty(since start: Instant) -> Bool { left == 0 && countedAt >= start }
+
+  mutating func ask(_ operation: UInt64, at now: Instant) { (self.operation, askedAt, dueAt) = (operation, now, nil) }
+
+  mutating func hear(_ count: Int?, operation: UInt64, at now: Instant) {
+    guard operation == self.operation, dueAt == nil else { return }
+    // Counting takes a tenth of a processor at most.
+    dueAt = now + min(max((now - askedAt) * 10, Self.shortestPause), Self.longestPause)
+    if let count { (left, most, countedAt) = (count, max(most, count), askedAt) }
+  }
+}
+
+extension DrainRecord {
+  init(term: UInt64, left: Duration, connections: UInt32?, links: [Link]) {
+    let seconds: Int64 = (left.nanoseconds + 999_999_999) / 1_000_000_000
+    self.init(term: term, secondsLeft: UInt32(clamping: seconds), connections: connections, links: links)
+  }
+
+  /// Where this host takes frames for some VIPs; nil if it cannot say that of each interface.
+  static func links(for addresses: [VirtualAddress], _ context: Context) -> [Link]? {
+    var interfaces: Set<String> = []
+    var links: [Link] = []
+    // A link-local address may be on several interfaces, so it stands for one only if no other can.
+    let ordered: [VirtualAddress] =
+      addresses.filter { !$0.address.isLinkLocal } + addresses.filter(\.address.isLinkLocal)
+    for address in ordered where interfaces.insert(address.interface).inserted {
+      guard let mac = context.hardwareAddresses[address.interface], mac.isOfHost, links.count < mostLinks else {
+        return nil
+      }
+      links.append(Link(address: address.address, mac: mac))
+    }
+    return links
+  }
+}
+
+extension HardwareAddress {
+  /// Whether frames to it go to one host.
+  package var isOfHost: Bool { !isMulticast && self != .zero }
+}
