@@ -13,6 +13,7 @@ enum MadPeers {
   static func feed(_ bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     var script = Script(bytes)
     var stage = Stage()
+    stage.handle(.hardwareAddresses(["eth0": HardwareAddress(virtualRouter: 0, .v4)]))
     stage.handle(.start)
     while let step = script.byte() {
       switch step % 8 {
@@ -50,7 +51,8 @@ struct Stage {
   private(set) var wasHeard = false
   private var now = Instant(nanoseconds: 1_000_000_000_000)
   private var dice = Dice(seed: 1)
-  private var work: [(group: WireID, operation: UInt64)] = []
+  /// The answers that the kernel owes.
+  private var work: [Input] = []
   private var challenges: [WireID: UInt64] = [:]
   private var sequence: UInt64 = 0
 
@@ -84,6 +86,7 @@ struct Stage {
     )
     probe.peers = .either
     groups[1].probes = [probe]
+    groups[0].drain = .seconds(5)
     let settings = ClusterSettings(
       cluster: "mad",
       interval: .milliseconds(100),
@@ -103,8 +106,13 @@ struct Stage {
       switch effect {
       case .send(let heartbeat, _):
         if heartbeat.challenge != 0 { challenges[heartbeat.receiver] = heartbeat.challenge }
-      case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _):
-        work.append((group, operation))
+      case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _),
+        .drainAddresses(let group, let operation, _):
+        work.append(.addressesChanged(group: group, operation: operation, failure: nil))
+      case .forward(let group, let operation, _):
+        work.append(.forwardingChanged(group: group, operation: operation, failure: nil))
+      case .countConnections(let group, let operation, _):
+        work.append(.connectionsCounted(group: group, operation: operation, count: 1))
       default: break
       }
     }
@@ -126,9 +134,7 @@ struct Stage {
   mutating func finishWork() {
     let done = work
     work = []
-    for item in done {
-      handle(.addressesChanged(group: item.group, operation: item.operation, failure: nil))
-    }
+    for answer in done { handle(answer) }
   }
 
   /// The peers fall silent, and all is well here: sooner or later the node answers for its groups, unless it has left.
@@ -210,6 +216,8 @@ struct Stage {
     )
     // What it finds of the node's own service, as mad as the rest.
     record.findings = Findings(verdicts: record.verdicts, list: WireID(name: "tcp"))
+    record.forwards = record.priority & 1 != 0
+    if record.priority & 2 != 0 { record.drain = drain(of: record) }
     if record.reason > 200 {
       // A group that nobody has, with the addresses of others.
       record.id = WireID(rawValue: UInt32(record.reason))
@@ -217,5 +225,16 @@ struct Stage {
       if kind & 2 != 0 { record.leaving = record.addresses }
     }
     return record
+  }
+
+  /// Made of the record's other fields, so that kept scripts read as before.
+  private func drain(of record: GroupRecord) -> DrainRecord {
+    let number: UInt8 = UInt8(truncatingIfNeeded: record.effectivePriority)
+    let links: [DrainRecord.Link] = (0..<UInt32(number % 3)).map {
+      DrainRecord.Link(address: IPAddress(v4: 0x0a00_0064 + $0), mac: HardwareAddress(virtualRouter: number >> 6, .v4))
+    }
+    let count: UInt32 = UInt32(truncatingIfNeeded: record.verdicts)
+    let term: UInt64 = record.term &- UInt64(number >> 2 & 3)
+    return DrainRecord(term: term, secondsLeft: count, connections: count == .max ? nil : count, links: links)
   }
 }

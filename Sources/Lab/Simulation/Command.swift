@@ -13,7 +13,7 @@ package enum Command: Hashable, Sendable {
   case start(Int)
   /// Kills an agent (SIGKILL).
   case crash(Int)
-  /// Asks an agent to stop (SIGTERM).
+  /// Asks an agent to stop (SIGTERM). A second one ends its drains.
   case stop(Int)
   /// Stops an agent (SIGSTOP), for a time or until it is resumed.
   case pause(Int, Duration?)
@@ -43,6 +43,7 @@ package enum Command: Hashable, Sendable {
   /// Whether the host lacks the MAC addresses of the others, and so takes their answers for those of foreign owners.
   case unknownMACs(Int, Bool)
   case kernel(Int, KernelFault)
+  case drainFault(Int, DrainFault)
   /// Somebody deletes a group's first address behind the agent's back.
   case deleteAddress(Int, group: Int)
   /// What becomes of the hooks that are waited for, from now on.
@@ -60,6 +61,9 @@ package enum Command: Hashable, Sendable {
 
   /// Something happens to the arbiter outside of the cluster, or to the way there.
   case arbiter(ArbiterFault)
+
+  /// A client opens a TCP connection that lasts so long.
+  case connect(group: Int, Duration)
 
   // People.
   case handover(Int, group: Int, to: Int?)
@@ -107,6 +111,18 @@ package enum Command: Hashable, Sendable {
     case silent(Duration)
   }
 
+  /// What a kernel does wrong about drains.
+  package enum DrainFault: String, Hashable, Sendable, CaseIterable {
+    case none
+    /// It cannot forward.
+    case refuse
+    /// Its sets of connections are full, once.
+    case overflow
+    /// Defects that the checks must find: it forwards nothing and does not say so, forwards without regard to the source, or
+    /// answers ARP while it drains.
+    case ignore, bounce, answer
+  }
+
   /// What can be wrong about the arbiter.
   package enum ArbiterFault: Hashable, Sendable {
     /// A host does not reach it.
@@ -149,6 +165,8 @@ package enum Command: Hashable, Sendable {
     case preempt(Bool)
     case addresses(Int)
     case groups(Int)
+    /// The groups have the plan's `drain`, or none.
+    case drain(Bool)
     /// The groups get other names, or their first ones again.
     case names(areNew: Bool)
     /// An address of each group goes to the next one, or back.
@@ -178,6 +196,10 @@ package enum Command: Hashable, Sendable {
   package enum Expectation: Hashable, Sendable {
     /// Exactly these hosts answer for a group.
     case answering(group: Int, [Int])
+    /// Exactly these hosts drain a group.
+    case draining(group: Int, [Int])
+    /// So many connections to a group have been reset.
+    case resets(group: Int, Int)
     /// One host answers for each group, and if `best`, the one that should.
     case settled(best: Bool)
     /// Since the mark, nobody answered for a group for at most this long at a stretch.
@@ -195,14 +217,14 @@ package enum Command: Hashable, Sendable {
       .late(let host, _),
       .stall(let host, _, _), .trap(let host, _, _, _), .crashGuardian(let host), .pauseGuardian(let host, _),
       .powerOff(let host), .suspend(let host, _), .freeze(let host, _), .clock(let host, _), .link(let host, _, _),
-      .kernel(let host, _), .unknownMACs(let host, _),
+      .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
       .handover(let host, _, _),
       .maintenance(let host, _, _),
       .upgrade(let host, _), .attack(_, let host, _):
       host
     case .reload(let host, _): host
-    case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .calm, .mark, .expect, .await: nil
+    case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .connect, .calm, .mark, .expect, .await: nil
     }
   }
 }

@@ -96,6 +96,7 @@ extension Command {
     case "heal": .heal
     case "calm": .calm
     case "mark": .mark
+    case "connect": words.group().flatMap { group in words.span().map { .connect(group: group, $0) } }
     case "weather": weather(&words)
     case "cut": cut(&words)
     case "block": block(&words)
@@ -132,6 +133,7 @@ extension Command {
     case "addresses": return words.isOn().map { .ownAddresses(host, areThere: $0) }
     case "unknown-macs": return words.isOn().map { .unknownMACs(host, $0) }
     case "kernel": return KernelFault(&words).map { .kernel(host, $0) }
+    case "drain-fault": return words.choice(DrainFault.self).map { .drainFault(host, $0) }
     case "delete": return words.group().map { .deleteAddress(host, group: $0) }
     case "hooks": return Hooks(&words).map { .hooks(host, $0) }
     case "probe":
@@ -240,6 +242,7 @@ extension Command.Change {
     case "addresses": guard let count = words.number() else { return nil }; self = .addresses(count)
     case "groups": guard let count = words.number() else { return nil }; self = .groups(count)
     case "quorum": guard let isOn = words.isOn() else { return nil }; self = .quorum(isOn)
+    case "drain": guard let isOn = words.isOn() else { return nil }; self = .drain(isOn)
     case "new-names": guard let isOn = words.isOn() else { return nil }; self = .names(areNew: isOn)
     case "moved-addresses": guard let isOn = words.isOn() else { return nil }; self = .moved(isOn)
     case "node":
@@ -265,10 +268,16 @@ extension Command.Expectation {
       self = .hooked(group: group, host)
       return
     }
+    if words.take("resets") {
+      guard let count = words.number() else { return nil }
+      self = .resets(group: group, count)
+      return
+    }
+    let drains: Bool = words.take("drains")
     guard words.take("on") else { return nil }
     let hosts = words.hosts()
     guard !hosts.isEmpty || words.take("nobody") else { return nil }
-    self = .answering(group: group, hosts)
+    self = drains ? .draining(group: group, hosts) : .answering(group: group, hosts)
   }
 }
 

@@ -24,6 +24,8 @@ extension Command: CustomStringConvertible {
     case .ownAddresses(let host, let areThere): "addresses \(name(host)) \(areThere ? "on" : "off")"
     case .kernel(let host, let fault): "kernel \(name(host)) \(fault)"
     case .unknownMACs(let host, let isOn): "unknown-macs \(name(host)) \(isOn ? "on" : "off")"
+    case .drainFault(let host, let fault): "drain-fault \(name(host)) \(fault.rawValue)"
+    case .connect(let group, let span): "connect \(Plan.groupName(group)) \(span.spelled)"
     case .deleteAddress(let host, let group): "delete \(name(host)) \(Plan.groupName(group))"
     case .hooks(let host, .quick(let span)): "hooks \(name(host)) quick \(span.spelled)"
     case .hooks(let host, .refusing(let span)): "hooks \(name(host)) refuse \(span.spelled)"
@@ -87,6 +89,7 @@ extension Command.Change: CustomStringConvertible {
     case .addresses(let count): "addresses \(count)"
     case .groups(let count): "groups \(count)"
     case .quorum(let isOn): "quorum \(isOn ? "on" : "off")"
+    case .drain(let isOn): "drain \(isOn ? "on" : "off")"
     case .names(let areNew): "new-names \(areNew ? "on" : "off")"
     case .moved(let areMoved): "moved-addresses \(areMoved ? "on" : "off")"
     case .node(let host, let isKnown): "node \(Plan.names[host]) \(isKnown ? "on" : "off")"
@@ -97,13 +100,18 @@ extension Command.Change: CustomStringConvertible {
 extension Command.Expectation: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .answering(let group, let hosts):
-      "\(Plan.groupName(group)) on " + (hosts.isEmpty ? "nobody" : hosts.map { Plan.names[$0] }.joined(separator: " "))
+    case .answering(let group, let hosts): "\(Plan.groupName(group)) on \(names(hosts))"
+    case .draining(let group, let hosts): "\(Plan.groupName(group)) drains on \(names(hosts))"
+    case .resets(let group, let count): "\(Plan.groupName(group)) resets \(count)"
     case .settled(let best): best ? "settled best" : "settled"
     case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"
     case .hooked(let group, let host): "\(Plan.groupName(group)) hooked \(Plan.names[host])"
     case .quiet: "quiet"
     }
+  }
+
+  private func names(_ hosts: [Int]) -> String {
+    hosts.isEmpty ? "nobody" : hosts.map { Plan.names[$0] }.joined(separator: " ")
   }
 }
 

@@ -14,12 +14,14 @@ struct Gate {
   /// When each lease ends, in the world's time; nil when none was begun.
   private var ends: PerLease<Int64?> = PerLease(nil)
   private(set) var open: [VirtualAddress] = []
+  /// Those of the open addresses for which only TCP gets through.
+  private(set) var draining: [VirtualAddress] = []
   /// The addresses that need a quorum lease.
   var elected: Set<VirtualAddress> = []
 
   private func isAlive(_ kind: LeaseKind, at now: Int64) -> Bool { ends[kind].map { now < $0 } ?? false }
 
-  /// Whether what is sent to an address, or asked about it, gets through.
+  /// Whether TCP to an address gets through, and unless it is draining, all else.
   func lets(_ address: VirtualAddress, at now: Int64) -> Bool {
     isAlive(.node, at: now) && open.contains(address) && (!elected.contains(address) || isAlive(.quorum, at: now))
   }
@@ -41,7 +43,7 @@ struct Gate {
   }
 
   mutating func begin(_ kind: LeaseKind, until: Instant, _ clock: Clock, at now: Int64) -> Bool {
-    if kind == .node { open = [] }
+    if kind == .node { (open, draining) = ([], []) }
     ends[kind] = Self.end(until, clock, at: now)
     return ends[kind] != nil
   }
@@ -61,12 +63,20 @@ struct Gate {
 
   mutating func open(_ addresses: [VirtualAddress]) {
     for address in addresses where !open.contains(address) { open.append(address) }
+    draining.removeAll { addresses.contains($0) }
   }
 
-  mutating func close(_ addresses: [VirtualAddress]) { open.removeAll { addresses.contains($0) } }
+  mutating func drain(_ addresses: [VirtualAddress]) {
+    draining += addresses.filter { open.contains($0) && !draining.contains($0) }
+  }
+
+  mutating func close(_ addresses: [VirtualAddress]) {
+    open.removeAll { addresses.contains($0) }
+    draining.removeAll { addresses.contains($0) }
+  }
 
   /// Closes everything.
-  mutating func end() { (ends, open) = (PerLease(nil), []) }
+  mutating func end() { (ends, open, draining) = (PerLease(nil), [], []) }
 
   /// Nothing was counted for a while.
   mutating func sleep(for span: Int64) {

@@ -118,6 +118,7 @@ final class Host {
   var isAsleep = false
   var clock: Clock
   var kernel = Kernel()
+  var forwarder: ForwardingTables = ForwardingTables()
   var linksDown: [String] = []
   /// Whether it has its own addresses.
   var hasAddresses = true
@@ -204,10 +205,23 @@ final class Host {
   /// Whether anything can come or go.
   var isReachable: Bool { !(0..<plan.paths).allSatisfy(isDown) }
 
-  /// Whether the world gets an answer from this host for this address.
+  /// Whether frames on the link of an address reach this host.
+  func isOnLink(of address: VirtualAddress) -> Bool {
+    isPowered && !isAsleep && (linksDown.isEmpty || !linksDown.contains(address.interface))
+  }
+
+  /// Whether TCP for an address reaches this host's sockets.
+  func takesTCP(for address: VirtualAddress, at now: Int64) -> Bool {
+    kernel.has(address) && isOnLink(of: address) && (!plan.hasGate || kernel.gate.lets(address, at: now))
+  }
+
+  /// Whether nothing but TCP does.
+  func drains(_ address: VirtualAddress, at now: Int64) -> Bool {
+    kernel.gate.draining.contains(address) && takesTCP(for: address, at: now)
+  }
+
+  /// Whether this host answers ARP, neighbour discovery and pings for an address.
   func answers(for address: VirtualAddress, at now: Int64) -> Bool {
-    isPowered && !isAsleep && kernel.has(address)
-      && (linksDown.isEmpty || !linksDown.contains(address.interface))
-      && (!plan.hasGate || kernel.gate.lets(address, at: now))
+    takesTCP(for: address, at: now) && (!kernel.gate.draining.contains(address) || forwarder.fault == .answer)
   }
 }

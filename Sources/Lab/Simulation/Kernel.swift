@@ -23,7 +23,7 @@ struct Kernel {
   }
 
   /// What is to be done with addresses.
-  enum Kind { case add, remove, refresh }
+  enum Kind { case add, remove, refresh, drain }
 
   private(set) var entries: [Entry] = []
   /// What has not been done yet, the oldest first.
@@ -88,11 +88,12 @@ struct Kernel {
       failure = "add \(first): EPERM"
     case .add:
       add(operation.addresses[...], lifetimeEnds)
-    case .remove where refusedRemovals > 0:
+    case .remove where refusedRemovals > 0, .drain where refusedRemovals > 0:
       refusedRemovals -= 1
       failure = "remove \(first): EBUSY"
     case .remove:
       remove(operation.addresses)
+    case .drain: break
     case .refresh: refresh(operation.addresses[...], lifetimeEnds)
     }
     if failure == nil, lostAnswers > 0, operation.kind != .refresh {

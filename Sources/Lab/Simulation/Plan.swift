@@ -38,6 +38,9 @@ package struct Plan: Hashable, Sendable {
   package var hasGate = true
   /// Whether a host that hears no master pings the VIPs.
   package var pingsVIP = false
+  /// The groups' `drain`, and whether the file has it now.
+  package var drain: Duration?
+  package var isDrainOn: Bool = true
   /// Whether a master needs a majority of the hosts, and whether the last of them is a mere witness.
   package var hasQuorum = false
   package var hasWitness = false
@@ -138,6 +141,7 @@ package struct Plan: Hashable, Sendable {
         "    preempt-delay: \(preemptDelay.spelled)",
       ]
       if isMixed, hasQuorum(group) { lines.append("    safety: quorum") }
+      if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != .keep { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
       if hasHooks {
         let hooks = Hook.allCases.map { "\($0.rawValue): /bin/hook" }.joined(separator: ", ")
@@ -164,6 +168,7 @@ package struct Plan: Hashable, Sendable {
     case .addresses(let count): addresses = min(max(count, 1), 3)
     case .groups(let count): groups = min(max(count, 1), 4)
     case .quorum(let isOn): hasQuorum = isOn
+    case .drain(let isOn): isDrainOn = isOn
     case .names(let areNew): hasNewNames = areNew
     case .moved(let areMoved): hasMovedAddresses = areMoved
     case .node(let node, let isKnown): if isKnown { strangers.remove(node) } else { strangers.insert(node) }

@@ -25,6 +25,8 @@ package struct Swarm {
     case quorum
     /// The same of two hosts or three with an arbiter outside of the cluster, which may be slow, silent or out of reach.
     case arbiter
+    /// As ordinary, with clients, groups that drain, and more planned moves.
+    case drain
   }
 
   /// The climate of a seed where nobody asks for one: one in eight is hostile, and one in sixteen has voters.
@@ -224,7 +226,10 @@ package struct Swarm {
     drawPeers()
     drawSpread()
     drawDisagreement()
+    var drains: DrainDraw = DrainDraw(scenario)
+    if climate == .drain { drains.mix(into: &scenario.commands) }
     drawCalm(size)
+    if climate == .drain { scenario.commands += drains.peace() }
     drawSickness()
     scenario.commands += FinalFault.commands(after: scenario)
     BlockedHeartbeats.draw(into: &scenario)
@@ -251,6 +256,10 @@ package struct Swarm {
       scenario.plan.nodes = dice.pick([2, 2, 2, 3], else: 2)
       scenario.plan.interval = allowed(plan.interval)
       (scenario.plan.hasQuorum, scenario.plan.arbiterLoss) = (true, dice.chance(0.7) ? .keep : .drop)
+    }
+    if climate == .drain {
+      scenario.plan.nodes = max(plan.nodes, dice.pick([2, 2, 3, 3, 4], else: 2))
+      scenario.plan.drain = .seconds(dice.pick([1, 1, 2, 5], else: 1))
     }
     if climate == .hostile { scenario.plan.hasGate = dice.chance(0.6) }
   }
@@ -290,6 +299,7 @@ package struct Swarm {
     add(.await(.settled(best: true), within: patience))
     // Probes that were ill take a few results to pass, and may move a group once more.
     add(.advance(plan.interval * 10 + (plan.hasProbes ? max(.seconds(2), plan.interval * 5) : .zero)))
+    if let drain = plan.drain { add(.advance(drain)) }
     add(.mark)
     add(.advance(plan.interval * (size == .skirmish ? 10 : 30)))
     add(.expect(.quiet))

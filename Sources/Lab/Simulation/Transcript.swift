@@ -145,6 +145,11 @@ package func text(of event: Event) -> String {
   case .configurationsDisagree(let disagreement, let node):
     "\(disagreement.group): \(node) has \(disagreement.addresses) in another group"
   case .arbiterDisputed(let dispute): dispute?.description ?? "the arbiter counts again"
+  case .drainBegan(let group, _, let limit): "\(group): drains for at most \(limit.readable)"
+  case .drainEnded(let group, let end, let finished, let left, _):
+    "\(group): the drain ends, \(finished) finished and \(left) left: \(end)"
+  case .drainSkipped(let group, let cause): "\(group): does not drain: \(cause)"
+  case .forwardingFailed(let group, let cause): "\(group): cannot forward: \(cause)"
   case .defect(let text): "defect: \(text)"
   }
 }

@@ -19,6 +19,12 @@ struct SwarmTests {
     }
   }
 
+  @Test("nor does one with drains", arguments: 1...4 as ClosedRange<UInt64>)
+  func drains(seed: UInt64) {
+    let violation: Violation? = Swarm.scenario(seed: seed, .drain).run().violation
+    #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate drain\"")
+  }
+
   @Test("one seed in eight or so is hostile")
   func climates() {
     let hostile = (1...512 as ClosedRange<UInt64>).count { Swarm.climate(of: $0) == .hostile }

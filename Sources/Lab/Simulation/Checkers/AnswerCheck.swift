@@ -1,4 +1,4 @@
-// I2: no two hosts answer for an address, unless a partition separates hosts.
+// I2: no two hosts answer ARP or neighbour discovery for an address, unless a partition separates hosts.
 //
 // What a partition is, is read off what became of datagrams, not off what a scenario wanted. One host is *cut* from
 // another when, over all paths together, everything that it sent since something last got through was lost, at least one
@@ -95,7 +95,7 @@ final class AnswerCheck {
     switch operation.kind {
     case .remove where failure != nil: refused[host].formUnion(operation.addresses)
     case .remove, .add: refused[host].subtract(operation.addresses)
-    case .refresh: break
+    case .refresh, .drain: break
     }
   }
 

@@ -22,6 +22,7 @@ struct Checks {
   let reasons = ReasonCheck()
   let sickness = SicknessCheck()
   let blocked = BlockedCheck()
+  let drains: DrainCheck = DrainCheck()
   let authenticity = AuthenticityCheck()
 
   init(hosts: Int) {
@@ -35,6 +36,9 @@ struct Checks {
 
   /// Somebody is about to do something to the world.
   func willApply(_ command: Command, _ world: World) {
+    drains.willApply(command, world)
+    // A client excuses nothing.
+    if case .connect = command { return }
     promises.willDisturb(world)
     outages.willApply(command, world)
     handovers.willApply(command, world)

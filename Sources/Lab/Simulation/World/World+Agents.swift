@@ -41,6 +41,7 @@ extension World {
     look()
     reportReach(of: host)
     watchLinks(of: settings, on: host)
+    reportHardwareAddresses(of: host)
     give(.input(.start), to: host)
     pursueClaims(host)
     if plan.hasProbes { schedule(.probes(host: host, incarnation: incarnation), in: .milliseconds(5)) }

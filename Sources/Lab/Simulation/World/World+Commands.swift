@@ -29,6 +29,7 @@ extension World {
     // A host that sleeps can lose its power, and otherwise nothing happens to it.
     if let host = command.host, hosts[host].isAsleep, command != .powerOff(host) { return }
     checks.willApply(command, self)
+    if case .connect(let group, let span) = command { return connect(to: group, for: span) }
     if command != .calm { isCalm = false }
     applyToAgent(command)
     applyToHost(command)
@@ -74,6 +75,7 @@ extension World {
     case .ownAddresses(let host, let areThere): setOwnAddresses(areThere, host)
     case .unknownMACs(let host, let isOn): hosts[host].lacksMACs = isOn
     case .kernel(let host, let fault): setFault(fault, host)
+    case .drainFault(let host, let fault): setDrainFault(fault, host)
     case .deleteAddress(let host, let group): deleteAddress(of: group, on: host)
     case .hooks(let host, let hooks): hosts[host].hooks = hooks
     case .probe(let host, let group, let name, let service, let asker):
@@ -181,6 +183,7 @@ extension World {
     hosts[host].agent?.obituaries = []
     hosts[host].agent?.owesPlan = true
     watchLinks(of: settings, on: host)
+    reportHardwareAddresses(of: host)
     give(.input(.reconfigure(settings)), to: host)
   }
 
@@ -200,6 +203,7 @@ extension World {
       hosts[host].lateness = Host.usualLateness
       hosts[host].stall = (0, .zero)
       hosts[host].traps = []
+      hosts[host].forwarder.fault = .none
       hosts[host].hooks = .quick(.milliseconds(5))
       hosts[host].services = hosts[host].services.map { $0.map { _ in LocalService() } }
       hosts[host].kernel.delay = .microseconds(100)...(.microseconds(300))

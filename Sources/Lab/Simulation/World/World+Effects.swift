@@ -71,14 +71,8 @@ extension World {
       return changeGate(host, until) { gate, until, clock, now in
         gate.renew(kind, until: until, clock, at: now, by: timeouts)
       }?.of(kind)
-    case .openGate(let addresses, let until):
-      let loss = changeGate(host, until) { gate, until, clock, now in
-        guard gate.renew(.node, until: until, clock, at: now) else { return false }
-        gate.open(addresses)
-        return true
-      }
-      look()
-      return loss
+    case .openGate(let addresses, let until): return renewGate(of: host, until: until) { $0.open(addresses) }
+    case .drainGate(let addresses, let until): return renewGate(of: host, until: until) { $0.drain(addresses) }
     case .closeGate(let addresses):
       hosts[host].kernel.gate.close(addresses)
       look()
@@ -90,10 +84,17 @@ extension World {
       agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: isOfNextVersion))
     case .addAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .add)
     case .removeAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .remove)
+    case .drainAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .drain)
+    case .countConnections(let group, let operation, let addresses):
+      countConnections(to: addresses, of: group, operation, host)
+    case .forward(let group, let operation, let forwarding): forward(forwarding, of: group, operation, host)
+    case .stopForwarding(let group): stopForwarding(group, host)
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
-    case .announce(let group, let addresses, _): checks.nodes.announced(group, addresses, host, self)
+    case .announce(let group, let addresses, _):
+      checks.nodes.announced(group, addresses, host, self)
+      announce(addresses, host)
     case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
     case .pingVIPs(let group, let addresses, let time): ping(addresses, of: group, askedAt: time, host)
     case .notifyHook(let group, let change):
@@ -179,7 +180,7 @@ extension World {
 
   // MARK: Hooks
 
-  private func name(of group: WireID) -> String {
+  func name(of group: WireID) -> String {
     plan.groupNames.first { WireID(name: $0) == group } ?? "a former group"
   }
 
@@ -255,6 +256,17 @@ extension World {
     return .expired
   }
 
+  /// Renews the lease, and changes the gate if that still lives.
+  private func renewGate(of host: Int, until: Instant, _ change: (inout Gate) -> Void) -> LeaseLoss? {
+    let loss: LeaseLoss? = changeGate(host, until) { gate, until, clock, now in
+      guard gate.renew(.node, until: until, clock, at: now) else { return false }
+      change(&gate)
+      return true
+    }
+    look()
+    return loss
+  }
+
   private func endGate(of host: Int) {
     hosts[host].kernel.gate.end()
     look()
@@ -318,11 +330,11 @@ extension Command.EffectKind {
       case .beginLease: .begin
       case .renewLease: .renew
       case .openGate: .open
-      case .closeGate: .close
-      case .refreshAddresses: .refresh
+      case .closeGate, .drainGate, .stopForwarding: .close
+      case .refreshAddresses, .countConnections: .refresh
       case .obituary: .obituary
-      case .addAddresses: .add
-      case .removeAddresses: .remove
+      case .addAddresses, .forward: .add
+      case .removeAddresses, .drainAddresses: .remove
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook: .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat:
         .keep
@@ -343,7 +355,7 @@ extension Effect {
   /// The end of the lease that is sent to the kernel.
   fileprivate var leaseEnd: Instant? {
     switch self {
-    case .beginLease(_, let until), .renewLease(_, let until), .openGate(_, let until): until
+    case .beginLease(_, let until), .renewLease(_, let until), .openGate(_, let until), .drainGate(_, let until): until
     default: nil
     }
   }

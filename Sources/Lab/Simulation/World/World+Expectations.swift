@@ -8,7 +8,9 @@ extension World {
   func wait(for expectation: Command.Expectation, within span: Duration) {
     // Whoever has lost its lease again and again asks for nothing for a while.
     let provingTime = hosts.compactMap { $0.agent?.node.health.damping.time }.max() ?? .zero
-    var end = now + (span + provingTime).nanoseconds
+    // A stop may wait for a drain, and the group drains once more when it returns.
+    let drains: Duration = expectation.isSettled ? (plan.drain ?? .zero) * 2 : .zero
+    var end = now + (span + provingTime + drains).nanoseconds
     let latest = end + (CoolDown.longest + span).nanoseconds
     var times = 0
     while violation == nil {
@@ -41,6 +43,12 @@ extension World {
     case .answering(let group, let wanted):
       let found = answering(group: group)
       return found == wanted.sorted() ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
+    case .draining(let group, let wanted):
+      let found: [Int] = draining(group: group)
+      return found == wanted.sorted() ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
+    case .resets(let group, let wanted):
+      let found: Int = clients.broken[group] ?? 0
+      return found == wanted ? nil : ("Expectation", "\(expectation), but it is \(found)")
     case .settled(let best):
       let complaint = (0..<plan.groups).lazy.compactMap { self.complaintOfUnrest($0, best: best) }.first
       return (complaint ?? complaintOfLeftovers()).map { ("I3", $0) }
@@ -100,9 +108,12 @@ extension World {
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"
   }
 
-  /// Addresses that are of no group any more, and still on some host, if behind a closed gate. One that the kernel refused to
+  /// Forwarding without a drain, and addresses that are of no group any more, and still on some host, if behind a closed gate. One that the kernel refused to
   /// remove goes with its lifetime.
   private func complaintOfLeftovers() -> String? {
+    if let host = hosts.first(where: { !$0.forwarder.groups.isEmpty }) {
+      return "\(names([host.index])) still forwards"
+    }
     let known = (0..<plan.groups).flatMap { addresses(of: $0) }
     for host in hosts.indices {
       let left = hosts[host].kernel.entries.first {
@@ -140,4 +151,8 @@ extension World {
   private func names(_ hosts: [Int]) -> String {
     hosts.isEmpty ? "nobody" : hosts.map { Plan.names[$0] }.joined(separator: " and ")
   }
+}
+
+extension Command.Expectation {
+  fileprivate var isSettled: Bool { if case .settled = self { true } else { false } }
 }

@@ -162,7 +162,9 @@ extension World {
       // What people start is there at once.
       guard hosts[host].guardian?.watch.restarts != 0 else { return begin(host) }
       schedule(.restart(host: host, incarnation: hosts[host].incarnations), in: Self.beginningOfAgent)
-    case .forward(.stop): give(.input(.leave), to: host)
+    case .forward(.stop):
+      let isSecond: Bool = scenario.plan.drain != nil && hosts[host].agent?.node.isLeaving == true
+      give(.input(isSecond ? .leaveNow : .leave), to: host)
     case .forward(.reload): readPlan(host)
     case .exit:
       hosts[host].guardian = nil

@@ -28,6 +28,7 @@ extension World {
 
   private func gone(_ host: Int, _ end: End, noticedIn span: Duration) {
     hosts[host].agent = nil
+    hosts[host].forwarder.removeAll()
     hosts[host].end = end
     hosts[host].lastUnattended = now
     if hosts[host].guardian != nil {
@@ -47,6 +48,7 @@ extension World {
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil
     hosts[host].kernel.powerOff()
+    hosts[host].forwarder.removeAll()
     hosts[host].guardian = nil
     checks.promises.agentGone(host, self)
     look()

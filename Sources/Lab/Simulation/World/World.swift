@@ -37,6 +37,7 @@ package final class World {
   private(set) var intervals: ClosedRange<Duration>
   var hosts: [Host]
   var network: Network
+  var clients: Clients = Clients()
   var queue = EventQueue()
   var dice: Dice
   var pingDice: Dice
@@ -146,6 +147,7 @@ package final class World {
   func look() {
     expireAddresses()
     checks.answers.look(self)
+    if scenario.plan.drain != nil { lookAtConnections() }
   }
 
   /// The hosts that answer for an address now.

@@ -1,0 +1,108 @@
+// What holds during drains. That a draining host answers no ARP or neighbour discovery is part of I2 (`AnswerCheck`).
+//
+// - Whatever happens, no frame loops, a draining host announces nothing, and a drain ends in time.
+// - Where nothing but planned moves has happened for a while, each connection has one host: its packets reach the one with its socket
+//   and no other, until it has been drained for the whole time. Only a host that stops without a successor may reset it earlier.
+
+import Base
+import Election
+import Settings
+
+/// Watches drains and the connections that they keep.
+final class DrainCheck {
+  /// Since when each host drains each group.
+  private var drains: [Place: Int64] = [:]
+  /// When the first drain of each connection began, and since when its packets are dropped.
+  private var drainedSince: [Int: Int64] = [:]
+  private var droppedSince: [Int: Int64] = [:]
+  /// From when on new connections must not break; nil from a fault until the next calm.
+  private var peaceBegins: Int64? = 0
+
+  /// How long after a calm what was wrong before may still show.
+  static func quiet(at interval: Duration) -> Duration { interval * 10 + .seconds(1) }
+
+  func willApply(_ command: Command, _ world: World) {
+    switch command {
+    case .calm: peaceBegins = world.now + Self.quiet(at: world.intervals.upperBound).nanoseconds
+    // A second one ends the drain.
+    case .stop(let host): if world.hosts[host].agent?.node.isLeaving == true { peaceBegins = nil }
+    case .start, .handover, .maintenance, .connect, .upgrade, .hooks(_, .quick), .reload(nil, .priority): break
+    // No kernel does that: it is there to be found.
+    case .drainFault(_, .ignore), .drainFault(_, .bounce), .drainFault(_, .answer): break
+    default: peaceBegins = nil
+    }
+  }
+
+  // MARK: Always
+
+  func look(_ world: World) {
+    var found: [Place: Int64] = [:]
+    for group in 0..<world.plan.groups {
+      for host in world.draining(group: group) {
+        let place: Place = Place(host: host, group: group)
+        found[place] = drains[place] ?? world.now
+        judgeLength(of: place, since: drains[place] ?? world.now, world)
+      }
+      for address in world.addresses(of: group) {
+        guard case .loops(let hosts) = world.deliver(nil, to: address) else { continue }
+        let names: String = hosts.map { Plan.names[$0] }.joined(separator: " and ")
+        world.violate("Loop", "frames for \(address) go round between \(names)")
+      }
+    }
+    drains = found
+  }
+
+  private func judgeLength(of place: Place, since: Int64, _ world: World) {
+    let host: Host = world.hosts[place.host]
+    // The time counts from the kernel's answer, by a clock that may be slow, and an agent may be late within its lease.
+    let late: Duration = Timing(interval: world.intervals.upperBound).gateTime + host.kernel.delay.upperBound * 8
+    let longest: Duration = (world.scenario.plan.drain ?? .zero).scaled(by: 1.06) + late + .milliseconds(100)
+    let end: Int64 = max(since, host.wokeAt, host.kernel.silentUntil) + longest.nanoseconds
+    if since == world.now { world.queue.schedule(.look, at: end + 1) }
+    guard world.now > end else { return }
+    let span: String = Duration.nanoseconds(world.now - since).readable
+    world.violate("Drain", "\(Plan.names[place.host]) still drains \(Plan.groupName(place.group)) after \(span)")
+  }
+
+  func announces(_ address: VirtualAddress, _ host: Int, _ world: World) {
+    guard world.hosts[host].drains(address, at: world.now) else { return }
+    world.violate("Announcements", "\(Plan.names[host]) announces \(address), which it drains")
+  }
+
+  // MARK: Without faults
+
+  func follows(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
+    let number: Int = connection.number
+    if drainedSince[number] == nil {
+      drainedSince[number] = drains[Place(host: connection.host, group: connection.group)]
+    }
+    guard delivery == .dropped else { return droppedSince[number] = nil }
+    let since: Int64 = droppedSince[number] ?? world.now
+    droppedSince[number] = since
+    // TCP sends again what is lost while a group is taken back, or a chain changes.
+    let patience: Duration = .milliseconds(600) + (world.plan.hasHooks ? Plan.hookTimeout * 2 : .zero)
+    guard isProtected(connection, world), world.now - since > patience.nanoseconds else { return }
+    world.violate("Connections", "the packets of \(describe(connection)) reach nobody")
+  }
+
+  func isReset(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
+    guard isProtected(connection, world) else { return }
+    let host: Host = world.hosts[connection.host]
+    if case .reaches(let other) = delivery, host.takesTCP(for: connection.address, at: world.now) {
+      return world.violate("Connections", "the packets of \(describe(connection)) reach \(Plan.names[other])")
+    }
+    if drainedSince[connection.number] == nil, host.agent?.node.isLeaving != false { return }
+    world.violate("Connections", "\(describe(connection)) is reset before the drain time is over")
+  }
+
+  private func isProtected(_ connection: ClientConnection, _ world: World) -> Bool {
+    guard let peaceBegins, connection.began >= peaceBegins, let drain = world.plan.drain, world.plan.isDrainOn else {
+      return false
+    }
+    return drainedSince[connection.number].map { world.now - $0 < drain.scaled(by: 0.98).nanoseconds } ?? true
+  }
+
+  private func describe(_ connection: ClientConnection) -> String {
+    "connection \(connection.number) to \(Plan.groupName(connection.group)) on \(Plan.names[connection.host])"
+  }
+}
