@@ -112,6 +112,16 @@ package final class AddressTable: Sendable {
   /// `remove`, after which others may take over. Since then they are silent.
   package func removeIdleInterfaces() { host.withLock { $0.removeIdleInterfaces() } }
 
+  /// Says which addresses drain. The interfaces of their virtual MAC addresses still receive, but the gate lets nothing leave from
+  /// there, since the switches would follow it. Answers leave by the interface below.
+  package func setDraining(_ addresses: Set<VirtualAddress>) throws(SystemError) {
+    do throws(Errno) {
+      try host.withLock { host throws(Errno) in try host.setDraining(addresses) }
+    } catch {
+      throw SystemError("change the interface of a virtual MAC address", cause: error)
+    }
+  }
+
   /// The addresses with the interfaces that their neighbours are to know them at. One that should have a virtual MAC address
   /// and is not here is left out.
   package func placed(_ addresses: [VirtualAddress]) -> [VirtualAddress] {

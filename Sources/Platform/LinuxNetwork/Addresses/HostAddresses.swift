@@ -12,6 +12,8 @@ struct HostAddresses: ~Copyable, Sendable {
   private var socket: NetlinkSocket
   /// The indexes of the interfaces that have what this process put there.
   private var held: [VirtualAddress: Int32] = [:]
+  /// For addresses that drain with a virtual MAC address, the interface below, by which their answers leave.
+  private var detours: [VirtualAddress: Int32] = [:]
   private var routes = SubnetRoutes()
   private(set) var routing = HostRouting()
   private var interfaces = HostInterfaces()
@@ -65,7 +67,7 @@ struct HostAddresses: ~Copyable, Sendable {
     takeOver(addresses, places, lifetime, &outcomes)
     for (address, outcome) in zip(addresses, outcomes) where outcome == nil {
       guard let index = try? places.index(of: address) else { continue }
-      if self.held.updateValue(index, forKey: address) != index { routes.note(address, on: index) }
+      if self.held.updateValue(index, forKey: address) != index { routes.note(address, on: detours[address] ?? index) }
     }
     if !coming.isEmpty { settleServices() }
     routes.lifetime = lifetime
@@ -133,7 +135,8 @@ struct HostAddresses: ~Copyable, Sendable {
   }
 
   private mutating func forget(_ address: VirtualAddress) {
-    if let index = held.removeValue(forKey: address) { forgetRoute(of: address, on: index) }
+    guard let index = held.removeValue(forKey: address) else { return }
+    forgetRoute(of: address, on: detours.removeValue(forKey: address) ?? index)
   }
 
   private mutating func forgetRoute(of address: VirtualAddress, on index: Int32) {
@@ -221,7 +224,7 @@ struct HostAddresses: ~Copyable, Sendable {
     let changed = routes.unwanted.symmetricDifference(plan.withoutPrefixRoute)
     routes.unwanted = plan.withoutPrefixRoute
     for address in changed {
-      guard let index = held[address] else { continue }
+      guard let index = detours[address] ?? held[address] else { continue }
       if routes.unwanted.contains(address) {
         forgetRoute(of: address, on: index)
       } else {
@@ -295,6 +298,23 @@ struct HostAddresses: ~Copyable, Sendable {
   }
 
   // MARK: Interfaces
+
+  /// Has nothing leave from the virtual MAC addresses of these addresses. The new route is there before the old way closes.
+  mutating func setDraining(_ addresses: Set<VirtualAddress>) throws(Errno) {
+    var wanted: [VirtualAddress: Int32] = [:]
+    for address in addresses where held[address] != nil { wanted[address] = interfaces.parent(of: address) }
+    guard wanted != detours else { return }
+    try interfaces.silence(for: wanted.keys.filter { detours[$0] != nil }, over: &socket)
+    var gone: [SubnetRoute] = []
+    for (address, index) in held where wanted[address] != detours[address] {
+      if let route = routes.forget(address, on: detours[address] ?? index) { gone.append(route) }
+      routes.note(address, on: wanted[address] ?? index)
+    }
+    detours = wanted
+    settleRoutes()
+    _ = socket.perform(count: gone.count) { number throws(Errno) in try gone[number].request(.delete) }
+    try interfaces.silence(for: wanted.keys, over: &socket)
+  }
 
   /// The interfaces that the addresses belong on. Those for virtual MAC addresses are made where they are missing.
   private mutating func places(of addresses: [VirtualAddress]) -> AddressPlaces {

@@ -14,6 +14,10 @@ package struct GuardedAddresses: Hashable, Sendable {
   package var virtual: Virtual?
   /// The timeouts with which packets can renew the lease; nil for a gate that only transactions renew.
   package var timeouts: RenewalTimeouts?
+  /// Whether the gate has the rules for `LeaseGate.drain`.
+  package var mayDrain: Bool = false
+  /// Those that drain while they are held. The gate keeps this itself.
+  var drain: GateDrain = GateDrain()
   /// All, to look one up among thousands.
   private let known: Set<VirtualAddress>
   /// How many there are of each kind.
@@ -66,7 +70,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   func only(_ some: [VirtualAddress]) -> GuardedAddresses {
     var part = GuardedAddresses(some, elected: Set(some.filter(elected.contains)))
     let isKept = part.known.contains
-    part.timeouts = timeouts
+    (part.timeouts, part.mayDrain, part.drain) = (timeouts, mayDrain, drain)
     part.direct = direct.filter(isKept)
     part.virtual = virtual.map { Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup) }
     return part
@@ -94,13 +98,17 @@ package struct GuardedAddresses: Hashable, Sendable {
   func content(of set: LeaseGateSet, holding held: [VirtualAddress]) -> [VirtualAddress] {
     switch set {
     case .guarded, .guardedLink: all
-    case .held, .heldLink: elected.isEmpty ? held : held.filter { !elected.contains($0) }
-    case .elected, .electedLink: elected.isEmpty ? [] : held.filter(elected.contains)
+    case .held, .heldLink: drain.open(of: elected.isEmpty ? held : held.filter { !elected.contains($0) })
+    case .elected, .electedLink: elected.isEmpty ? [] : drain.open(of: held.filter(elected.contains))
+    case .draining: drain.draining(of: held).filter { !elected.contains($0) }
     case .direct: direct
     case .virtual: virtual?.addresses ?? []
-    case .lease, .quorumLease, .ticket: []
+    case .lease, .quorumLease, .ticket, .solicitors: []
     }
   }
+
+  /// Whether the rules for draining are needed. A drain outlasts a reload that takes its setting away.
+  var hasDrainRules: Bool { mayDrain || !drain.addresses.isEmpty }
 
   /// The tables whose lease decides anything. Many hosts without IPv6 addresses have it disabled on `lo`, where no packet could
   /// renew that table.

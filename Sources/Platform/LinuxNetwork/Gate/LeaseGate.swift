@@ -109,6 +109,7 @@ extension LeaseGate {
   package func begin(_ kind: LeaseKind = .node, holding: [VirtualAddress] = [], for time: Duration)
     throws(LeaseGateError)
   {
+    if kind == .node { state.withLock { $0.addresses.drain = GateDrain() } }
     var batch = changes.begin(kind, addresses, holding: holding, milliseconds: try Self.milliseconds(time, .begin))
     try commit(&batch, .begin, isCounted: true)
   }
@@ -166,16 +167,42 @@ extension LeaseGate {
     if let refusal { throw LeaseGateError(refusal, .renew) }
   }
 
-  /// Opens the gate for addresses, open or not, and renews the lease for this time, in one step. They must be among those
+  /// Opens the gate for addresses, also draining ones, and renews the lease for this time, in one step. They must be among those
   /// that it guards.
   ///
   /// - Parameter most: How many are opened now. The others are left to `catchUp`.
   /// - Throws: `expired` as for `renew`, and then nothing is opened; `notInstalled`, `refused`.
   package func open(_ addresses: [VirtualAddress], for time: Duration, most: Int = .max) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .open)
-    var batch = changes.open(self.addresses, holding: Array(addresses.prefix(most)), milliseconds: milliseconds)
+    var guarded: GuardedAddresses = self.addresses
+    let drained: [VirtualAddress] = guarded.drain.end(addresses)
+    let first: [VirtualAddress] = Array(addresses.prefix(most))
+    var batch = changes.open(guarded, holding: first, drained: drained, milliseconds: milliseconds)
     try commit(&batch, .open, isCounted: true)
+    if !drained.isEmpty { state.withLock { $0.addresses.drain = guarded.drain } }
     if addresses.count > most { state.withLock { $0.backlog += addresses[most...] } }
+  }
+
+  /// Leaves these addresses, which are held, open for TCP alone, in one step. The lease goes on as it is. They count as held, and drain
+  /// until they are opened or closed or a new lease begins, also in a gate that is restored. Link-local ones are closed.
+  ///
+  /// Asks the calling thread's network namespace for the host's own IPv6 addresses.
+  ///
+  /// - Throws: `notInstalled`; `refused`, and the caller closes them.
+  package func drain(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
+    var former: GuardedAddresses = self.addresses
+    guard former.hasDrainRules else {
+      throw .refused(.drain, Errno(code: EINVAL, detail: "no group of this host has `drain`"))
+    }
+    guard addresses.contains(where: former.contains) else { return }
+    let next: GuardedAddresses = state.withLock { state in
+      state.addresses.drain.begin(addresses, among: former.all, state.socket.interfaces)
+      return state.addresses
+    }
+    if isBehind { try enter(addresses) { _ in false } }
+    _ = former.drain.end(addresses)
+    var batch = changes.close(former, holding: addresses, next: next)
+    try commit(&batch, .drain, isCounted: true)
   }
 
   /// Closes the gate for these addresses at once, open or not. The lease goes on as it is.
@@ -183,9 +210,10 @@ extension LeaseGate {
   /// - Throws: `notInstalled`, `refused`.
   package func close(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
     guard addresses.contains(where: self.addresses.contains) else { return }
+    let drained: [VirtualAddress] = state.withLock { $0.addresses.drain.end(addresses) }
     // What is not guarded yet cannot be closed.
     if isBehind { try enter(addresses) { _ in false } }
-    var batch = changes.close(self.addresses, holding: addresses)
+    var batch = changes.close(self.addresses, holding: addresses, drained: drained)
     try commit(&batch, .close, isCounted: true)
   }
 
@@ -193,6 +221,7 @@ extension LeaseGate {
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func closeAll() throws(LeaseGateError) {
+    state.withLock { $0.addresses.drain = GateDrain() }
     var batch = changes.closeAll()
     // Where nothing was open, the kernel makes no generation.
     try commit(&batch, .close)
@@ -233,7 +262,7 @@ extension LeaseGate {
     return shortest
   }
 
-  /// The addresses that are open while the lease lives.
+  /// The addresses that are open or draining while the lease lives.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func held() throws(LeaseGateError) -> Set<IPAddress> {
@@ -284,22 +313,13 @@ extension LeaseGate {
     _ question: NetfilterBatch,
     _ read: (NetlinkMessage) -> Element?
   ) throws(LeaseGateError) -> [Element] {
-    var question = question
-    var attempt = 1
-    while true {
-      do throws(NetfilterRefusal) {
-        return try state.withLock { state throws(NetfilterRefusal) in try state.socket.ask(&question, read) }
-      } catch {
-        // Somebody's transaction came in between; a few attempts get through all but a storm of them.
-        guard error.first.cause.code == EAGAIN, attempt < Self.listAttempts else {
-          throw LeaseGateError(error, .list)
-        }
-        attempt += 1
-      }
+    do throws(NetfilterRefusal) {
+      return try state.withLock { state throws(NetfilterRefusal) in try state.socket.list(question, read) }
+    } catch {
+      throw LeaseGateError(error, .list)
     }
   }
 
-  private static let listAttempts = 8
   /// More than anybody waits, and what the kernel's arithmetic bears.
   private static let longest = Duration.seconds(1_000_000_000)
 

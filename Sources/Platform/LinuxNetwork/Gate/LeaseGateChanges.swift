@@ -28,13 +28,14 @@ struct LeaseGateChanges {
   ) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
-        delete(table, &batch)
+        self[table].delete(&batch)
         create(table, &batch)
         for (number, (set, time)) in [(LeaseGateSet.lease, milliseconds), (.quorumLease, quorum)].enumerated() {
           create(set, size: nil, number: UInt32(number), in: table, &batch)
           if let time { add(set, table, time, &batch) }
         }
         if addresses.timeouts != nil { prepareForPackets(table, &batch) }
+        if table == .ip6 { addresses.drain.createSolicitors(in: name, &batch) }
         fill(table, addresses, first, holding, &batch)
       }
     }
@@ -48,7 +49,7 @@ struct LeaseGateChanges {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
         if let milliseconds { renew(.lease, table, milliseconds, &batch) } else { clear(.lease, in: table, &batch) }
-        deleteRules(in: table, &batch)
+        self[table].deleteRules(&batch)
         for set in table.addressSets {
           batch.add(NFT_MSG_DELSET, family: table.family) { message in
             message.put(NFTA_SET_TABLE, name)
@@ -68,7 +69,7 @@ struct LeaseGateChanges {
       for table in LeaseGateTable.allCases {
         for set in table.addressSets { takeOut(gone.content(of: set, holding: gone.all), of: set, in: table, &batch) }
         enter(first, holding, in: table, &batch)
-        deleteRules(in: table, &batch)
+        self[table].deleteRules(&batch)
         addRules(in: table, around: addresses, &batch)
       }
     }
@@ -105,10 +106,15 @@ struct LeaseGateChanges {
   }
 
   /// Gives the lease new time, if it lives, and holds some of the addresses besides.
-  func open(_ addresses: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64) -> NetfilterBatch {
+  ///
+  /// - Parameter drained: Those that drain no more.
+  func open(_ addresses: GuardedAddresses, holding: [VirtualAddress], drained: [VirtualAddress], milliseconds: UInt64)
+    -> NetfilterBatch
+  {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
         renew(.lease, table, milliseconds, &batch)
+        takeOut(drained, of: .draining, in: table, &batch)
         for set in table.addressSets where set.isHeld {
           add(addresses.content(of: set, holding: holding), to: set, in: table, &batch)
         }
@@ -117,10 +123,22 @@ struct LeaseGateChanges {
   }
 
   /// Holds some of the addresses no more. For what is not guarded any more, the sets have no room, nor anything to close.
-  func close(_ addresses: GuardedAddresses, holding: [VirtualAddress]) -> NetfilterBatch {
+  ///
+  /// - Parameters:
+  ///   - drained: Those of them that may be draining.
+  ///   - next: The gate in which they drain from now on, if they do.
+  func close(
+    _ addresses: GuardedAddresses,
+    holding: [VirtualAddress],
+    drained: [VirtualAddress] = [],
+    next: GuardedAddresses? = nil
+  ) -> NetfilterBatch {
     let holding = holding.filter(addresses.contains)
     return .transaction { batch in
+      next?.drain.replaceSolicitors(in: name, &batch)
       for table in LeaseGateTable.allCases {
+        takeOut(drained.filter(addresses.contains), of: .draining, in: table, &batch)
+        if let next { add(next.content(of: .draining, holding: holding), to: .draining, in: table, &batch) }
         for set in table.addressSets where set.isHeld {
           takeOut(addresses.content(of: set, holding: holding), of: set, in: table, &batch)
         }
@@ -145,7 +163,7 @@ struct LeaseGateChanges {
   /// Removes the tables, whether they are there or not.
   func remove() -> NetfilterBatch {
     .transaction { batch in
-      for table in LeaseGateTable.allCases { delete(table, &batch) }
+      for table in LeaseGateTable.allCases { self[table].delete(&batch) }
     }
   }
 
@@ -155,7 +173,7 @@ struct LeaseGateChanges {
     return .transaction { batch in
       for table in LeaseGateTable.allCases {
         clear(.ticket, in: table, &batch)
-        change([key], of: .ticket, in: table, NFT_MSG_NEWSETELEM, &batch)
+        self[table].add([key], to: LeaseGateSet.ticket.rawValue, &batch)
       }
     }
   }
@@ -171,47 +189,21 @@ struct LeaseGateChanges {
   static func listTables() -> NetfilterBatch { .question(NFT_MSG_GETTABLE, flags: NLM_F_DUMP) }
 
   /// Asks for the rules of a table.
-  func listRules(in table: LeaseGateTable) -> NetfilterBatch {
-    .question(NFT_MSG_GETRULE, family: table.family, flags: NLM_F_DUMP) { $0.put(NFTA_RULE_TABLE, name) }
-  }
+  func listRules(in table: LeaseGateTable) -> NetfilterBatch { self[table].listRules() }
 
   /// Asks for the elements of a set.
-  func list(_ set: LeaseGateSet, in table: LeaseGateTable) -> NetfilterBatch {
-    .question(NFT_MSG_GETSETELEM, family: table.family, flags: NLM_F_DUMP) { message in
-      message.put(NFTA_SET_ELEM_LIST_TABLE, name)
-      message.put(NFTA_SET_ELEM_LIST_SET, set.rawValue)
-    }
-  }
+  func list(_ set: LeaseGateSet, in table: LeaseGateTable) -> NetfilterBatch { self[table].list(set.rawValue) }
+
+  private subscript(table: LeaseGateTable) -> NetfilterTable { NetfilterTable(name: name, family: table.family) }
 }
 
 // MARK: - Tables
 
 extension LeaseGateChanges {
-  private func delete(_ table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    // Deleting what is not there would fail, and creating what is there does not.
-    batch.add(NFT_MSG_NEWTABLE, family: table.family, flags: NLM_F_CREATE) { $0.put(NFTA_TABLE_NAME, name) }
-    batch.add(NFT_MSG_DELTABLE, family: table.family) { $0.put(NFTA_TABLE_NAME, name) }
-  }
-
   /// Creates a table with its chains, which let everything pass.
   private func create(_ table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    batch.add(NFT_MSG_NEWTABLE, family: table.family, flags: NLM_F_CREATE) { $0.put(NFTA_TABLE_NAME, name) }
-    for chain in table.chains { create(chain, in: table, &batch) }
-  }
-
-  /// Creates a chain, or leaves it as it is.
-  private func create(_ chain: LeaseGateChain, in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    batch.add(NFT_MSG_NEWCHAIN, family: table.family, flags: NLM_F_CREATE) { message in
-      message.put(NFTA_CHAIN_TABLE, name)
-      message.put(NFTA_CHAIN_NAME, chain.name)
-      guard let hook = chain.hook else { return }
-      message.nest(NFTA_CHAIN_HOOK) { message in
-        message.put(NFTA_HOOK_HOOKNUM, hook)
-        message.put(NFTA_HOOK_PRIORITY, LeaseGateChain.priority)
-      }
-      message.put(NFTA_CHAIN_POLICY, UInt32(NF_ACCEPT))
-      message.put(NFTA_CHAIN_TYPE, "filter")
-    }
+    self[table].create(&batch)
+    for chain in table.chains { self[table].create(chain: chain.name, hook: chain.hook, &batch) }
   }
 
   /// Creates the set for the ticket, empty, and the counter.
@@ -246,23 +238,11 @@ extension LeaseGateChanges {
     addRules(in: table, around: addresses, &batch)
   }
 
-  private func deleteRules(in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    batch.add(NFT_MSG_DELRULE, family: table.family) { $0.put(NFTA_RULE_TABLE, name) }
-  }
-
   private func addRules(in table: LeaseGateTable, around addresses: GuardedAddresses, _ batch: inout NetfilterBatch) {
     for chain in table.chains(around: addresses) {
       // One that only some configurations need stays, empty, until the tables are made anew.
-      if !table.chains.contains(chain) { create(chain, in: table, &batch) }
-      for rule in chain.rules(in: table, around: addresses) {
-        batch.add(NFT_MSG_NEWRULE, family: table.family, flags: NLM_F_CREATE | NLM_F_APPEND) { message in
-          message.put(NFTA_RULE_TABLE, name)
-          message.put(NFTA_RULE_CHAIN, chain.name)
-          message.nest(NFTA_RULE_EXPRESSIONS) { message in
-            for expression in rule { expression.put(into: &message) }
-          }
-        }
-      }
+      if !table.chains.contains(chain) { self[table].create(chain: chain.name, hook: chain.hook, &batch) }
+      self[table].append(chain.rules(in: table, around: addresses), to: chain.name, &batch)
     }
   }
 
@@ -276,16 +256,8 @@ extension LeaseGateChanges {
     in table: LeaseGateTable,
     _ batch: inout NetfilterBatch
   ) {
-    let key = set.key(in: table)
-    batch.add(NFT_MSG_NEWSET, family: table.family, flags: NLM_F_CREATE) { message in
-      message.put(NFTA_SET_TABLE, name)
-      message.put(NFTA_SET_NAME, set.rawValue)
-      message.put(NFTA_SET_FLAGS, size == nil ? NFT_SET_TIMEOUT.rawValue | NFT_SET_EVAL.rawValue : 0)
-      message.put(NFTA_SET_KEY_TYPE, key.type)
-      message.put(NFTA_SET_KEY_LEN, key.length)
-      message.put(NFTA_SET_ID, number)
-      if let size { message.nest(NFTA_SET_DESC) { $0.put(NFTA_SET_DESC_SIZE, UInt32(size)) } }
-    }
+    let flags: UInt32 = size == nil ? NFT_SET_TIMEOUT.rawValue | NFT_SET_EVAL.rawValue : 0
+    self[table].create(set: set.rawValue, key: set.key(in: table), flags: flags, size: size, number: number, &batch)
   }
 }
 
@@ -303,14 +275,14 @@ extension LeaseGateChanges {
     if table == .ip6 {
       clear(set, in: table, &batch)
     } else {
-      change([table.packetProtocol], of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+      self[table].delete([table.packetProtocol], from: set.rawValue, &batch)
     }
     add(set, table, milliseconds, &batch)
   }
 
   private func add(_ set: LeaseGateSet, _ table: LeaseGateTable, _ milliseconds: UInt64, _ batch: inout NetfilterBatch)
   {
-    change([table.packetProtocol], of: set, in: table, NFT_MSG_NEWSETELEM, milliseconds: milliseconds, &batch)
+    self[table].add([table.packetProtocol], to: set.rawValue, milliseconds: milliseconds, &batch)
   }
 
   private func add(
@@ -319,7 +291,7 @@ extension LeaseGateChanges {
     in table: LeaseGateTable,
     _ batch: inout NetfilterBatch
   ) {
-    change(table.keys(of: addresses, in: set).map(\.bytes), of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
+    self[table].add(table.keys(of: addresses, in: set).map(\.bytes), to: set.rawValue, &batch)
   }
 
   /// Puts addresses into all sets in which they belong.
@@ -340,42 +312,11 @@ extension LeaseGateChanges {
     _ batch: inout NetfilterBatch
   ) {
     let keys = table.keys(of: addresses, in: set).map(\.bytes)
-    change(keys, of: set, in: table, NFT_MSG_NEWSETELEM, &batch)
-    change(keys, of: set, in: table, NFT_MSG_DELSETELEM, &batch)
+    self[table].add(keys, to: set.rawValue, &batch)
+    self[table].delete(keys, from: set.rawValue, &batch)
   }
 
-  /// Takes all elements out of a set, if there are any.
   private func clear(_ set: LeaseGateSet, in table: LeaseGateTable, _ batch: inout NetfilterBatch) {
-    batch.add(NFT_MSG_DELSETELEM, family: table.family) { put(set, into: &$0) }
-  }
-
-  /// - Parameter milliseconds: The time of elements that are added; nil for ever.
-  private func change(
-    _ keys: [[UInt8]],
-    of set: LeaseGateSet,
-    in table: LeaseGateTable,
-    _ operation: nf_tables_msg_types,
-    milliseconds: UInt64? = nil,
-    _ batch: inout NetfilterBatch
-  ) {
-    let flags = operation == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0
-    for start in stride(from: 0, to: keys.count, by: NetfilterBatch.elementsPerMessage) {
-      batch.add(operation, family: table.family, flags: flags) { message in
-        put(set, into: &message)
-        message.nest(NFTA_SET_ELEM_LIST_ELEMENTS) { message in
-          for key in keys[start...].prefix(NetfilterBatch.elementsPerMessage) {
-            message.nest(NFTA_LIST_ELEM) { message in
-              message.nest(NFTA_SET_ELEM_KEY) { $0.put(NFTA_DATA_VALUE, bytes: key) }
-              if let milliseconds { message.put(time: milliseconds) }
-            }
-          }
-        }
-      }
-    }
-  }
-
-  private func put(_ set: LeaseGateSet, into message: inout NetfilterMessage) {
-    message.put(NFTA_SET_ELEM_LIST_TABLE, name)
-    message.put(NFTA_SET_ELEM_LIST_SET, set.rawValue)
+    self[table].clear(set.rawValue, &batch)
   }
 }

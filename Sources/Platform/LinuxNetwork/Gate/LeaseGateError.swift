@@ -15,6 +15,7 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
     case begin
     case open
     case renew
+    case drain
     case close
     case end
     case remove

@@ -49,6 +49,7 @@ extension LeaseGate {
     quorum: Duration? = nil,
     most: Int = .max
   ) throws(LeaseGateError) {
+    let addresses: GuardedAddresses = withDrain(addresses)
     let milliseconds = try Self.milliseconds(time, .restore)
     // One that is as good as over stays over.
     let rest = quorum.flatMap { try? Self.milliseconds($0, .restore) }
@@ -73,6 +74,7 @@ extension LeaseGate {
     for time: Duration?,
     most: Int = .max
   ) throws(LeaseGateError) {
+    let addresses: GuardedAddresses = withDrain(addresses)
     var milliseconds: UInt64?
     if let time { milliseconds = try Self.milliseconds(time, .update) }
     let former = Set(self.addresses.all.map(\.address))
@@ -93,6 +95,7 @@ extension LeaseGate {
     most: Int = .max,
     isHeld: (VirtualAddress) -> Bool
   ) throws(LeaseGateError) -> Bool {
+    let addresses: GuardedAddresses = withDrain(addresses)
     let (former, room, backlog) = state.withLock { ($0.addresses, $0.room, $0.backlog) }
     guard addresses.counts.fits(into: room), try hasItsMarks() else { return false }
     let (gone, back, new) = addresses.difference(from: former)
@@ -115,6 +118,14 @@ extension LeaseGate {
   }
 
   var addresses: GuardedAddresses { state.withLock { $0.addresses } }
+
+  /// The caller's addresses, with what drains of them now.
+  func withDrain(_ addresses: GuardedAddresses) -> GuardedAddresses {
+    var addresses: GuardedAddresses = addresses
+    addresses.drain = state.withLock { $0.addresses.drain }
+    addresses.drain.addresses = addresses.drain.addresses.filter(addresses.contains)
+    return addresses
+  }
 
   /// - Parameter room: That of sets which were there already.
   private func note(

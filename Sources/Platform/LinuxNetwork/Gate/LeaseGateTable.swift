@@ -50,7 +50,7 @@
 //         iifgroup 7112 icmpv6 type nd-router-advert drop
 //         arp operation reply arp saddr ip @virtual oifgroup != 7112 drop
 //
-// RenewalPacket.swift has the rules by which a packet renews the lease.
+// RenewalPacket.swift has the rules by which a packet renews the lease, and GateDrain.swift those for addresses that drain.
 //
 // Traffic over the loopback interface passes: a host's talk to itself makes nobody else believe anything. Packet
 // sockets pass too, they lie below these hooks: what Baton announces itself is for the agent to withhold.
@@ -87,9 +87,9 @@ enum LeaseGateTable: CaseIterable {
   /// The sets of addresses. The leases are two more.
   var addressSets: [LeaseGateSet] {
     switch self {
-    case .ip: [.guarded, .held, .elected, .direct]
-    case .ip6: [.guarded, .held, .elected, .direct, .guardedLink, .heldLink, .electedLink]
-    case .arp: [.guarded, .held, .elected, .virtual]
+    case .ip: [.guarded, .held, .elected, .draining, .direct]
+    case .ip6: [.guarded, .held, .elected, .draining, .direct, .guardedLink, .heldLink, .electedLink]
+    case .arp: [.guarded, .held, .elected, .draining, .virtual]
     }
   }
 
@@ -139,6 +139,10 @@ enum LeaseGateSet: String {
   case guardedLink = "guardedlink"
   case heldLink = "heldlink"
   case electedLink = "electedlink"
+  /// Those that are open for TCP alone while the lease lives.
+  case draining
+  /// A map from interfaces to the host's own IPv6 addresses there.
+  case solicitors
   /// Those that a real server has.
   case direct
   /// Those that have a virtual MAC address.
@@ -152,7 +156,7 @@ enum LeaseGateSet: String {
   init(_ kind: LeaseKind) { self = kind == .node ? .lease : .quorumLease }
 
   /// Whether its elements are addresses that are open.
-  var isHeld: Bool { self == .held || self == .heldLink || isElected }
+  var isHeld: Bool { self == .held || self == .heldLink || self == .draining || isElected }
   /// Whether they count together with an interface.
   var isOnLink: Bool { self == .guardedLink || self == .heldLink || self == .electedLink }
   /// Whether these need a quorum lease.
@@ -163,10 +167,11 @@ enum LeaseGateSet: String {
   func key(in table: LeaseGateTable) -> (type: UInt32, length: UInt32) {
     // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, mark 19, ifname 41; a concatenation has six bits for each.
     switch self {
-    case .guarded, .held, .elected, .direct, .virtual: table == .ip6 ? (8, 16) : (7, 4)
+    case .guarded, .held, .elected, .draining, .direct, .virtual: table == .ip6 ? (8, 16) : (7, 4)
     case .guardedLink, .heldLink, .electedLink: (41 << 6 | 8, 32)
     case .lease, .quorumLease: (10, 2)
     case .ticket: (19, 4)
+    case .solicitors: (41, 16)
     }
   }
 
@@ -174,14 +179,18 @@ enum LeaseGateSet: String {
   fileprivate func key(of virtual: VirtualAddress) -> [UInt8]? {
     switch self {
     case .guarded: return virtual.address.bytes
-    case .held, .elected, .direct, .virtual: return virtual.address.isLinkLocal ? nil : virtual.address.bytes
+    case .held, .elected, .draining, .direct, .virtual: return virtual.address.isLinkLocal ? nil : virtual.address.bytes
     case .guardedLink, .heldLink, .electedLink:
       guard virtual.address.isLinkLocal else { return nil }
-      // IFNAMSIZ with its closing zero.
-      let name = Array(virtual.interface.utf8.prefix(15))
-      return name + repeatElement(0, count: 16 - name.count) + virtual.address.bytes
-    case .lease, .quorumLease, .ticket: return nil
+      return Self.key(ofInterface: virtual.interface) + virtual.address.bytes
+    case .lease, .quorumLease, .ticket, .solicitors: return nil
     }
+  }
+
+  /// A name in IFNAMSIZ bytes, with its closing zero.
+  static func key(ofInterface interface: String) -> [UInt8] {
+    let name: [UInt8] = Array(interface.utf8.prefix(15))
+    return name + repeatElement(0, count: 16 - name.count)
   }
 }
 
@@ -216,13 +225,14 @@ enum LeaseGateChain {
     case .arriving:
       let direct = [Self.address(table, at: table == .ip ? 16 : 24), .lookup(.direct, isMember: true)]
       let offset: UInt32 = table == .ip ? 16 : 24
-      let silent = table == .ip6 ? addresses.virtual.map { Self.withoutRouters($0.interfaceGroup) } : nil
+      let silent: [[NetfilterExpression]] = table == .ip6 ? Self.withoutRouters(addresses) : []
       var passing: [[NetfilterExpression]] = Self.passing(table, addresses, at: offset, interface: NFT_META_IIFNAME)
       if addresses.timeouts != nil {
         // Behind what is open, so that the traffic of the virtual addresses does not pay for it.
         passing.insert(RenewalPacket.entrance(to: table), at: addresses.openings(.held, .elected).count)
       }
-      return [silent].compactMap(\.self) + passing + [
+      if addresses.hasDrainRules { passing += GateDrain.arriving(in: table) }
+      return silent + passing + [
         .meta(NFT_META_IIF, NFT_CMP_EQ, Self.loopbackIndex) + [.accept],
         direct + [.destinationKind(onArrival: true), .compare(NFT_CMP_NEQ, Self.localKind), .accept],
         direct + .meta(NFT_META_IFTYPE, NFT_CMP_NEQ, UInt16(ARPHRD_ETHER)) + [.accept],
@@ -231,8 +241,10 @@ enum LeaseGateChain {
     case .leaving:
       let silent = Self.silence(addresses)
       guard table == .ip6 else { return silent }
+      var passing: [[NetfilterExpression]] = Self.passing(table, addresses, at: 8, interface: NFT_META_OIFNAME)
+      if addresses.hasDrainRules { passing.append(GateDrain.solicitation) }
       return silent + [[.network(6, count: 1), .compare(NFT_CMP_NEQ, [UInt8(IPPROTO_ICMPV6)]), .accept]]
-        + Self.passing(table, addresses, at: 8, interface: NFT_META_OIFNAME) + [
+        + passing + [
           .meta(NFT_META_OIF, NFT_CMP_EQ, Self.loopbackIndex) + [.accept],
           // All but neighbour advertisements; the type is the first byte behind the header.
           [
@@ -246,10 +258,11 @@ enum LeaseGateChain {
       let sender: [NetfilterExpression] = [
         .network(4, count: 2), .compare(NFT_CMP_EQ, [6, 4]), .network(14, count: 4),
       ]
-      return Self.silence(addresses) + Self.elsewhere(addresses)
-        + addresses.openings(.held, .elected).map { sender + Self.isOpen($0) } + [
-          sender + [.lookup(.guarded, isMember: true), .counter, .drop]
-        ]
+      var passing: [[NetfilterExpression]] = addresses.openings(.held, .elected).map { sender + Self.isOpen($0) }
+      if addresses.hasDrainRules { passing.append(GateDrain.request) }
+      return Self.silence(addresses) + Self.elsewhere(addresses) + passing + [
+        sender + [.lookup(.guarded, isMember: true), .counter, .drop]
+      ]
     }
   }
 
@@ -276,7 +289,13 @@ enum LeaseGateChain {
     return [answer + .meta(NFT_META_OIFGROUP, NFT_CMP_NEQ, virtual.interfaceGroup) + [.counter, .drop]]
   }
 
-  /// Lets no router advertisement in.
+  /// Lets no router advertisement in, also while an interface drains.
+  private static func withoutRouters(_ addresses: GuardedAddresses) -> [[NetfilterExpression]] {
+    guard let group = addresses.virtual?.interfaceGroup else { return [] }
+    let groups: [UInt32] = addresses.hasDrainRules ? [group, GuardedAddresses.Virtual.retired(group)] : [group]
+    return groups.map { withoutRouters($0) }
+  }
+
   private static func withoutRouters(_ interfaceGroup: UInt32) -> [NetfilterExpression] {
     .meta(NFT_META_IIFGROUP, NFT_CMP_EQ, interfaceGroup) + [
       .network(6, count: 1), .compare(NFT_CMP_EQ, [UInt8(IPPROTO_ICMPV6)]), .network(40, count: 1),
@@ -315,7 +334,7 @@ enum LeaseGateChain {
   }
 
   /// Goes on while a lease lives.
-  private static func isAlive(_ kind: LeaseKind) -> [NetfilterExpression] {
+  static func isAlive(_ kind: LeaseKind) -> [NetfilterExpression] {
     [.meta(NFT_META_PROTOCOL), .lookup(LeaseGateSet(kind), isMember: true)]
   }
 

@@ -35,6 +35,7 @@ extension LeaseGate {
   ///
   /// - Throws: `refused`.
   package func isIntact(_ addresses: GuardedAddresses, holding: [VirtualAddress]) throws(LeaseGateError) -> Bool {
+    let addresses: GuardedAddresses = withDrain(addresses)
     // Asked first: what changes during the comparison makes another one necessary.
     let generation = state.withLock { $0.socket.generation() }
     do throws(LeaseGateError) {
@@ -117,7 +118,7 @@ extension LeaseGate {
 
 extension LeaseGateMark {
   /// Reads an `NFT_MSG_NEWTABLE` message; nil for a table of another name.
-  fileprivate init?(table message: NetlinkMessage, named name: String) {
+  init?(table message: NetlinkMessage, named name: String) {
     var handle: UInt64?
     var flags: UInt32 = 0
     for (type, value) in message.netfilterAttributes {
@@ -133,7 +134,7 @@ extension LeaseGateMark {
   }
 
   /// Reads an `NFT_MSG_NEWRULE` message.
-  fileprivate init?(rule message: NetlinkMessage) {
+  init?(rule message: NetlinkMessage) {
     let handle = message.netfilterAttributes.value(NFTA_RULE_HANDLE)?.read(UInt64.self, at: 0)
     guard let handle, let family = message.payload.first else { return nil }
     self.init(family: family, isRule: true, handle: handle, flags: 0)

@@ -96,7 +96,7 @@ struct NetfilterBatch {
   private var generationPlace: Int?
   /// Where the times of its elements stand.
   private var timePlaces: [Int] = []
-  /// The most set elements to put into one message: with keys of 32 bytes they take 44 bytes each, 56 with a time.
+  /// The most set elements to put into one message: with keys of 40 bytes they take 52 bytes each.
   static let elementsPerMessage = 128
   /// Whether all that was said is in `bytes`.
   private(set) var isComplete = true

@@ -2,6 +2,8 @@
 // is in one and ends the rule on a mismatch (nf_tables.h). Rules read like nft(8) shows them:
 // `ip daddr @held meta protocol @lease accept`.
 
+import Base
+import CLinux
 import CNetlink
 import Glibc
 
@@ -11,6 +13,14 @@ enum NetfilterExpression {
   case meta(nft_meta_keys)
   /// Loads bytes of the network header.
   case network(UInt32, count: UInt32, register: nft_registers = NFT_REG_1)
+  /// Loads bytes of the Ethernet header.
+  case link(UInt32, count: UInt32)
+  /// Loads bytes of the transport header, and what follows it.
+  case transport(UInt32, count: UInt32, register: nft_registers = NFT_REG_1)
+  /// Loads these bytes.
+  case constant([UInt8])
+  /// Writes what was loaded into a header. A checksum of the transport header that covers these bytes has to be corrected.
+  case write(nft_payload_bases, UInt32, count: UInt32, correctsChecksum: Bool = false)
   /// Loads the kind of the packet's destination address, `RTN_…`: whether it is one of the host's own, or one of those on the
   /// interface that the packet came in by.
   case destinationKind(onArrival: Bool)
@@ -20,6 +30,10 @@ enum NetfilterExpression {
   case compare(nft_cmp_ops, [UInt8])
   /// Goes on when what was loaded is in the set, or is not.
   case lookup(String, isMember: Bool)
+  /// Loads what a map has for what was loaded, and goes on if it has anything.
+  case map(String)
+  /// Adds what was loaded to a set, and goes on unless the set is full.
+  case add(String)
   /// Gives the element that was loaded this timeout from now, and adds it if it is not there.
   case update(String, milliseconds: UInt64)
   /// Counts the packets in a counter of the table, which can be read by its name.
@@ -28,6 +42,10 @@ enum NetfilterExpression {
   case goTo(String)
   /// Counts the packets that come this far.
   case counter
+  /// Sends the frame out of the interface whose index was loaded.
+  case forward
+  /// The same with a copy.
+  case duplicate
   /// Lets the packet go on to the next chain, of somebody else.
   case accept
   /// Drops the packet.
@@ -46,15 +64,17 @@ enum NetfilterExpression {
   private var name: String {
     switch self {
     case .meta: "meta"
-    case .network: "payload"
+    case .network, .link, .transport, .write: "payload"
     case .destinationKind: "fib"
     case .mask: "bitwise"
     case .compare: "cmp"
-    case .lookup: "lookup"
+    case .lookup, .map: "lookup"
     case .counter: "counter"
-    case .update: "dynset"
+    case .update, .add: "dynset"
+    case .forward: "fwd"
+    case .duplicate: "dup"
     case .namedCounter: "objref"
-    case .accept, .drop, .goTo: "immediate"
+    case .accept, .drop, .goTo, .constant: "immediate"
     }
   }
 
@@ -65,9 +85,20 @@ enum NetfilterExpression {
       message.put(NFTA_META_KEY, key.rawValue)
     case .network(let offset, let count, let register):
       message.put(NFTA_PAYLOAD_DREG, register.rawValue)
-      message.put(NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER.rawValue)
-      message.put(NFTA_PAYLOAD_OFFSET, offset)
-      message.put(NFTA_PAYLOAD_LEN, count)
+      Self.put(NFT_PAYLOAD_NETWORK_HEADER, offset, count, into: &message)
+    case .link(let offset, let count):
+      message.put(NFTA_PAYLOAD_DREG, NFT_REG_1.rawValue)
+      Self.put(NFT_PAYLOAD_LL_HEADER, offset, count, into: &message)
+    case .transport(let offset, let count, let register):
+      message.put(NFTA_PAYLOAD_DREG, register.rawValue)
+      Self.put(NFT_PAYLOAD_TRANSPORT_HEADER, offset, count, into: &message)
+    case .write(let base, let offset, let count, let correctsChecksum):
+      message.put(NFTA_PAYLOAD_SREG, NFT_REG_1.rawValue)
+      Self.put(base, offset, count, into: &message)
+      if correctsChecksum { message.put(NFTA_PAYLOAD_CSUM_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR.rawValue) }
+    case .constant(let bytes):
+      message.put(NFTA_IMMEDIATE_DREG, NFT_REG_1.rawValue)
+      message.nest(NFTA_IMMEDIATE_DATA) { $0.put(NFTA_DATA_VALUE, bytes: bytes) }
     case .destinationKind(let onArrival):
       message.put(NFTA_FIB_DREG, NFT_REG_1.rawValue)
       message.put(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
@@ -86,19 +117,41 @@ enum NetfilterExpression {
       message.put(NFTA_LOOKUP_SET, set)
       message.put(NFTA_LOOKUP_SREG, NFT_REG_1.rawValue)
       if !isMember { message.put(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
+    case .map(let set):
+      message.put(NFTA_LOOKUP_SET, set)
+      message.put(NFTA_LOOKUP_SREG, NFT_REG_1.rawValue)
+      message.put(NFTA_LOOKUP_DREG, NFT_REG_1.rawValue)
+    case .add(let set): Self.put(NFT_DYNSET_OP_ADD, of: set, into: &message)
     case .update(let set, let milliseconds):
-      message.put(NFTA_DYNSET_SET_NAME, set)
-      message.put(NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE.rawValue)
-      message.put(NFTA_DYNSET_SREG_KEY, NFT_REG_1.rawValue)
+      Self.put(NFT_DYNSET_OP_UPDATE, of: set, into: &message)
       message.put(NFTA_DYNSET_TIMEOUT, milliseconds)
     case .namedCounter(let name):
       message.put(NFTA_OBJREF_IMM_TYPE, UInt32(NFT_OBJECT_COUNTER))
       message.put(NFTA_OBJREF_IMM_NAME, name)
     case .goTo(let chain): Self.put(verdict: NFT_GOTO.rawValue, chain: chain, into: &message)
     case .counter: break
+    case .forward: message.put(NFTA_FWD_SREG_DEV, NFT_REG_1.rawValue)
+    case .duplicate: message.put(NFTA_DUP_SREG_DEV, NFT_REG_1.rawValue)
     case .accept: Self.put(verdict: NF_ACCEPT, into: &message)
     case .drop: Self.put(verdict: NF_DROP, into: &message)
     }
+  }
+
+  private static func put(
+    _ base: nft_payload_bases,
+    _ offset: UInt32,
+    _ count: UInt32,
+    into message: inout NetfilterMessage
+  ) {
+    message.put(NFTA_PAYLOAD_BASE, base.rawValue)
+    message.put(NFTA_PAYLOAD_OFFSET, offset)
+    message.put(NFTA_PAYLOAD_LEN, count)
+  }
+
+  private static func put(_ operation: nft_dynset_ops, of set: String, into message: inout NetfilterMessage) {
+    message.put(NFTA_DYNSET_SET_NAME, set)
+    message.put(NFTA_DYNSET_OP, operation.rawValue)
+    message.put(NFTA_DYNSET_SREG_KEY, NFT_REG_1.rawValue)
   }
 
   private static func put(verdict: Int32, chain: String? = nil, into message: inout NetfilterMessage) {
@@ -116,5 +169,17 @@ extension [NetfilterExpression] {
   /// Goes on when the fact about the packet compares so with this value; nf_tables keeps facts in host order.
   static func meta(_ key: nft_meta_keys, _ operation: nft_cmp_ops, _ value: some FixedWidthInteger) -> Self {
     [.meta(key), .compare(operation, Swift.withUnsafeBytes(of: value) { Array<UInt8>($0) })]
+  }
+
+  /// Goes on for TCP, also in fragments and behind extension headers.
+  static var isTCP: Self { .meta(NFT_META_L4PROTO, NFT_CMP_EQ, UInt8(IPPROTO_TCP)) }
+
+  /// Goes on for an ICMP error about a TCP packet: destination unreachable, which includes fragmentation needed, and in IPv6 also
+  /// packet too big. The header of that packet follows 8 bytes of ICMP.
+  static func isTCPError(_ family: IPAddress.Family) -> Self {
+    var rule: Self = .meta(NFT_META_L4PROTO, NFT_CMP_EQ, UInt8(family == .v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
+    rule += [.transport(0, count: 1), family == .v4 ? .compare(NFT_CMP_EQ, [3]) : .compare(NFT_CMP_LTE, [2])]
+    rule += [.transport(family == .v4 ? 17 : 14, count: 1), .compare(NFT_CMP_EQ, [UInt8(IPPROTO_TCP)])]
+    return rule
   }
 }

@@ -34,6 +34,9 @@ struct NetfilterSocket: ~Copyable, Sendable {
     setSocketOption(socket.number, level: SOL_NETLINK, NETLINK_EXT_ACK, to: 1)
   }
 
+  /// Questions about the interfaces of the socket's network namespace.
+  var interfaces: InterfaceQuery { InterfaceQuery(socket: socket.number) }
+
   /// Room for an error about every message of the largest transaction.
   private static let receiveBuffer: Int32 = 1 << 20
   /// A transaction is one datagram; this holds about twenty thousand addresses.
@@ -91,6 +94,24 @@ struct NetfilterSocket: ~Copyable, Sendable {
     }
     throw NetfilterRefusal(EOVERFLOW, "the answer does not end")
   }
+
+  /// Reads a list of the kernel's.
+  mutating func list<Element>(_ question: NetfilterBatch, _ read: (NetlinkMessage) -> Element?) throws(NetfilterRefusal)
+    -> [Element]
+  {
+    var question: NetfilterBatch = question
+    // Somebody's transaction may come in between; a few attempts get through all but a storm of them.
+    for _ in 1..<Self.listAttempts {
+      do throws(NetfilterRefusal) {
+        return try ask(&question, read)
+      } catch {
+        guard error.first.cause.code == EAGAIN else { throw error }
+      }
+    }
+    return try ask(&question, read)
+  }
+
+  private static let listAttempts: Int = 8
 
   /// The number of the last transaction, whoever made it; nil where the kernel does not say.
   mutating func generation() -> UInt32? {

@@ -21,6 +21,8 @@ struct HostInterfaces: Sendable {
   private var withIPv6: Set<VirtualInterface> = []
   private var group: UInt32 = 0
   private var made: [VirtualInterface: Made] = [:]
+  /// Those whose addresses drain. They are in the group of retired ones, and so receive but do not send.
+  private var silent: Set<VirtualInterface> = []
   /// Those that somebody had removed or changed, since somebody asked.
   var restored: [VirtualInterface] = []
 
@@ -63,7 +65,7 @@ struct HostInterfaces: Sendable {
       let isUp = try query.flags(of: name) & Int32(IFF_UP) != 0
       let isChanged = try query.hardware(of: name).address != interface.hardwareAddress
       if wasRetired {
-        try socket.carryOut(try InterfaceRequest.setGroup(group, of: known))
+        try socket.carryOut(try InterfaceRequest.setGroup(group(of: interface), of: known))
         made[interface]?.isRetired = false
       }
       guard !isUp || isChanged else { return known }
@@ -151,7 +153,7 @@ struct HostInterfaces: Sendable {
       let name = "\(Self.prefix)\(number)"
       do throws(Errno) {
         try socket.carryOut(
-          try InterfaceRequest.make(interface.hardwareAddress, named: name, on: parent, group: group)
+          try InterfaceRequest.make(interface.hardwareAddress, named: name, on: parent, group: group(of: interface))
         )
         return number
       } catch {
@@ -188,6 +190,31 @@ struct HostInterfaces: Sendable {
   /// The value of `arp_announce` for which the kernel's ip-sysctl.rst says: "Always use the best local address for this target".
   private static let ownAddressOnly: UInt32 = 2
 
+  // MARK: Draining
+
+  /// The index of the interface below the one that an address is on; nil where it has no virtual MAC address.
+  func parent(of address: VirtualAddress) -> Int32? { interface(of: address).flatMap { made[$0]?.mark.parentIndex } }
+
+  /// Silences the interfaces of these addresses, and no others.
+  mutating func silence(for addresses: some Sequence<VirtualAddress>, over socket: inout NetlinkSocket) throws(Errno) {
+    let former: Set<VirtualInterface> = silent
+    silent = Set(addresses.compactMap { wanted[$0] })
+    var failure: Errno?
+    for interface in silent.symmetricDifference(former) {
+      guard let known = made[interface], !known.isRetired else { continue }
+      do throws(Errno) {
+        try socket.carryOut(try InterfaceRequest.setGroup(group(of: interface), of: known.index))
+      } catch {
+        failure = error
+      }
+    }
+    if let failure { throw failure }
+  }
+
+  private func group(of interface: VirtualInterface) -> UInt32 {
+    silent.contains(interface) ? GuardedAddresses.Virtual.retired(group) : group
+  }
+
   // MARK: Removing
 
   private typealias Marked = (index: Int32, mark: InterfaceMark)
@@ -208,6 +235,7 @@ struct HostInterfaces: Sendable {
       try InterfaceRequest.setGroup(retired, of: indexes[number])
     }
     for interface in idle.keys { made[interface]?.isRetired = true }
+    silent.subtract(idle.keys)
   }
 
   /// Removes those that are retired.

@@ -1,0 +1,178 @@
+// The table by which a successor passes the packets of older connections on to the old master. This is IPv4 on the interface with
+// index 2, as nft(8) lists it:
+//
+//     table netdev baton.CLUSTER/GROUP {
+//       chain arriving2 {
+//         type filter hook ingress device "eth0" priority -450; policy accept;
+//         ether saddr TARGET accept
+//         ether daddr OWN ip daddr @addresses4 goto sorting2v4
+//         ether daddr VIRTUAL ip daddr @addresses4 fib daddr type local goto sorting2v4
+//       }
+//       chain sorting2v4 {
+//         meta protocol != @alive accept
+//         meta protocol @full accept
+//         ip frag-off & 8191 != 0 meta l4proto tcp goto copying2
+//         icmp type destination-unreachable @th,136,8 0x6 goto copying2
+//         meta l4proto != tcp accept
+//         ip daddr . tcp dport @exempt4 accept
+//         tcp flags syn add @own4 { ip saddr . tcp sport . ip daddr . tcp dport } accept
+//         tcp flags syn add @full { meta protocol } accept
+//         ip saddr . tcp sport . ip daddr . tcp dport != @own4 ether saddr set OWN ether daddr set TARGET counter fwd to "eth0"
+//       }
+//       chain copying2 {
+//         ether daddr OWN ether saddr set OWN ether daddr set TARGET dup to "eth0" ether daddr set OWN accept
+//       }
+//     }
+//
+// The hook lies before connection tracking and the host's firewall, which would find half a connection invalid. A SYN with ACK is
+// noted too: it answers a connection that this host has opened from the VIP. A switch may flood frames for a virtual MAC address, and
+// those are not this host's until it has the VIP (`fib`).
+//
+// Both hosts get ICMP errors and later fragments, and the one that has no use for them ignores them. A fragment has no ports. An
+// error has them in places that nft(8) could list but not load again as part of a key.
+
+import Base
+import CLinux
+import CNetlink
+import Glibc
+
+/// A link of a plan, with what the kernel says of its interface.
+struct ForwardingLink {
+  let plan: ForwardingPlan.Link
+  let index: Int32
+  /// The kernel's own name for it.
+  let name: String
+  let hardwareAddress: HardwareAddress
+
+  var arriving: String { "arriving\(index)" }
+  var copying: String { "copying\(index)" }
+  func sorting(_ family: IPAddress.Family) -> String { "sorting\(index)\(family == .v4 ? "v4" : "v6")" }
+
+  // MARK: Rules
+
+  /// Picks the packets for the VIPs.
+  var arrivingRules: [[NetfilterExpression]] {
+    var rules: [[NetfilterExpression]] = ([plan.target] + plan.draining).map { Self.has($0, at: 6) + [.accept] }
+    for destination in [hardwareAddress] + plan.virtualMACs {
+      for family in ForwardingFamily.both {
+        var rule: [NetfilterExpression] = Self.has(destination, at: 0) + family.matches
+        rule += [family.destination(), .lookup(family.addresses, isMember: true)]
+        if destination != hardwareAddress {
+          rule += [.destinationKind(onArrival: false), .compare(NFT_CMP_EQ, bytes(of: UInt32(RTN_LOCAL)))]
+        }
+        rules.append(rule + [.goTo(sorting(family.family))])
+      }
+    }
+    return rules
+  }
+
+  /// Tells this host's connections from older ones.
+  func sortingRules(_ family: ForwardingFamily) -> [[NetfilterExpression]] {
+    // Those that are known by now are named again, since nft(8) lists headers by them.
+    let tcp: [NetfilterExpression] = family.matches + .isTCP
+    let syn: [NetfilterExpression] = tcp + [.transport(13, count: 1), .mask([0x02]), .compare(NFT_CMP_NEQ, [0])]
+    let rules: [[[NetfilterExpression]]] = [
+      [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.alive, isMember: false), .accept]],
+      [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.full, isMember: true), .accept]],
+      // First, because Linux before 5.16 reads a transport header from any fragment.
+      [family.matches, family.isLaterFragment, .isTCP, [.goTo(copying)]],
+      [family.matches, .isTCPError(family.family), [.goTo(copying)]],
+      [.meta(NFT_META_L4PROTO, NFT_CMP_NEQ, UInt8(IPPROTO_TCP)), [.accept]],
+      [tcp, family.port, [.lookup(family.exempt, isMember: true), .accept]],
+      [syn, family.connection, [.add(family.own), .accept]],
+      [syn, [.meta(NFT_META_PROTOCOL), .add(ForwardingFamily.full), .accept]],
+      [tcp, family.connection, [.lookup(family.own, isMember: false)], readdressed, [.counter, outlet, .forward]],
+    ]
+    return rules.map { Array($0.joined()) }
+  }
+
+  /// Sends the target a copy, and gives the frame its destination back.
+  var copyingRules: [[NetfilterExpression]] {
+    ([hardwareAddress] + plan.virtualMACs).map { (destination: HardwareAddress) -> [NetfilterExpression] in
+      let parts: [[NetfilterExpression]] = [
+        Self.has(destination, at: 0), readdressed, [outlet, .duplicate], Self.write(destination, at: 0), [.accept],
+      ]
+      return Array(parts.joined())
+    }
+  }
+
+  /// From this host, or the switch would take the client to be here.
+  private var readdressed: [NetfilterExpression] { Self.write(hardwareAddress, at: 6) + Self.write(plan.target, at: 0) }
+  private var outlet: NetfilterExpression { .constant(bytes(of: index)) }
+
+  /// The destination of a frame is at 0, and its source at 6.
+  private static func has(_ address: HardwareAddress, at offset: UInt32) -> [NetfilterExpression] {
+    [.link(offset, count: 6), .compare(NFT_CMP_EQ, address.bytes)]
+  }
+
+  private static func write(_ address: HardwareAddress, at offset: UInt32) -> [NetfilterExpression] {
+    [.constant(address.bytes), .write(NFT_PAYLOAD_LL_HEADER, offset, count: 6)]
+  }
+}
+
+/// What differs between IPv4 and IPv6: the sets, their keys, and where those stand in a packet.
+struct ForwardingFamily {
+  let family: IPAddress.Family
+
+  static let both: [ForwardingFamily] = [ForwardingFamily(family: .v4), ForwardingFamily(family: .v6)]
+
+  /// The set of the protocols that are forwarded, each until its timeout.
+  static let alive: String = "alive"
+  /// The set of those for which a connection could not be noted.
+  static let full: String = "full"
+  /// The set of the VIPs.
+  var addresses: String { family == .v4 ? "addresses4" : "addresses6" }
+  /// The set of the ports that are not forwarded.
+  var exempt: String { family == .v4 ? "exempt4" : "exempt6" }
+  /// The set of this host's connections.
+  var own: String { family == .v4 ? "own4" : "own6" }
+
+  // MARK: Keys
+
+  // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, inet_service 13; a concatenation has six bits for each.
+  var addressKey: (type: UInt32, length: UInt32) { family == .v4 ? (7, 4) : (8, 16) }
+  var portKey: (type: UInt32, length: UInt32) { (addressKey.type << 6 | 13, addressKey.length + 4) }
+  var connectionKey: (type: UInt32, length: UInt32) { (portKey.type << 12 | portKey.type, portKey.length * 2) }
+  var packetProtocol: [UInt8] { (family == .v4 ? LeaseGateTable.ip : LeaseGateTable.ip6).packetProtocol }
+
+  /// Each part of a key fills registers of 4 bytes.
+  static func key(_ address: IPAddress, _ port: UInt16) -> [UInt8] {
+    address.bytes + bytes(of: port.bigEndian) + [0, 0]
+  }
+
+  // MARK: Packets
+
+  var matches: [NetfilterExpression] { [.meta(NFT_META_PROTOCOL), .compare(NFT_CMP_EQ, packetProtocol)] }
+
+  /// Goes on for a fragment with an offset. In IPv6 that is in an extension header, which has to be the first.
+  var isLaterFragment: [NetfilterExpression] {
+    if family == .v4 { return [.network(6, count: 2), .mask([0x1f, 0xff]), .compare(NFT_CMP_NEQ, [0, 0])] }
+    return [
+      .network(6, count: 1), .compare(NFT_CMP_EQ, [UInt8(IPPROTO_FRAGMENT)]),
+      .network(42, count: 2), .mask([0xff, 0xf8]), .compare(NFT_CMP_NEQ, [0, 0]),
+    ]
+  }
+
+  /// Loads the destination, at this offset of a key.
+  func destination(at offset: UInt32 = 0) -> NetfilterExpression {
+    .network(family == .v4 ? 16 : 24, count: addressKey.length, register: Self.register(at: offset))
+  }
+
+  /// Loads the destination and its port.
+  var port: [NetfilterExpression] { port(at: 0) }
+
+  /// Loads the source and its port, and then the destination and its port.
+  var connection: [NetfilterExpression] {
+    let source: [NetfilterExpression] = [
+      .network(family == .v4 ? 12 : 8, count: addressKey.length),
+      .transport(0, count: 2, register: Self.register(at: addressKey.length)),
+    ]
+    return source + port(at: portKey.length)
+  }
+
+  private func port(at offset: UInt32) -> [NetfilterExpression] {
+    [destination(at: offset), .transport(2, count: 2, register: Self.register(at: offset + addressKey.length))]
+  }
+
+  private static func register(at offset: UInt32) -> nft_registers { nft_registers(NFT_REG32_00.rawValue + offset / 4) }
+}
