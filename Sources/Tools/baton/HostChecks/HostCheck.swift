@@ -31,7 +31,7 @@ package struct HostCheck {
     let processes = RunningProcess.all()
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
-      + neighbourAnswers() + virtualMACs() + resets()
+      + neighbourAnswers() + virtualMACs() + resets() + drains()
       + foreignAddresses() + audit(processes) + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
@@ -55,6 +55,10 @@ package struct HostCheck {
 
   private func resets() -> [Diagnostic] {
     groups.contains(where: \.isResetting) ? ResetCheck.problems().map { warning($0.message, $0.suggestion) } : []
+  }
+
+  private func drains() -> [Diagnostic] {
+    ForwardingCheck.problems(of: groups, cluster: settings.cluster).map { warning($0.message, $0.suggestion) }
   }
 
   // MARK: The host's programs
