@@ -288,7 +288,10 @@ let package = Package(
       ["Base", "batond", "Control", "guarded-program", "Guardian", "Supervision", "System", "Testbed"]
     ),
     integration.tests("HelperTests", ["Helper", "System"]),
-    integration.tests("LinuxNetworkTests", ["Balancing", "Base", "CLinux", "CNetlink", "LinuxNetwork", "System"]),
+    integration.tests(
+      "LinuxNetworkTests",
+      ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "LinuxNetwork", "System"]
+    ),
     integration.tests(
       "NamespaceTests",
       ["Base", "Control", "Drill", "Election", "Recording", "Settings", "System", "Testbed"]

@@ -55,7 +55,7 @@ package final class DrainForwarding: Sendable {
     let link: ForwardingPlan.Link = ForwardingPlan.Link(
       interface: "lo",
       addresses: [],
-      target: other,
+      hops: [other],
       virtualMACs: [other]
     )
     let changes: ForwardingChanges = ForwardingChanges(
@@ -159,8 +159,11 @@ package final class DrainForwarding: Sendable {
         let (type, own): (Int32, HardwareAddress) = try query.hardware(of: name)
         guard type == Int32(ARPHRD_ETHER) else { throw Errno(code: EOPNOTSUPP, detail: "it is not Ethernet") }
         // The lowest bit of the first octet marks a group.
-        guard link.target.bytes[0] & 1 == 0, !([.zero, own] + link.virtualMACs).contains(link.target) else {
-          throw Errno(code: EINVAL, detail: "\(link.target) is not the MAC address of another host")
+        let others: Set<HardwareAddress> = Set(link.hops.filter { $0.bytes[0] & 1 == 0 }).subtracting(
+          [.zero, own] + link.virtualMACs
+        )
+        guard !others.isEmpty, others.count == link.hops.count else {
+          throw Errno(code: EINVAL, detail: "\(link.hops) are not the MAC addresses of different other hosts")
         }
         // Two names of one interface share its chains.
         guard !links.contains(where: { $0.index == index }) else { continue }

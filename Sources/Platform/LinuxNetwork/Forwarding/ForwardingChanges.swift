@@ -80,12 +80,14 @@ struct ForwardingChanges {
       if !hooked.contains(link.index) {
         table.create(chain: link.arriving, hook: UInt32(NF_NETDEV_INGRESS.rawValue), device: link.name, &batch)
         for family in ForwardingFamily.both { table.create(chain: link.sorting(family.family), &batch) }
+        table.create(chain: link.passing, &batch)
         table.create(chain: link.copying, &batch)
       }
       table.append(link.arrivingRules, to: link.arriving, &batch)
       for family in ForwardingFamily.both {
         table.append(link.sortingRules(family), to: link.sorting(family.family), &batch)
       }
+      table.append(link.passingRules, to: link.passing, &batch)
       table.append(link.copyingRules, to: link.copying, &batch)
     }
   }

@@ -10,21 +10,18 @@ package struct ForwardingPlan: Hashable, Sendable {
     /// As it is configured, so the one below a virtual MAC address.
     package var interface: String
     package var addresses: [IPAddress]
-    /// The old master's own MAC address.
-    package var target: HardwareAddress
-    /// Those of other nodes that drain. What comes from them or from the target is not forwarded, or it could go round for ever.
-    package var draining: [HardwareAddress]
+    /// The own MAC addresses of the nodes that drain, mostly one. A packet goes to the first. What comes from one of them goes to the
+    /// next, and what comes from the last stays here, so nothing goes round for ever.
+    package var hops: [HardwareAddress]
     package var virtualMACs: [HardwareAddress]
 
     package init(
       interface: String,
       addresses: [IPAddress],
-      target: HardwareAddress,
-      draining: [HardwareAddress] = [],
+      hops: [HardwareAddress],
       virtualMACs: [HardwareAddress] = []
     ) {
-      (self.interface, self.addresses, self.target) = (interface, addresses, target)
-      (self.draining, self.virtualMACs) = (draining, virtualMACs)
+      (self.interface, self.addresses, self.hops, self.virtualMACs) = (interface, addresses, hops, virtualMACs)
     }
   }
 

@@ -1,5 +1,5 @@
 // The table by which a successor passes the packets of older connections on to the old master. This is IPv4 on the interface with
-// index 2, as nft(8) lists it:
+// index 2 and one hop, TARGET, as nft(8) lists it:
 //
 //     table netdev baton.CLUSTER/GROUP {
 //       chain arriving2 {
@@ -17,7 +17,10 @@
 //         ip daddr . tcp dport @exempt4 accept
 //         tcp flags syn add @own4 { ip saddr . tcp sport . ip daddr . tcp dport } accept
 //         tcp flags syn add @full { meta protocol } accept
-//         ip saddr . tcp sport . ip daddr . tcp dport != @own4 ether saddr set OWN ether daddr set TARGET counter fwd to "eth0"
+//         ip saddr . tcp sport . ip daddr . tcp dport != @own4 goto passing2
+//       }
+//       chain passing2 {
+//         ether saddr set OWN ether daddr set TARGET counter fwd to "eth0"
 //       }
 //       chain copying2 {
 //         ether daddr OWN ether saddr set OWN ether daddr set TARGET dup to "eth0" ether daddr set OWN accept
@@ -45,6 +48,7 @@ struct ForwardingLink {
   let hardwareAddress: HardwareAddress
 
   var arriving: String { "arriving\(index)" }
+  var passing: String { "passing\(index)" }
   var copying: String { "copying\(index)" }
   func sorting(_ family: IPAddress.Family) -> String { "sorting\(index)\(family == .v4 ? "v4" : "v6")" }
 
@@ -52,7 +56,7 @@ struct ForwardingLink {
 
   /// Picks the packets for the VIPs.
   var arrivingRules: [[NetfilterExpression]] {
-    var rules: [[NetfilterExpression]] = ([plan.target] + plan.draining).map { Self.has($0, at: 6) + [.accept] }
+    var rules: [[NetfilterExpression]] = plan.hops.suffix(1).map { Self.has($0, at: 6) + [.accept] }
     for destination in [hardwareAddress] + plan.virtualMACs {
       for family in ForwardingFamily.both {
         var rule: [NetfilterExpression] = Self.has(destination, at: 0) + family.matches
@@ -81,23 +85,41 @@ struct ForwardingLink {
       [tcp, family.port, [.lookup(family.exempt, isMember: true), .accept]],
       [syn, family.connection, [.add(family.own), .accept]],
       [syn, [.meta(NFT_META_PROTOCOL), .add(ForwardingFamily.full), .accept]],
-      [tcp, family.connection, [.lookup(family.own, isMember: false)], readdressed, [.counter, outlet, .forward]],
+      [tcp, family.connection, [.lookup(family.own, isMember: false), .goTo(passing)]],
     ]
     return rules.map { Array($0.joined()) }
   }
 
-  /// Sends the target a copy, and gives the frame its destination back.
+  /// Sends the frame to the next hop.
+  var passingRules: [[NetfilterExpression]] {
+    var rules: [[NetfilterExpression]] = onward
+    if let first = plan.hops.first { rules.append(readdress(to: first)) }
+    return rules.map { $0 + [.counter, outlet, .forward] }
+  }
+
+  /// Sends the next hop a copy, and gives the frame its destination back.
   var copyingRules: [[NetfilterExpression]] {
-    ([hardwareAddress] + plan.virtualMACs).map { (destination: HardwareAddress) -> [NetfilterExpression] in
-      let parts: [[NetfilterExpression]] = [
-        Self.has(destination, at: 0), readdressed, [outlet, .duplicate], Self.write(destination, at: 0), [.accept],
-      ]
-      return Array(parts.joined())
+    func copy(restoring destination: HardwareAddress) -> [NetfilterExpression] {
+      [outlet, .duplicate] + Self.write(destination, at: 0) + [.accept]
     }
+    guard let first = plan.hops.first else { return [] }
+    var rules: [[NetfilterExpression]] = onward.map { $0 + copy(restoring: hardwareAddress) }
+    for destination in [hardwareAddress] + plan.virtualMACs {
+      rules.append(Self.has(destination, at: 0) + readdress(to: first) + copy(restoring: destination))
+    }
+    return rules
+  }
+
+  /// Addresses what comes from a hop to the next one.
+  private var onward: [[NetfilterExpression]] {
+    zip(plan.hops, plan.hops.dropFirst()).map { Self.has($0, at: 6) + readdress(to: $1) }
   }
 
   /// From this host, or the switch would take the client to be here.
-  private var readdressed: [NetfilterExpression] { Self.write(hardwareAddress, at: 6) + Self.write(plan.target, at: 0) }
+  private func readdress(to hop: HardwareAddress) -> [NetfilterExpression] {
+    Self.write(hardwareAddress, at: 6) + Self.write(hop, at: 0)
+  }
+
   private var outlet: NetfilterExpression { .constant(bytes(of: index)) }
 
   /// The destination of a frame is at 0, and its source at 6.
