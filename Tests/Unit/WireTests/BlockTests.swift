@@ -33,6 +33,9 @@ private let verdicts: [UInt8] = [0x21, 3]
 private let findings: [UInt8] = [0xf1, 0xf2, 0xf3, 0xf4, 0xe8, 0xe7, 0xe6, 0xe5, 0xe4, 0xe3, 0xe2, 0xe1]
 private let service: [UInt8] = [0x11, 0x12, 0x13, 0x14, 0x15, 0x16, 0x17, 0x18]
 private let lacking: [UInt8] = [1, 2]
+/// A drain of term 41 with 30 s left and its connections not counted, up to the number of its links; and one link.
+private let drain: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 41, 0, 0, 0, 30, 0xff, 0xff, 0xff, 0xff]
+private let link: [UInt8] = [4, 1, 2, 3, 4, 2, 0, 0, 0, 0, 9]
 /// What no version has said yet.
 private let unknown = block(200, [1, 2, 3]) + block(255, [])
 
@@ -49,7 +52,7 @@ private let unknown = block(200, [1, 2, 3]) + block(255, [])
 @Test(
   arguments: [
     (\.isEligible, 1), (\.isClaiming, 2), (\.hearsClaim, 4), (\.hasYielded, 8), (\.grants, 16), (\.votes, 32),
-    (\.hearsMaster, 64),
+    (\.hearsMaster, 64), (\.forwards, 128),
   ]
     as [(WritableKeyPath<GroupRecord, Bool> & Sendable, UInt8)]
 )
@@ -71,6 +74,30 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(try blocks(of: [record]) == block(1, plain + block(6, spans) + block(7, leaving)))
   #expect(record.encodedSize == 3 + plain.count + 3 + spans.count + 3 + leaving.count)
   #expect(try read(block(1, plain + block(6, spans + [9, 9]) + block(7, leaving))) == [record])
+}
+
+@Test func `a drain names a VIP and a MAC address for each link`() throws {
+  let mac: HardwareAddress = try #require(HardwareAddress("02:00:00:00:00:09"))
+  var record: GroupRecord = plainRecord()
+  let links: [DrainRecord.Link] = [DrainRecord.Link(address: IPAddress(v4: 0x0102_0304), mac: mac)]
+  record.drain = DrainRecord(term: 41, secondsLeft: 30, connections: nil, links: links)
+  let value: [UInt8] = drain + [1] + link
+  #expect(try blocks(of: [record]) == block(1, plain + block(11, value)))
+  #expect(try read(block(1, plain + block(11, value + [9]))) == [record])
+  record.drain?.connections = 0
+  record.drain?.links.append(DrainRecord.Link(address: IPAddress(v6: 7), mac: mac))
+  #expect(try read(blocks(of: [record])) == [record])
+  #expect(try blocks(of: [record]).count == record.encodedSize)
+}
+
+@Test func `a drain that is cut short, has too many links or names no host is malformed`() {
+  let many: [UInt8] = Array(repeatElement(link, count: 9).joined())
+  let multicast: [UInt8] = [1, 4, 1, 2, 3, 4, 1, 0, 0, 0, 0, 9]
+  let rests: [[UInt8]] = [[], [2] + link, [1] + Array(link.dropLast()), [9] + many, multicast]
+  for rest in rests {
+    let bytes: [UInt8] = block(1, plain + block(11, drain + rest))
+    #expect(throws: HeartbeatCodec.Refusal.malformed, "\(rest)") { try read(bytes) }
+  }
 }
 
 // MARK: Later versions

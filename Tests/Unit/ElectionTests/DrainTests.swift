@@ -1,0 +1,262 @@
+// The election's part in a drain: when it begins, who forwards to whom, and what ends it.
+
+import Base
+import Election
+import Health
+import Settings
+import Simulation
+import Testing
+
+extension SmallCluster {
+  /// Nodes with `drain: 3s`, of which the first is master.
+  fileprivate static func make(nodes: Int = 2, _ change: (inout Plan) -> Void = { _ in }) throws -> SmallCluster {
+    var plan: Plan = Plan()
+    (plan.nodes, plan.preempt) = (nodes, false)
+    change(&plan)
+    var cluster: SmallCluster = try SmallCluster(plan) { ($0.drain, $0.safety) = (.seconds(3), .available) }
+    if plan.hasProbes {
+      for host in cluster.hosts.indices {
+        for name in ["http", "load"] { cluster.probe(name, on: host, .passed(.milliseconds(1))) }
+      }
+      cluster.run(for: .seconds(1))
+    }
+    try #require(cluster.masters == [0])
+    cluster.forgetEffects()
+    return cluster
+  }
+
+  fileprivate mutating func probe(_ name: String, on host: Int, _ outcome: ProbeOutcome) {
+    for _ in 0..<5 { tell(host, .probe(group: Self.group, name: name, result: ProbeResult(outcome: outcome))) }
+  }
+
+  fileprivate mutating func move(from host: Int, to successor: String) {
+    tell(host, .handover(request: 1, group: Self.group, to: successor))
+    run(for: .milliseconds(50))
+  }
+
+  fileprivate var chains: [[String]] { hosts.indices.map { status(of: $0)?.forwardsTo ?? [] } }
+}
+
+extension SmallCluster.Host {
+  /// The names of its effects that are among these, in order.
+  fileprivate func did(_ names: String...) -> [String] {
+    effects.lazy.filter { !$0.isSending }.compactMap { Mirror(reflecting: $0).children.first?.label }
+      .filter(names.contains)
+  }
+
+  fileprivate var ends: [DrainEnd] {
+    events.compactMap { if case .drainEnded(_, let end, _, _, _) = $0 { end } else { nil } }
+  }
+
+  fileprivate var skips: [String] {
+    events.compactMap { if case .drainSkipped(_, let cause) = $0 { cause } else { nil } }
+  }
+
+  fileprivate var notified: [Hook] {
+    effects.compactMap { if case .notifyHook(_, let transition) = $0 { transition.hook } else { nil } }
+  }
+}
+
+@Suite("A drain")
+struct DrainTests {
+  @Test func `keeps the VIPs under the lease until the last connection has ended`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster.move(from: 0, to: "b")
+    cluster.run(for: .seconds(1))
+    #expect(cluster.masters == [1] && cluster[0].group.isDraining && cluster[0].node.lease.isRunning)
+    #expect(cluster[0].did("drainGate", "closeGate", "removeAddresses") == ["drainGate"])
+    #expect(cluster[1].did("forward", "addAddresses") == ["forward", "addAddresses"])
+    let forwarding: Forwarding? = cluster[1].effects.lazy.compactMap { (effect: Effect) -> Forwarding? in
+      if case .forward(_, _, let forwarding) = effect { forwarding } else { nil }
+    }.first
+    #expect(forwarding?.macs(on: "eth0") == [SmallCluster.mac(of: 0)] && forwarding?.isFresh == true)
+    #expect(cluster.status(of: 1)?.records[0]?.drain?.connections == 5)
+
+    cluster[0].connections = 0
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster[0].events.contains { if case .drainEnded(_, .finished, 5, 0, _) = $0 { true } else { false } })
+    #expect(cluster[0].did("closeGate", "removeAddresses") == ["closeGate", "removeAddresses"])
+    #expect(cluster.status(of: 0)?.drain == nil && !cluster[0].node.lease.isRunning)
+    #expect(cluster[1].did("stopForwarding").count == 1)
+  }
+
+  @Test func `without connections waits for those that are on their way`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster[0].connections = 0
+    cluster.move(from: 0, to: "b")
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster[0].group.isDraining)
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster[0].ends == [.finished])
+  }
+
+  @Test(arguments: [5, nil] as [Int?])
+  func `ends at its deadline, and only then notifies the hook`(connections: Int?) throws {
+    var cluster: SmallCluster = try .make { $0.hasHooks = true }
+    cluster[0].connections = connections
+    cluster.move(from: 0, to: "b")
+    cluster.run(for: .milliseconds(2900))
+    #expect(cluster[0].group.isDraining && cluster[0].notified.isEmpty)
+    cluster.run(for: .milliseconds(100))
+    #expect(cluster[0].ends == [.deadline] && cluster[0].notified == [.backup])
+  }
+
+  @Test func `is skipped with a reason where the successor cannot forward`() throws {
+    let faults: [(change: (inout SmallCluster.Host) -> Void, words: String)] = [
+      ({ $0.forwardingFailure = "no answer" }, "see the log on b"),
+      ({ $0.answersForwarding = false }, "see the log on b"),
+      ({ $0.isOld = true }, "upgrade it"),
+    ]
+    for fault in faults {
+      var cluster: SmallCluster = try .make()
+      fault.change(&cluster[1])
+      cluster.move(from: 0, to: "b")
+      cluster.run(for: .milliseconds(1100))
+      #expect(cluster.masters == [1] && cluster.chains == [[], []])
+      #expect(cluster[0].did("drainGate", "removeAddresses") == ["removeAddresses"])
+      #expect(cluster[0].skips.map { $0.hasSuffix(fault.words) } == [true])
+    }
+  }
+
+  @Test func `does not follow a failed probe, and ends with one`() throws {
+    var sick: SmallCluster = try .make { $0.hasProbes = true }
+    sick.probe("http", on: 0, .refused)
+    #expect(sick.masters == [1] && sick[0].did("drainGate").isEmpty && sick[0].skips.isEmpty)
+
+    var cluster: SmallCluster = try .make { $0.hasProbes = true }
+    cluster.tell(0, .leave)
+    #expect(cluster[0].group.isDraining)
+    cluster.probe("http", on: 0, .refused)
+    #expect(cluster[0].ends.count == 1 && cluster[0].node.hasLeft)
+  }
+
+  @Test func `ends when the forwarding, the lease, a VIP or the setting is lost`() throws {
+    let settings: ClusterSettings = try SmallCluster.make()[0].node.settings
+    var without: ClusterSettings = settings
+    without.groups[0].drain = nil
+    var renamed: ClusterSettings = settings
+    renamed.groups[0].name = "other"
+    let losses: [(host: Int, input: Input)] = [
+      (1, .forwardingLost(group: SmallCluster.group, cause: "full")), (0, .leaseLost(.expired)),
+      (0, .addressesLost(group: SmallCluster.group, settings.groups[0].virtualAddresses)),
+      (0, .reconfigure(without)), (0, .reconfigure(renamed)),
+    ]
+    for loss in losses {
+      var cluster: SmallCluster = try .make()
+      cluster.move(from: 0, to: "b")
+      cluster.tell(loss.host, loss.input)
+      cluster.run(for: .milliseconds(200))
+      #expect(cluster[0].ends.count == 1 && cluster[0].did("removeAddresses").count == 1, "\(loss.input)")
+      #expect(cluster.masters == [1] && cluster.chains == [[], []], "\(loss.input)")
+    }
+  }
+
+  @Test func `is not forwarded to once its node is dead`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster.move(from: 0, to: "b")
+    cluster[0].isDown = true
+    cluster.run(for: .milliseconds(500))
+    #expect(cluster[1].did("stopForwarding").count == 1)
+  }
+
+  // MARK: Stopping
+
+  @Test func `holds up a stop until a second request`() throws {
+    var cluster: SmallCluster = try .make { $0.hasHooks = true }
+    cluster.tell(0, .leave)
+    cluster.run(for: .seconds(2))
+    #expect(cluster.masters == [1] && cluster[0].group.isDraining && !cluster[0].node.hasLeft)
+    cluster.tell(0, .leaveNow)
+    #expect(cluster[0].node.hasLeft && cluster[0].did("removeAddresses").count == 1)
+    #expect(cluster[0].notified == [.fault])
+  }
+
+  @Test func `lets a stopping node serve until the deadline if the successor dies`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster.tell(0, .leave)
+    cluster[1].isDown = true
+    cluster.run(for: .milliseconds(2900))
+    #expect(cluster.masters == [0] && cluster[0].did("closeGate", "removeAddresses").isEmpty)
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster[0].node.hasLeft)
+  }
+
+  @Test func `goes on with another successor, and no longer for that`() throws {
+    var cluster: SmallCluster = try .make(nodes: 3)
+    cluster.tell(0, .leave)
+    cluster.run(for: .seconds(1))
+    cluster[1].isDown = true
+    cluster.run(for: .seconds(1))
+    #expect(cluster.masters == [2] && cluster[0].group.isDraining && cluster.chains[2] == ["a"])
+    cluster.run(for: .milliseconds(1100))
+    #expect(cluster[0].ends == [.takenBack, .deadline] && cluster[0].node.hasLeft)
+  }
+
+  // MARK: Taking back
+
+  @Test func `goes before a better node when the master dies`() throws {
+    var cluster: SmallCluster = try .make(nodes: 3) { $0.hasHooks = true }
+    cluster[0].connections = 0
+    cluster.move(from: 0, to: "c")
+    cluster.run(for: .milliseconds(500))
+    cluster.move(from: 2, to: "b")
+    cluster.forgetEffects()
+    cluster[1].isDown = true
+    cluster.run(for: .seconds(1))
+    #expect(cluster.masters == [2] && cluster[0].did("addAddresses").isEmpty)
+    #expect(cluster[2].ends == [.takenBack] && cluster[2].notified == [.master])
+  }
+
+  @Test func `gives way where a node would not wait for it`() throws {
+    var cluster: SmallCluster = try .make(nodes: 3)
+    cluster[2].isOld = true
+    cluster.tell(0, .maintenance(on: true, until: nil))
+    cluster[1].isDown = true
+    cluster.run(for: .seconds(1))
+    #expect(cluster.masters == [2] && cluster[0].did("addAddresses").isEmpty && cluster[0].ends.count == 1)
+  }
+
+  @Test func `in maintenance takes the group from a successor that falls ill`() throws {
+    var cluster: SmallCluster = try .make { $0.hasProbes = true }
+    cluster.tell(0, .maintenance(on: true, until: nil))
+    cluster.probe("http", on: 1, .refused)
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster.masters == [0] && cluster[0].ends == [.takenBack])
+  }
+
+  // MARK: Further moves
+
+  @Test func `ends with a move back, which drains too`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster.move(from: 0, to: "b")
+    cluster.move(from: 1, to: "a")
+    #expect(cluster.masters == [0] && cluster[0].ends == [.takenBack] && cluster[1].group.isDraining)
+    #expect(cluster.chains == [["b"], ["a"]] && cluster[0].did("removeAddresses").isEmpty)
+    cluster[1].connections = 0
+    cluster.run(for: .milliseconds(500))
+    #expect(cluster[1].ends == [.finished] && cluster.chains == [[], []])
+  }
+
+  @Test func `forms a chain, whose middle waits for its end`() throws {
+    var cluster: SmallCluster = try .make(nodes: 3)
+    cluster[1].connections = 0
+    cluster.move(from: 0, to: "b")
+    cluster.move(from: 1, to: "c")
+    cluster.run(for: .seconds(1))
+    #expect(cluster.chains == [[], ["a"], ["b", "a"]] && cluster[1].group.isDraining)
+    cluster[0].connections = 0
+    cluster.run(for: .milliseconds(200))
+    #expect(cluster[0].ends == [.finished] && cluster[1].ends == [.finished] && cluster.chains == [[], [], []])
+  }
+
+  @Test func `reaches every node after a move back into the chain`() throws {
+    for (target, chains) in [("a", [["c", "b"], ["a"], ["a", "b"]]), ("b", [[], ["c", "a"], ["b", "a"]])] {
+      var cluster: SmallCluster = try .make(nodes: 3)
+      cluster.move(from: 0, to: "b")
+      cluster.move(from: 1, to: "c")
+      cluster.move(from: 2, to: target)
+      #expect(cluster.chains == chains)
+      #expect(cluster.hosts.flatMap(\.ends) == [.takenBack])
+    }
+  }
+}

@@ -1,0 +1,104 @@
+// A few nodes on a network without loss or delay, whose kernels answer at once: for tests of the order of effects. Faults and timing
+// are a matter for the simulation.
+
+import Base
+import Election
+import Settings
+import Simulation
+import Testing
+
+struct SmallCluster {
+  /// A node, what its kernel will answer, and what it has wanted done.
+  struct Host {
+    var node: Node
+    var effects: [Effect] = []
+    var connections: Int? = 5
+    var forwardingFailure: String?
+    var answersForwarding: Bool = true
+    var isDown: Bool = false
+    /// Its heartbeats are those of 0.1.0.
+    var isOld: Bool = false
+
+    var group: Group { node.groups[0] }
+    var events: [Event] { effects.compactMap { if case .journal(let event) = $0 { event } else { nil } } }
+  }
+
+  var hosts: [Host] = []
+  private(set) var now: Instant = Instant(nanoseconds: 1_000_000_000)
+  private var dice: Dice = Dice(seed: 1)
+  private var inputs: [(host: Int, input: Input)] = []
+
+  static let group: WireID = WireID(name: "web")
+
+  static func mac(of host: Int) -> HardwareAddress { HardwareAddress(bytes: [2, 0, 0, 0, 0, UInt8(host)]) ?? .zero }
+
+  /// Starts all nodes, and waits until the first is master.
+  init(_ plan: Plan, _ change: (inout GroupSettings) -> Void) throws {
+    for host in 0..<plan.nodes {
+      var settings: ClusterSettings = try plan.configuration(of: host).settings
+      change(&settings.groups[0])
+      hosts.append(Host(node: Node(settings: settings, bootID: UInt64(host + 1), at: now)))
+    }
+    for host in hosts.indices {
+      inputs += [(host, .hardwareAddresses(["eth0": Self.mac(of: host)])), (host, .start)]
+    }
+    settle()
+    run(for: .seconds(1))
+  }
+
+  subscript(host: Int) -> Host {
+    get { hosts[host] }
+    set { hosts[host] = newValue }
+  }
+
+  /// The live nodes that hold the group.
+  var masters: [Int] { hosts.indices.filter { !hosts[$0].isDown && hosts[$0].group.isHolding } }
+
+  func status(of host: Int) -> GroupStatus? { hosts[host].node.status(of: Self.group, at: now) }
+
+  mutating func tell(_ host: Int, _ input: Input) {
+    inputs.append((host, input))
+    settle()
+  }
+
+  mutating func forgetEffects() { for host in hosts.indices { hosts[host].effects = [] } }
+
+  mutating func run(for span: Duration) {
+    let end: Instant = now + span
+    while let deadline = hosts.filter({ !$0.isDown }).compactMap(\.node.nextDeadline).min(), deadline <= end {
+      now = max(now, deadline)
+      for host in hosts.indices where hosts[host].node.nextDeadline.map({ $0 <= now }) == true { tell(host, .timer) }
+    }
+    now = end
+  }
+
+  private mutating func settle() {
+    while !inputs.isEmpty {
+      let (host, input): (Int, Input) = inputs.removeFirst()
+      guard !hosts[host].isDown else { continue }
+      for effect in hosts[host].node.handle(input, at: now, using: &dice) { perform(effect, on: host) }
+    }
+  }
+
+  private mutating func perform(_ effect: Effect, on host: Int) {
+    hosts[host].effects.append(effect)
+    switch effect {
+    case .send(var heartbeat, let peer):
+      if hosts[host].isOld { heartbeat.version = Version(0, 1, 0) }
+      if hosts[peer].isOld { for index in heartbeat.groups.indices { heartbeat.groups[index].drain = nil } }
+      inputs.append((peer, .heartbeat(heartbeat)))
+    case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _),
+      .drainAddresses(let group, let operation, _):
+      inputs.append((host, .addressesChanged(group: group, operation: operation, failure: nil)))
+    case .countConnections(let group, let operation, _):
+      inputs.append((host, .connectionsCounted(group: group, operation: operation, count: hosts[host].connections)))
+    case .forward(let group, let operation, _) where hosts[host].answersForwarding:
+      let failure: String? = hosts[host].forwardingFailure
+      inputs.append((host, .forwardingChanged(group: group, operation: operation, failure: failure)))
+    case .runHook(let group, let operation, _, _):
+      inputs.append((host, .hookFinished(group: group, operation: operation, refusal: nil)))
+    case .journal(.defect(let defect)): Issue.record("\(defect)")
+    default: break
+    }
+  }
+}
