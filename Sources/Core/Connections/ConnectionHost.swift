@@ -27,6 +27,8 @@ package protocol ConnectionHost: AnyObject {
 package enum ListingScope: Sendable {
   /// The routine list: the service's sockets, and translations.
   case served
+  /// During a drain: the same as of this moment, with the handshakes that are under way.
+  case draining
   /// After a takeover: the sockets of both ends.
   case sockets
   /// After a release: everything.

@@ -4,6 +4,8 @@
 //     holder        lists its connections every second, and replicates the differences      ListExchange
 //     old holder    lists them once more, and aborts them when another host serves          Releases
 //     new holder    tickles what its peers list                                             Takeovers
+//
+// A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node.
 
 import Base
 
@@ -11,7 +13,11 @@ import Base
 package enum ConnectionNotice: Sendable {
   case adding([VirtualAddress])
   case announcing([VirtualAddress])
+  /// The VIPs stay for their open connections, while another node serves them.
+  case draining([VirtualAddress])
   case removing([VirtualAddress])
+  /// The nodes to which this host's kernel now forwards the packets of some VIPs; none where that has ended.
+  case forwarding([IPAddress: Set<WireID>])
   /// Another node, or a VRRP router, is master of a group.
   case masterSeen(group: String)
   /// Another node is master of a group, and so is this one.
@@ -91,6 +97,8 @@ package struct ConnectionTracker {
       case .announcing(let addresses):
         if !removed.isEmpty { takeovers.release(Swift.exchange(&removed, with: [])) }
         takeovers.serve(addresses.map(\.address), at: now)
+      case .draining(let addresses): removed.formUnion(addresses.lazy.map(\.address))
+      case .forwarding(let nodes): takeovers.spare(nodes, at: now)
       case .removing(let addresses):
         for virtual in addresses {
           releases.release(virtual.address, wasHeld: held.remove(virtual.address) != nil, at: now)
@@ -120,6 +128,22 @@ package struct ConnectionTracker {
   package mutating func leave(_ host: some ConnectionHost) {
     releases.hurry(at: host.now)
     releases.advance(plan, &exchange, host)
+  }
+
+  /// Counts the connections that keep a drain going; nil when the kernel does not say. The peers get them too, so that they do not
+  /// tickle finished ones when the drain ends.
+  ///
+  /// - Parameter master: The addresses of the node that serves the VIPs now. Its own clients cannot reach this host any more.
+  package mutating func count(_ vips: [IPAddress], master: [IPAddress], _ host: some ConnectionHost) -> Int? {
+    // Nothing is forwarded for a link-local VIP, and its list must stay as it is.
+    let addresses: Set<IPAddress> = Set(vips.filter { held.contains($0) && !$0.isLinkLocal })
+    guard !addresses.isEmpty else { return 0 }
+    guard let open = host.connections(of: addresses, .draining)?.served else { return nil }
+    let listed: Set<IPAddress> = addresses.filter(plan.covers)
+    exchange.publish(open.filter { listed.contains($0.key) }, for: listed)
+    return open.reduce(0) { (sum: Int, entry: (key: IPAddress, value: Set<Flow>)) in
+      sum + entry.value.count { !master.contains($0.remote(entry.key.family)) }
+    }
   }
 
   // MARK: Work

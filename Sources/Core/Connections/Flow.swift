@@ -63,7 +63,7 @@ package struct LocalConnection: Hashable, Sendable {
 
 extension [LocalConnection] {
   /// The connections that end on this host.
-  var served: ConnectionList {
+  package var served: ConnectionList {
     var list: ConnectionList = [:]
     for connection in self where connection.kind != .client {
       list[connection.address, default: []].insert(connection.flow)

@@ -28,6 +28,13 @@ struct ListExchange {
   /// The lists of all peers.
   var replicas: [ConnectionList] { links.values.map(\.replica.list) + [orphans] }
 
+  /// The same without what some peers list for some VIPs. An orphan's peer is not known, so it is left out as well.
+  func replicas(sparing spared: [IPAddress: Set<WireID>]) -> [ConnectionList] {
+    guard !spared.isEmpty else { return replicas }
+    return links.map { id, link in link.replica.list.filter { spared[$0.key]?.contains(id) != true } }
+      + [orphans.filter { spared[$0.key] == nil }]
+  }
+
   /// - Parameters:
   ///   - peers: The incarnations that the heartbeats have admitted.
   ///   - recipients: Those that are to get this node's list now.

@@ -1,5 +1,6 @@
 // The new holder's part. Whatever a peer lists for a VIP that this node serves alone is a connection that has lost its server, and is
-// tickled. That holds for a list that was here before the takeover and for one that arrives after it.
+// tickled. That holds for a list that was here before the takeover and for one that arrives after it. The exception is a
+// peer that drains: its connections are alive for as long as this host forwards to it.
 
 import Base
 
@@ -19,6 +20,8 @@ struct Takeovers {
   private var pause: Duration = Self.shortestPause
   /// Kept apart from the peers' lists, which are still needed if this node yields after a split brain.
   private var tickled: ConnectionList = [:]
+  /// The nodes that this host forwards to.
+  private var spared: [IPAddress: Set<WireID>] = [:]
   var queue: TickleQueue = TickleQueue()
 
   /// How long a review leaves the processor to the move, and how long neighbours get to take in the announcement.
@@ -50,6 +53,12 @@ struct Takeovers {
     stop(addresses)
   }
 
+  /// Leaves the clients of these nodes alone, and no longer those of any other.
+  mutating func spare(_ nodes: [IPAddress: Set<WireID>], at now: Instant) {
+    for (address, ids) in nodes { spared[address] = ids.isEmpty ? nil : ids }
+    review(nodes.keys, at: now)
+  }
+
   /// Sends no more tickles for these VIPs until the next review.
   mutating func stop(_ addresses: Set<IPAddress>) {
     for address in addresses { tickled[address] = nil }
@@ -72,7 +81,9 @@ struct Takeovers {
     let isListed: (LocalConnection) -> Bool = { client in
       replicas.contains { $0[client.address]?.contains(client.flow) == true }
     }
-    var fresh: ConnectionList = untickled(plan, in: replicas + [localClients.mapValues { Set($0.map(\.flow)) }])
+    // No forwarding helps a local client, whose packets stay on this host now.
+    let local: ConnectionList = localClients.mapValues { Set($0.map(\.flow)) }
+    var fresh: ConnectionList = untickled(plan, in: exchange.replicas(sparing: spared) + [local])
     for (address, clients) in localClients where fresh[address] == nil && clients.contains(where: isListed) {
       fresh[address] = []
     }
@@ -89,7 +100,7 @@ struct Takeovers {
       tickled[address, default: []].formUnion(flows)
       queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
     }
-    exchange.dropOrphans { served.contains($0) && !pending.contains($0) }
+    exchange.dropOrphans { served.contains($0) && !pending.contains($0) && spared[$0] == nil }
     (reviewAt, pause) = (pending.isEmpty ? nil : host.now + pause, min(pause * 2, Self.longestPause))
   }
 

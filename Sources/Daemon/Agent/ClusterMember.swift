@@ -125,7 +125,17 @@ final class ClusterMember {
   }
 
   /// Hands everything over and tells the peers.
-  func leave() { node.execute { $0.driver.handle(.leave) } }
+  ///
+  /// - Parameter manager: Is asked for the time that drains take.
+  func leave(_ manager: ServiceManager) {
+    node.execute {
+      $0.driver.handle(.leave)
+      StopTimeout(manager: manager, driver: $0.driver.bound).begin()
+    }
+  }
+
+  /// Ends the drains that a stop waits for.
+  func leaveNow() { node.execute { $0.driver.handle(.leaveNow) } }
 
   /// Has everything written. To be called when the node has left.
   func close() throws {

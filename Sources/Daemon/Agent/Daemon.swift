@@ -9,10 +9,12 @@
 
 import Base
 import Configuration
+import Glibc
 import Journal
 import Logging
 import NIOCore
 import NIOPosix
+import Supervision
 import Synchronization
 import System
 
@@ -35,6 +37,7 @@ package final class Daemon {
   /// By the names of their clusters.
   private var members: [String: ClusterMember] = [:]
   private let remaining: Remaining = Remaining()
+  private var stops: StopOrders = StopOrders(own: getpid())
 
   /// Counts the members that have not left yet.
   private final class Remaining: Sendable {
@@ -166,9 +169,14 @@ package final class Daemon {
         journal?.warn("reload refused, keeping the old configuration")
       }
       reportReady()
-    case .stop:
-      process.manager.stopping()
-      for member in members.values { member.leave() }
+    case .stop(let sender):
+      switch stops.note(from: sender, at: BootClock.now) {
+      case .first:
+        process.manager.stopping()
+        for member in members.values { member.leave(process.manager) }
+      case .repeated: for member in members.values { member.leaveNow() }
+      case .echo: break
+      }
     }
   }
 

@@ -66,7 +66,7 @@ final class FakeNode: ConnectionHost {
   }
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
-    kernel.filter { addresses.contains($0.address) && (scope != .served || $0.kind != .client) }
+    kernel.filter { addresses.contains($0.address) && ([.sockets, .all].contains(scope) || $0.kind != .client) }
   }
 
   func has(_ address: IPAddress) -> Bool { hasAddress }

@@ -16,7 +16,19 @@ import Wire
 
 /// Resets the connections that a move has broken. Any thread may use it.
 final class ConnectionService: Sendable {
+  /// A question for the connections that keep a drain going.
+  struct Census: Sendable {
+    let addresses: [IPAddress]
+    /// The addresses of the node that serves the VIPs now.
+    let master: [IPAddress]
+    /// Called on the connections' thread; with nil when the kernel does not say.
+    let answer: @Sendable (Int?) -> Void
+  }
+
   private struct Inbox {
+    var censuses: [Census] = []
+    /// The connections that finished during drains, by group.
+    var drained: [String: UInt64] = [:]
     var notices: [ConnectionNotice] = []
     var datagrams: [[UInt8]] = []
     /// Whether the peers or the configuration may have changed.
@@ -46,6 +58,9 @@ final class ConnectionService: Sendable {
     switch effect {
     case .addAddresses(_, _, let addresses): post { $0.notices.append(.adding(addresses)) }
     case .announce(_, let addresses, true): post { $0.notices.append(.announcing(addresses)) }
+    case .drainAddresses(_, _, let addresses): post { $0.notices.append(.draining(addresses)) }
+    case .journal(.drainEnded(let group, _, let finished, _, _)):
+      post { $0.drained[group, default: 0] += UInt64(clamping: finished) }
     case .removeAddresses(_, _, let addresses): post { $0.notices.append(.removing(addresses)) }
     case .journal(.masterSeen(let group, _, _)): post { $0.notices.append(.masterSeen(group: group)) }
     case .journal(.rivalSeen(let group, _)): post { $0.notices.append(.rivalSeen(group: group)) }
@@ -55,6 +70,14 @@ final class ConnectionService: Sendable {
       post { $0.hasChanged = true }
     default: break
     }
+  }
+
+  /// Takes note of the nodes that the kernel forwards to now, by VIP.
+  func noteForwarding(_ nodes: [IPAddress: Set<WireID>]) { post { $0.notices.append(.forwarding(nodes)) } }
+
+  func count(_ census: Census) {
+    guard isRunning.load(ordering: .relaxed) else { return census.answer(nil) }
+    post { $0.censuses.append(census) }
   }
 
   /// Takes a datagram that claims to be part of a list.
@@ -106,9 +129,12 @@ final class ConnectionService: Sendable {
         farewell = promise
         tracker.leave(host)
       }
+      let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
       let deadline: Instant? = tracker.advance(host)
+      // Only now, so that the list is under way before the drain can end.
+      for (census, count) in zip(news.censuses, counts) { census.answer(count) }
       let resets: [String: ResetCount] = tracker.takeResets(at: farewell != nil && tracker.isFinished ? nil : host.now)
-      publish(resets, tracker.listed, journal)
+      publish(resets, tracker.listed, drained: news.drained, journal)
       if tracker.hasOverflowed {
         host.warn(
           "more than \(ConnectionList.limit) connections are open; clients beyond that are not reset after a move"
@@ -128,11 +154,17 @@ final class ConnectionService: Sendable {
     }
   }
 
-  private func publish(_ resets: [String: ResetCount], _ listed: [String: Int], _ journal: JournalService) {
+  private func publish(
+    _ resets: [String: ResetCount],
+    _ listed: [String: Int],
+    drained: [String: UInt64],
+    _ journal: JournalService
+  ) {
     // Changed outside of the lock, which the heartbeat loop takes for a status.
     var counts: ConnectionCounts = self.counts
     counts.listed = listed
     counts.resets.merge(resets, uniquingKeysWith: +)
+    counts.drained.merge(drained, uniquingKeysWith: +)
     results.withLock { $0 = counts }
     for event in HostEvent.reporting(resets) { journal.note(event) }
   }

@@ -69,11 +69,13 @@ final class KernelConnections: ConnectionHost {
   var now: Instant { BootClock.now }
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
-    if scope != .served { node.awaitKernel(kernel) }
+    let followsMove: Bool = scope == .sockets || scope == .all
+    if followsMove { node.awaitKernel(kernel) }
     var found: [LocalConnection]
     do throws(SystemError) {
       if sockets == nil { sockets = try SocketTable() }
-      found = try sockets?.connections(of: addresses, withClients: scope != .served) ?? []
+      found =
+        try sockets?.connections(of: addresses, withClients: followsMove, withHandshakes: scope == .draining) ?? []
     } catch {
       // An answer that was cut short would be in the way of the next.
       sockets = nil
@@ -83,7 +85,7 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       switch scope {
       case .served: found += try translations.routine(of: addresses)
-      case .all:
+      case .all, .draining:
         translations.stopWatching()
         found += try translations.current(of: addresses)
       case .sockets: break

@@ -77,6 +77,7 @@ extension ClusterSettings {
     if !virtual.isEmpty {
       addresses.virtual = .init(addresses: virtual, interfaceGroup: LeaseGate.interfaceGroup(of: gateName))
     }
+    addresses.mayDrain = ownGroups.contains { $0.drain != nil }
     addresses.timeouts = RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: LeaseGate.tick)
     return addresses
   }

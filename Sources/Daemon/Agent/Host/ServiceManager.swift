@@ -1,6 +1,7 @@
 // Notifies systemd how the service is (sd_notify(3)): ready, reloading, stopping, one line of status, and, from the very
 // loop that sends heartbeats, that it is alive: if that loop hangs, systemd's watchdog notices.
 
+import Base
 import CLinux
 import Glibc
 
@@ -24,6 +25,8 @@ package struct ServiceManager: Sendable {
 
   func ready() { notify("READY=1") }
   func stopping() { notify("STOPPING=1") }
+  /// The stop may take so long from now.
+  func extendTimeout(_ time: Duration) { notify("EXTEND_TIMEOUT_USEC=\(time.nanoseconds / 1000)") }
   package func alive() { notify("WATCHDOG=1") }
   /// Another process than before is the one to be signalled.
   func mainProcess(_ pid: pid_t) { notify("MAINPID=\(pid)") }

@@ -2,19 +2,19 @@
 
 import Glibc
 
-/// The signals that a daemon obeys, taken one after the other by the main thread (sigwait(3)), so that no code of ours
+/// The signals that a daemon obeys, taken one after the other by the main thread (sigwaitinfo(2)), so that no code of ours
 /// ever runs in a signal handler.
 struct Signals {
   enum Order {
     /// SIGTERM or SIGINT: hand over and leave.
-    case stop
+    case stop(sender: pid_t)
     /// SIGHUP: read the configuration again.
     case reload
 
     /// Nil for a signal that is no order.
-    fileprivate init?(_ signal: Int32) {
+    fileprivate init?(_ signal: Int32, _ info: siginfo_t) {
       switch signal {
-      case SIGTERM, SIGINT: self = .stop
+      case SIGTERM, SIGINT: self = .stop(sender: info._sifields._kill.si_pid)
       case SIGHUP: self = .reload
       default: return nil
       }
@@ -37,9 +37,10 @@ struct Signals {
   func obey(_ carryOut: (Order) -> Void) {
     var set = set
     while true {
-      var signal: Int32 = 0
-      guard sigwait(&set, &signal) == 0 else { continue }
-      guard let order = Order(signal) else { return }
+      var info: siginfo_t = siginfo_t()
+      let signal: Int32 = sigwaitinfo(&set, &info)
+      guard signal > 0 else { continue }
+      guard let order = Order(signal, info) else { return }
       carryOut(order)
     }
   }
@@ -48,7 +49,9 @@ struct Signals {
   func next(within seconds: Int) -> Order? {
     var set = set
     var timeout = timespec(tv_sec: seconds, tv_nsec: 0)
-    return Order(sigtimedwait(&set, nil, &timeout))
+    var info: siginfo_t = siginfo_t()
+    let signal: Int32 = sigtimedwait(&set, &info, &timeout)
+    return Order(signal, info)
   }
 
   /// Ends `obey`.

@@ -18,6 +18,7 @@ final class HostEffects {
   let lease: HostLease
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
+  let drains: HostDrains
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
@@ -42,6 +43,7 @@ final class HostEffects {
     pinger = VIPPinger(kernel, services.journal)
     routers = VirtualRouters(kernel, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
+    drains = HostDrains(kernel, connections, services.journal)
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
@@ -66,14 +68,25 @@ final class HostEffects {
     case .renewLease(let kind, let until): return lease.renew(kind, until: until)
     case .openGate(let addresses, let until): return lease.open(addresses, until: until)
     case .closeGate(let addresses): lease.close(addresses)
+    case .drainGate(let addresses, _): return lease.drain(addresses)
+    case .drainAddresses(let group, let operation, let addresses):
+      neighbours.forget(addresses, of: group)
+      drains.begin(addresses, (group, operation), for: driver)
+    case .countConnections(let group, let operation, let addresses):
+      drains.count(addresses, (group, operation), for: driver)
+    case .forward(let group, let operation, let forwarding):
+      drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
+    case .stopForwarding(let group): drains.forwarder.stop(group)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       obituaries.keep(transport.encode(heartbeat), for: heartbeat, to: peer, driver.settings)
     case .addAddresses(let group, let operation, let addresses):
+      drains.end(addresses)
       network.change(addresses, present: true, (group, operation), for: driver)
     case .removeAddresses(let group, let operation, let addresses):
       neighbours.forget(addresses, of: group)
       network.change(addresses, present: false, (group, operation), for: driver)
+      drains.end(addresses)
     case .refreshAddresses(let addresses): network.refresh(addresses, for: driver)
     case .announce(let group, let addresses, let isFirst):
       latency.noteAnnouncement(of: group, at: BootClock.now)

@@ -27,6 +27,8 @@ final class HostLease {
   private var spared: Set<VirtualAddress> = []
   /// What is open while the lease lives.
   private var held: Set<VirtualAddress> = []
+  /// What was switched to draining, and has not been opened or closed since.
+  private var draining: Set<VirtualAddress> = []
   /// When each lease ends, as it was last begun or renewed; nil before that.
   private var ends: PerLease<Instant?> = PerLease(nil)
   /// When the gate may be compared again with what it should be.
@@ -83,10 +85,21 @@ final class HostLease {
   /// Opens the gate; nil when the lease was still alive.
   func open(_ addresses: [VirtualAddress], until: Instant) -> LeaseLoss? {
     let guarded = guarded
-    let new = addresses.filter { guarded.contains($0) && held.insert($0).inserted }
+    let new = addresses.filter { guarded.contains($0) && (held.insert($0).inserted || draining.contains($0)) }
+    draining.subtract(addresses)
     return attemptOnce(until: until) { (gate, time) throws(LeaseGateError) in
       try gate.open(new, for: time, most: portion(until: until))
     }
+  }
+
+  /// Lets only TCP through for addresses that are open; nil when that was done.
+  func drain(_ addresses: [VirtualAddress]) -> LeaseLoss? {
+    guard gate != nil else { return .refused("a drain needs the lease gate") }
+    let open: [VirtualAddress] = addresses.filter(held.contains)
+    draining.formUnion(open)
+    guard let end = ends.node else { return .expired }
+    // A gate that somebody has removed stops nothing, so it is put back before the successor gets the addresses.
+    return attemptOnce(until: end) { (gate, _) throws(LeaseGateError) in try gate.drain(open) }
   }
 
   /// How many addresses a change of the gate has time for. The others are left to `look`.
@@ -98,6 +111,7 @@ final class HostLease {
   /// Closes the gate.
   func close(_ addresses: [VirtualAddress]) {
     held.subtract(addresses)
+    draining.subtract(addresses)
     guard let gate else { return }
     do throws(LeaseGateError) {
       if held.isEmpty, addresses.count > Self.few { try gate.closeAll() } else { try gate.close(addresses) }
@@ -113,7 +127,10 @@ final class HostLease {
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func reconfigure(_ addresses: GuardedAddresses, until: Instant?) -> LeaseLoss? {
     let hasTimeouts: Bool = configured.timeouts != nil
+    // A drain may be under way, or about to begin, under the former configuration.
+    let mayDrain: Bool = configured.mayDrain || addresses.mayDrain
     configured = addresses
+    configured.mayDrain = mayDrain
     if !hasTimeouts { configured.timeouts = nil }
     others = gate.map(OtherGates.init)
     return guardAnew(until: until)

@@ -232,7 +232,7 @@ final class HostNetwork {
     for address in own.take(addresses, for: driver.settings.node.boundAddresses) {
       journal.note(.ownAddress(address, own.faults[address]))
     }
-    let losses = driver.held.compactMap { group, addresses -> Input? in
+    let losses = (driver.held + driver.draining).compactMap { group, addresses -> Input? in
       let lost = addresses.filter { !view.present.contains($0) }
       return lost.isEmpty ? nil : .addressesLost(group: group, lost)
     }

@@ -99,6 +99,18 @@ final class Kernel: Sendable {
     submit(.change(Change(addresses: addresses, isToBePresent: present, lifetime: lifetime, completion: completion)))
   }
 
+  /// Says which addresses are here only for a drain; the completion gets the cause of a failure, on the kernel's thread.
+  func setDraining(_ all: Set<VirtualAddress>, completion: @escaping @Sendable (String?) -> Void) {
+    perform { [table] in
+      do throws(SystemError) {
+        try table.setDraining(all)
+        completion(nil)
+      } catch {
+        completion("\(error)")
+      }
+    }
+  }
+
   /// Announces addresses to the neighbours once; the completion gets the cause of the first failure.
   ///
   /// - Parameters:

@@ -45,6 +45,7 @@ final class LocalNode {
       host.pinger.take(links: opened.links, addresses: opened.addresses)
       host.watchHooks(for: driver)
       host.trackConnections(for: driver)
+      host.drains.start(links: opened.links, isGated: host.lease.state.isOn, for: driver)
       host.routers.listen(for: driver)
       host.network.configure(driver.settings)
       host.network.take(links: opened.links, addresses: opened.addresses, for: driver)
@@ -66,6 +67,7 @@ final class LocalNode {
     host?.network.changed(events, for: driver)
     host?.neighbours.changed(events, for: driver)
     host?.pinger.changed(events, for: driver)
+    host?.drains.changed(events, for: driver)
     host?.routers.changed(events, for: driver)
   }
 
@@ -77,6 +79,7 @@ final class LocalNode {
     effects.reconfigure(settings, keys)
     if !FlightRecorder.bears(settings) { driver.recorder = nil }
     driver.handle(.reconfigure(settings, fingerprint: new.fingerprint))
+    host?.drains.configure(settings, for: driver)
     host?.routers.closeRemoved(settings)
     host?.network.readTables(for: driver)
   }
@@ -134,7 +137,10 @@ extension NIOLoopBound<LocalNode> {
   func heardNodes() -> [String: HeardNode] { (try? eventLoop.submit { value.heardNodes }.wait()) ?? [:] }
 
   /// Ends the connections of the groups that were handed over, and waits for that. To be called when the node has left.
-  func finishConnections() { (try? eventLoop.submit { value.host?.connections }.wait())?.finish(on: eventLoop) }
+  func finishConnections() {
+    (try? eventLoop.submit { value.host?.drains.forwarder }.wait())?.finish(on: eventLoop)
+    (try? eventLoop.submit { value.host?.connections }.wait())?.finish(on: eventLoop)
+  }
 
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
   /// one: they come right after a heartbeat.

@@ -70,6 +70,10 @@ final class NodeDriver: HeartbeatReceiver {
   var addressLifetime: AddressLifetime { ask { $0.addressLifetime } }
   /// The addresses that are here, as far as the node knows.
   var held: [(group: WireID, addresses: [VirtualAddress])] { node.held }
+  /// The addresses that are here for a drain.
+  var draining: [(group: WireID, addresses: [VirtualAddress])] { node.draining }
+  /// When a stop is over at the latest; nil unless one is under way.
+  var stopDeadline: Instant? { node.stopDeadline }
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
   /// The sessions with the other nodes.

@@ -14,7 +14,7 @@ final class VIPPinger {
   private let kernel: Kernel
   private let journal: JournalService
   /// The interfaces with neighbours, by all their names.
-  private var ports: [String: PingExchange.Port] = [:]
+  private(set) var ports: [String: PingExchange.Port] = [:]
   /// How many changes of the interfaces have come since their reading began; nil while they are not being read.
   private var changes: Int?
   private var session: Session?
@@ -73,9 +73,8 @@ final class VIPPinger {
     let own: [Int32: [InstalledAddress]] = Dictionary(grouping: addresses.filter { !$0.isOurs }, by: \.interfaceIndex)
     var ports: [String: PingExchange.Port] = [:]
     for link in links where link.hasNeighbours {
-      guard let hardwareAddress = link.hardwareAddress, let addresses = own[link.index]?.map(\.address) else {
-        continue
-      }
+      guard let hardwareAddress = link.hardwareAddress else { continue }
+      let addresses: [IPAddress] = own[link.index]?.map(\.address) ?? []
       for name in link.names {
         ports[name] = PingExchange.Port(index: link.index, hardwareAddress: hardwareAddress, addresses: addresses)
       }
@@ -99,7 +98,7 @@ final class VIPPinger {
   /// Pings those of the addresses that are on a link with neighbours.
   func ping(_ addresses: [VirtualAddress], of group: WireID, askedAt: Instant, for driver: NodeDriver) {
     for address in addresses {
-      guard let port = ports[address.interface], open(for: driver) else { continue }
+      guard let port = ports[address.interface], !port.addresses.isEmpty, open(for: driver) else { continue }
       let virtualMAC: HardwareAddress? = driver.settings(of: group)?.virtualMAC?.address(for: address.address.family)
       let question = PingExchange.Question(
         group: group,

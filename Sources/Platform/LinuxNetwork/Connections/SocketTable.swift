@@ -22,13 +22,16 @@ package struct SocketTable: ~Copyable {
   /// Bits of ESTABLISHED, SYN_SENT, FIN_WAIT1, FIN_WAIT2, CLOSE_WAIT, LAST_ACK and CLOSING. SYN_RECV is left out, because a flood
   /// with forged senders would fill the list.
   private static let states: UInt32 = [1, 2, 4, 5, 8, 9, 11].reduce(0) { $0 | 1 << $1 }
+  /// The bit of SYN_RECV.
+  private static let handshakes: UInt32 = 1 << 3
   /// `idiag_timer` of what remains of a closed socket.
   private static let timeWait: UInt8 = 3
   /// The kernel tries the conditions of a filter one by one.
   private static let mostFiltered: Int = 32
 
   /// The sockets whose own address is one of these, and if asked for, those whose peer is.
-  package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool) throws(SystemError)
+  package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool, withHandshakes: Bool = false)
+    throws(SystemError)
     -> [LocalConnection]
   {
     let filter: [UInt8] = addresses.count <= Self.mostFiltered ? Self.filter(addresses, withClients: withClients) : []
@@ -36,7 +39,7 @@ package struct SocketTable: ~Copyable {
     // IPv4 clients of a dual-stack listener have IPv6 sockets.
     for family in addresses.contains(where: { $0.family == .v4 }) ? [AF_INET, AF_INET6] : [AF_INET6] {
       var request: inet_diag_req_v2 = Self.request(family: family)
-      request.idiag_states = Self.states
+      request.idiag_states = Self.states | (withHandshakes ? Self.handshakes : 0)
       do throws(Errno) {
         _ = try socket.dump(Int(SOCK_DIAG_BY_FAMILY), payload: withUnsafeBytes(of: request) { Array($0) } + filter) {
           Self.read($0, addresses, withClients: withClients, into: &found)

@@ -1,0 +1,79 @@
+// From what the election wants forwarded to what the kernel is asked for.
+
+import Base
+import Election
+import LinuxNetwork
+import Settings
+
+/// All that is needed to forward for one group.
+struct ForwardingOrder: Sendable {
+  let group: WireID
+  let cluster: String
+  let plan: ForwardingPlan
+  let isFresh: Bool
+  /// The VIPs whose connections on this host must not be forwarded.
+  let kept: Set<IPAddress>
+  /// What has to be answered first.
+  let checks: [HopCheck]
+  /// The nodes that the packets of each VIP go to.
+  let nodes: [IPAddress: Set<WireID>]
+
+  /// The kernel stops forwarding after this time, unless an agent renews it.
+  static let lifetime: Duration = .seconds(30)
+  /// A node is asked for so many VIPs of each family.
+  private static let mostAsked: Int = 2
+
+  /// - Parameters:
+  ///   - group: Nil when a reload has removed it.
+  ///   - hasConnections: Whether this host has the VIPs still, from a drain of its own.
+  init(
+    _ forwarding: Forwarding,
+    group: GroupSettings?,
+    id: WireID,
+    settings: ClusterSettings,
+    ports: [String: PingExchange.Port],
+    hasConnections: Bool
+  ) {
+    var (links, checks): ([ForwardingPlan.Link], [HopCheck]) = ([], [])
+    var nodes: [IPAddress: Set<WireID>] = [:]
+    let routable: [VirtualAddress] = forwarding.addresses.filter { !$0.address.isLinkLocal }
+    for (interface, virtual) in Dictionary(grouping: routable, by: \.interface).sorted(by: { $0.key < $1.key }) {
+      let hops: [Forwarding.Hop] = forwarding.chain.filter { $0.macs[interface] != nil }
+      guard !hops.isEmpty else { continue }
+      let addresses: [IPAddress] = virtual.map(\.address)
+      links.append(
+        ForwardingPlan.Link(
+          interface: interface,
+          addresses: addresses,
+          hops: forwarding.macs(on: interface),
+          virtualMACs: virtual.compactMap { group?.virtualInterface(of: $0)?.hardwareAddress }.uniqued()
+        )
+      )
+      for address in addresses { nodes[address] = Set(hops.map { WireID(name: $0.node) }) }
+      // The kernel refuses an interface that has no port.
+      guard forwarding.isFresh, let port = ports[interface] else { continue }
+      checks += hops.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
+    }
+    let exempt: [ForwardingPlan.Port] = (group?.services ?? []).flatMap(\.traffic).compactMap { traffic in
+      if case .port(let port, let address, .tcp) = traffic { .init(address: address, port: port) } else { nil }
+    }
+    plan = ForwardingPlan(group: group?.name ?? "\(id)", links: links, exempt: exempt, lifetime: Self.lifetime)
+    (self.group, cluster, isFresh) = (id, settings.cluster, forwarding.isFresh)
+    (self.checks, self.nodes, kept) = (checks, nodes, hasConnections ? Set(nodes.keys) : [])
+  }
+
+  private static func check(
+    _ hop: Forwarding.Hop,
+    on interface: String,
+    _ port: PingExchange.Port,
+    for vips: [IPAddress],
+    _ settings: ClusterSettings
+  ) -> HopCheck? {
+    guard let mac = hop.macs[interface] else { return nil }
+    let own: [IPAddress] = settings.nodes.first { $0.name == hop.node }.map { $0.addresses + $0.bind } ?? []
+    let asked: [IPAddress] = [IPAddress.Family.v4, .v6].flatMap { (family: IPAddress.Family) -> [IPAddress] in
+      Array(vips.filter { $0.family == family }.prefix(mostAsked))
+    }
+    return HopCheck(node: hop.node, hardwareAddress: mac, interface: interface, port: port, addresses: own + asked)
+  }
+}

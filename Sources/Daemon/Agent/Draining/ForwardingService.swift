@@ -1,0 +1,193 @@
+// Forwards to draining nodes, on a thread of its own that only a host with `drain` has. To ask a node and to list sockets takes
+// time, which neither a heartbeat nor another group's move may wait for.
+
+import Base
+import Connections
+import Election
+import Journal
+import LinuxNetwork
+import NIOCore
+import NIOPosix
+import Synchronization
+import System
+
+/// Keeps the kernel's forwarding tables, and tells the node when one fails. Any thread may use it.
+final class ForwardingService: Sendable {
+  private struct Running {
+    let order: ForwardingOrder
+    let driver: NIOLoopBound<NodeDriver>
+    var renewedAt: Instant
+    /// Whether the node has been told that it failed.
+    var isLost: Bool = false
+  }
+
+  /// Used on the forwarder's thread only.
+  private struct State {
+    var tables: DrainForwarding?
+    var running: [WireID: Running] = [:]
+    var isWatching: Bool = false
+    /// Many groups move at once, and one answer serves for all.
+    var verdicts: [HopCheck.Target: (answers: Bool, time: Instant)] = [:]
+  }
+
+  private struct Refusal: Error, CustomStringConvertible {
+    let description: String
+  }
+
+  private let kernel: Kernel
+  private let connections: ConnectionService
+  private let journal: JournalService
+  private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+  private let state: Mutex<State> = Mutex(State())
+  private let isUsed: Atomic<Bool> = Atomic(false)
+
+  private static let watchInterval: Duration = .milliseconds(100)
+  private static let verdictLifetime: Duration = .seconds(1)
+
+  init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService) {
+    (self.kernel, self.connections, self.journal) = (kernel, connections, journal)
+  }
+
+  // MARK: What is asked for
+
+  /// Has the kernel load its modules, so that the first move does not wait for that, and warns if it cannot forward.
+  func rehearse(cluster: String) {
+    perform { [self] state in
+      do throws(DrainForwardingError) {
+        try tables(of: cluster, &state).rehearse()
+      } catch {
+        journal.warn("\(error): a move to this node resets connections instead of draining them")
+      }
+    }
+  }
+
+  /// Forwards like this from now on. The answer is an input of the node.
+  func forward(_ order: ForwardingOrder, operation: UInt64, for driver: NIOLoopBound<NodeDriver>) {
+    perform { [self] state in
+      var failure: String?
+      do {
+        try apply(order, &state)
+        let former: Running? = state.running[order.group]
+        state.running[order.group] = Running(order: order, driver: driver, renewedAt: BootClock.now)
+        connections.noteForwarding(
+          order.nodes.merging(former?.order.nodes.mapValues { _ in [] } ?? [:]) { new, _ in new }
+        )
+        if !exchange(&state.isWatching, with: true) { watch(in: Self.watchInterval, on: driver.eventLoop) }
+      } catch {
+        failure = "\(error)"
+      }
+      let answer: Input = .forwardingChanged(group: order.group, operation: operation, failure: failure)
+      driver.execute { $0.handle(answer) }
+    }
+  }
+
+  /// Stops forwarding for a group, after which the clients that were left on other nodes are reset.
+  func stop(_ group: WireID) {
+    guard isUsed.load(ordering: .relaxed) else { return }
+    perform { [self] state in
+      guard let order = state.running.removeValue(forKey: group)?.order else { return }
+      do throws(DrainForwardingError) {
+        try state.tables?.remove(order.plan.group)
+      } catch {
+        journal.warn("\(error): clients of \(order.plan.group) may hang for \(ForwardingOrder.lifetime.readable)")
+      }
+      connections.noteForwarding(order.nodes.mapValues { _ in [] })
+    }
+  }
+
+  /// Calls back, on some thread, when all is done that has been asked for.
+  func whenSettled(_ completion: @escaping @Sendable () -> Void) {
+    if isUsed.load(ordering: .relaxed) { perform { _ in completion() } } else { completion() }
+  }
+
+  /// Waits for the last changes, or for a second. To be called when the node has left.
+  func finish(on loop: any EventLoop) {
+    let done: EventLoopPromise<Void> = loop.makePromise()
+    let timer: Scheduled<Void> = loop.scheduleTask(in: .seconds(1)) { done.succeed() }
+    whenSettled { done.succeed() }
+    try? done.futureResult.wait()
+    timer.cancel()
+  }
+
+  private func perform(_ work: @escaping @Sendable (inout State) -> Void) {
+    // The first call comes from the heartbeat loop, and no other thread makes one before it has returned.
+    if !isUsed.load(ordering: .acquiring) {
+      thread.start()
+      isUsed.store(true, ordering: .releasing)
+    }
+    thread.submit { [self] _ in state.withLock { work(&$0) } }
+  }
+
+  // MARK: On its own thread
+
+  private func tables(of cluster: String, _ state: inout State) throws(DrainForwardingError) -> DrainForwarding {
+    if let tables = state.tables { return tables }
+    let tables: DrainForwarding = try DrainForwarding(cluster: cluster)
+    state.tables = tables
+    return tables
+  }
+
+  private func apply(_ order: ForwardingOrder, _ state: inout State) throws {
+    guard !order.plan.links.isEmpty else {
+      throw Refusal(description: "no VIP is on an Ethernet link that both nodes share")
+    }
+    let tables: DrainForwarding = try tables(of: order.cluster, &state)
+    guard order.isFresh else { return try tables.update(order.plan) }
+    state.verdicts = state.verdicts.filter { BootClock.now - $0.value.time < Self.verdictLifetime }
+    for check in order.checks {
+      if state.verdicts[check.target] == nil { state.verdicts[check.target] = (try check.run(kernel), BootClock.now) }
+      guard state.verdicts[check.target]?.answers == false else { continue }
+      throw Refusal(description: "\(check.node) does not answer at \(check.hardwareAddress) on \(check.interface)")
+    }
+    try tables.install(order.plan, keeping: try Self.connections(of: order.kept))
+  }
+
+  /// All that this host has, also what a firewall translates or is only half open.
+  private static func connections(of addresses: Set<IPAddress>) throws(SystemError) -> ConnectionList {
+    guard !addresses.isEmpty else { return [:] }
+    var sockets: SocketTable = try SocketTable()
+    var found: [LocalConnection] = try sockets.connections(of: addresses, withClients: false, withHandshakes: true)
+    if Conntrack.isInUse, var table = try? Conntrack() {
+      // Where that fails, the connections' thread has warned of it.
+      found += (try? table.translations(of: addresses))?.map(\.connection) ?? []
+    }
+    return found.served
+  }
+
+  private func watch(in delay: Duration, on loop: any EventLoop) {
+    loop.scheduleTask(in: TimeAmount(delay)) { [self] in
+      perform { [self] state in
+        let begun: Instant = BootClock.now
+        for group in Array(state.running.keys) { look(after: group, &state) }
+        state.isWatching = !state.running.isEmpty
+        if state.isWatching { watch(in: max(Self.watchInterval, (BootClock.now - begun) * 10), on: loop) }
+      }
+    }
+  }
+
+  private func look(after group: WireID, _ state: inout State) {
+    guard var running = state.running[group], !running.isLost, let tables = state.tables else { return }
+    defer { state.running[group] = running }
+    guard let cause = fault(of: &running, tables) else { return }
+    running.isLost = true
+    running.driver.execute { $0.handle(.forwardingLost(group: group, cause: cause)) }
+  }
+
+  /// Renews a table when that is due; why it does not forward any more, if so.
+  private func fault(of running: inout Running, _ tables: DrainForwarding) -> String? {
+    switch tables.state(of: running.order.plan.group) {
+    case .full: return "more than \(DrainForwarding.capacity) new connections arrived during the drain"
+    case .expired: return "the forwarding table was not renewed in time"
+    case .missing: return "another program removed or changed the forwarding table"
+    case .forwarding: break
+    }
+    guard BootClock.now - running.renewedAt >= ForwardingOrder.lifetime / 3 else { return nil }
+    do throws(DrainForwardingError) {
+      try tables.update(running.order.plan)
+      running.renewedAt = BootClock.now
+      return nil
+    } catch {
+      return "\(error)"
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// Whether frames to a node's MAC address reach that node. They do not between routed hosts, and forwarding would lose every packet.
+//
+// The node is asked for its own addresses and for the VIPs, by ARP or neighbour discovery and by echo, since a firewall, a virtual MAC
+// or a separate heartbeat link each defeat some of these. Every frame goes to that MAC address alone.
+
+import Base
+import Glibc
+import LinuxNetwork
+import System
+
+/// The question to one node on one link.
+struct HopCheck: Sendable {
+  struct Target: Hashable {
+    let hardwareAddress: HardwareAddress
+    let interface: Int32
+  }
+
+  let node: String
+  let hardwareAddress: HardwareAddress
+  let interface: String
+  let port: PingExchange.Port
+  /// Addresses that the node may answer for.
+  let addresses: [IPAddress]
+
+  /// How long to wait after each attempt. A node that is there answers the first within a millisecond.
+  private static let waits: [Duration] = [10, 20, 40, 80, 150].map { .milliseconds($0) }
+
+  var target: Target { Target(hardwareAddress: hardwareAddress, interface: port.index) }
+
+  func frames(token: UInt64) -> [[UInt8]] {
+    addresses.flatMap { (address: IPAddress) -> [[UInt8]] in
+      guard let source = port.source(for: address) else {
+        // An ARP probe needs no address (RFC 5227).
+        let nobody: PingFrame.Station = PingFrame.Station(IPAddress(v4: 0), at: port.hardwareAddress)
+        return address.family == .v4 ? [resolution(of: address, from: nobody)] : []
+      }
+      let echo: [UInt8] = PingFrame.echo(to: .init(address, at: hardwareAddress), from: source, token: token)
+      return [resolution(of: address, from: source), echo]
+    }
+  }
+
+  private func resolution(of address: IPAddress, from source: PingFrame.Station) -> [UInt8] {
+    hardwareAddress.bytes + PingFrame.resolution(of: address, from: source).dropFirst(hardwareAddress.bytes.count)
+  }
+
+  func isAnswered(by reply: PingFrame.Reply, on index: Int32, token: UInt64) -> Bool {
+    switch reply {
+    case .resolved(let station): index == port.index && station.hardwareAddress == hardwareAddress
+    // It may come from a virtual MAC address, or by another link.
+    case .echoed(_, let echoed): echoed == token
+    }
+  }
+
+  /// Asks, and waits for an answer.
+  func run(_ kernel: Kernel) throws(SystemError) -> Bool {
+    let socket: PingSocket = try PingSocket()
+    defer { if !SideThread.start({ socket.close() }) { socket.close() } }
+    let token: UInt64 = .random(in: .min ... .max)
+    for wait in Self.waits {
+      for frame in frames(token: token) { _ = kernel.transmit(frame, on: port.index) }
+      let end: Instant = BootClock.now + wait
+      while true {
+        let isLast: Bool = BootClock.now >= end
+        if socket.read().contains(where: { isAnswered(by: $0.reply, on: $0.interface, token: token) }) { return true }
+        if isLast { break }
+        usleep(UInt32(wait.nanoseconds / 50_000))
+      }
+    }
+    return false
+  }
+}

@@ -1,0 +1,119 @@
+// The effects of a drain, but for those on the gate: which thread does each, and how its answer comes back.
+
+import Base
+import Election
+import Journal
+import LinuxNetwork
+import NIOCore
+import Settings
+
+/// Carries out drains, as the old master and as its successor. Used on the heartbeat loop only.
+final class HostDrains {
+  let forwarder: ForwardingService
+  private let kernel: Kernel
+  private let connections: ConnectionService
+  private let journal: JournalService
+  /// The addresses that are here for a drain.
+  private var draining: Set<VirtualAddress> = []
+  private var links: [Int32: Link] = [:]
+  /// The interfaces of the groups that drain or did: a reload does not end a drain.
+  private var interfaces: Set<String> = []
+  /// What the node was told last.
+  private var hardwareAddresses: [String: HardwareAddress] = [:]
+
+  init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService) {
+    (self.kernel, self.connections, self.journal) = (kernel, connections, journal)
+    forwarder = ForwardingService(kernel, connections, journal)
+  }
+
+  // MARK: The host
+
+  /// Takes the interfaces as they are at the start, and removes the forwarding that an earlier incarnation may have left.
+  func start(links: [Link], isGated: Bool, for driver: NodeDriver) {
+    self.links = Dictionary(links)
+    // On the kernel's thread, since the node takes no group before that has answered.
+    if isGated {
+      kernel.perform { [cluster = driver.settings.cluster] in try? DrainForwarding(cluster: cluster).removeAll() }
+    }
+    configure(driver.settings, for: driver)
+  }
+
+  func configure(_ settings: ClusterSettings, for driver: NodeDriver) {
+    let wanted: [String] = settings.ownGroups.filter { $0.drain != nil }.flatMap(\.virtualAddresses).map(\.interface)
+    if interfaces.isEmpty, !wanted.isEmpty { forwarder.rehearse(cluster: settings.cluster) }
+    interfaces.formUnion(wanted)
+    report(to: driver)
+  }
+
+  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+    for event in events {
+      if case .link(let link) = event { links[link.index] = link }
+      if case .linkRemoved(let name) = event { links.remove(named: name) }
+    }
+    report(to: driver)
+  }
+
+  private func report(to driver: NodeDriver) {
+    guard !interfaces.isEmpty else { return }
+    var new: [String: HardwareAddress] = [:]
+    for link in links.values where link.hasNeighbours {
+      for name in link.names where interfaces.contains(name) { new[name] = link.hardwareAddress }
+    }
+    guard new != hardwareAddresses else { return }
+    hardwareAddresses = new
+    driver.handle(.hardwareAddresses(new))
+  }
+
+  // MARK: The old master
+
+  /// Keeps addresses for their open connections. The answer is an input of the node.
+  func begin(_ addresses: [VirtualAddress], _ request: (group: WireID, operation: UInt64), for driver: NodeDriver) {
+    draining.formUnion(addresses)
+    kernel.setDraining(draining) { [forwarder, bound = driver.bound] failure in
+      // The successor relies on the chain that this node has just asked for.
+      forwarder.whenSettled {
+        bound.execute {
+          $0.handle(.addressesChanged(group: request.group, operation: request.operation, failure: failure))
+        }
+      }
+    }
+  }
+
+  /// To be called before addresses are added, and after they were removed.
+  func end(_ addresses: [VirtualAddress]) {
+    guard !draining.isEmpty, !draining.isDisjoint(with: addresses) else { return }
+    draining.subtract(addresses)
+    kernel.setDraining(draining) { [journal] failure in if let failure { journal.warn(failure) } }
+  }
+
+  /// Counts the connections that are left. The answer is an input of the node.
+  func count(_ addresses: [VirtualAddress], _ request: (group: WireID, operation: UInt64), for driver: NodeDriver) {
+    let master: [IPAddress] = driver.status(of: request.group)?.master.map { driver.settings.nodes[$0].addresses } ?? []
+    let census = ConnectionService.Census(addresses: addresses.map(\.address), master: master) {
+      [bound = driver.bound] count in
+      bound.execute { $0.handle(.connectionsCounted(group: request.group, operation: request.operation, count: count)) }
+    }
+    connections.count(census)
+  }
+
+  // MARK: The successor
+
+  /// Has the kernel forward to draining nodes. The answer is an input of the node.
+  func forward(
+    _ forwarding: Forwarding,
+    _ request: (group: WireID, operation: UInt64),
+    ports: [String: PingExchange.Port],
+    for driver: NodeDriver
+  ) {
+    let order: ForwardingOrder = ForwardingOrder(
+      forwarding,
+      group: driver.settings(of: request.group),
+      id: request.group,
+      settings: driver.settings,
+      ports: ports,
+      // Without the addresses, what sockets there may be are leftovers.
+      hasConnections: !draining.isDisjoint(with: forwarding.addresses)
+    )
+    forwarder.forward(order, operation: request.operation, for: driver.bound)
+  }
+}

@@ -1,0 +1,35 @@
+// A unit's `TimeoutStopSec` cannot know the drain times in the configuration, so a stopping agent asks for them.
+
+import Base
+import NIOCore
+import Settings
+import System
+
+/// Keeps the service manager from killing an agent that drains. Used on the heartbeat loop only.
+struct StopTimeout: Sendable {
+  let manager: ServiceManager
+  let driver: NIOLoopBound<NodeDriver>
+
+  /// What a stop is given without a drain: for the handover, the resets and the hooks.
+  private static let margin: Duration = .seconds(10)
+
+  /// To be called when the stop has begun.
+  func begin() {
+    let longest: Duration? = driver.value.settings.ownGroups.compactMap(\.drain).max()
+    guard manager.isThere, longest != nil || !driver.value.draining.isEmpty else { return }
+    extend(to: BootClock.now + (longest ?? .zero))
+  }
+
+  private func extend(to deadline: Instant) {
+    manager.extendTimeout(max(deadline - BootClock.now, .zero) + Self.margin)
+    follow(deadline)
+  }
+
+  /// The deadline moves when a drain begins late, or anew after the group was taken back.
+  private func follow(_ granted: Instant) {
+    driver.eventLoop.scheduleTask(in: .seconds(1)) {
+      guard let deadline = driver.value.stopDeadline else { return }
+      if deadline > granted { extend(to: deadline) } else { follow(granted) }
+    }
+  }
+}
