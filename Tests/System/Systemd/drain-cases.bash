@@ -42,7 +42,7 @@ ends_drain() {
   open_connection 100
   hands_over lab_on alpha systemctl stop --no-block batond
   within 3 is_draining
-  lab_on alpha sh -c 'kill "$(cat /run/baton/batond.pid)"'
+  lab_on alpha kill "$(lab_on alpha cat /run/baton/batond.pid)"
   within 3 grep reset "$LAB/answer"
   within 5 is_gone
   [ "$(property Result)" = success ]
