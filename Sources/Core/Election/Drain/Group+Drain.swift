@@ -224,7 +224,8 @@ extension Group {
     guard !forwarder.isIdle else { return }
     let isOffered: Bool = publicState == .backup && peers.offerer(context) != nil && handover?.phase != .refuse
     if !isOffered { forwarder.endOffer() }
-    guard allowsTwoHosts, isOffered || needsLease || isDraining else { return forwarder.stop(id, &outbox) }
+    // Also a master that is letting go: a node that drains would give up just before it can take the group back.
+    guard allowsTwoHosts, isOffered || isMaster || isDraining else { return forwarder.stop(id, &outbox) }
     var (term, head): (UInt64?, Int?) = (nil, nil)
     if let drain, !isOffered {
       let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
