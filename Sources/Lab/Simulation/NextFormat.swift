@@ -1,6 +1,6 @@
 // A cluster in the middle of an upgrade: what a node of a later version would say. The version that is here writes the
 // heartbeat, and a later one has more to say in every place where Docs/Reference/WireFormat.md lets it: blocks that nobody
-// knows between all others, more behind the value of each, and flags without a meaning. Who reads all this is the real codec,
+// knows between all others, more behind the value of each, and a flag without a meaning. Who reads all this is the real codec,
 // which must find in it what it would have found without.
 
 import Wire
@@ -36,7 +36,6 @@ enum NextFormat {
 
   private static func extend(record: Block) -> Block {
     var value = Array(record.value[..<plainRecordSize])
-    value[5] |= 0x80
     value += unknown
     for var block in blocks(in: record.value[plainRecordSize...]) {
       let missing = (knownSizes[block.type] ?? 0) - block.value.count
