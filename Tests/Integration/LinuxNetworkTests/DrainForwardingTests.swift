@@ -33,6 +33,7 @@ extension KernelTests {
       let second: [Conversation] = try stage.connect(to: stage.new)
       let forgotten: [Conversation] = try stage.connect(to: stage.new)
       try stage.move(from: stage.new, to: third)
+      try third.forwarding.update(third.plan(to: stage.new, stage.old))
       let last: [Conversation] = try stage.connect(to: third)
       #expect((first + second + last).allSatisfy { $0.works() })
       try stage.move(from: third, to: stage.new, keeping: second)
@@ -145,6 +146,8 @@ extension KernelTests {
       new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 9, isOwning: false) }
       try stage.move(from: stage.old, to: new)
       _ = try stage.connect(to: new)
+      let listing: String = try new.namespace.command("nft list ruleset netdev")
+      #expect(listing.contains("ether saddr set \(new.hardwareAddress) ether daddr set \(stage.old.hardwareAddress)"))
       for host in [stage.old, new] { try host.load("flush ruleset\n" + host.namespace.command("nft list ruleset")) }
       #expect(new.forwarding.state(of: "web") == .missing)
       try new.namespace.command("nft add table netdev baton.other/web")

@@ -67,7 +67,7 @@ struct ForwardingLink {
         rules.append(rule + [.goTo(sorting(family.family))])
       }
     }
-    return rules
+    return Self.onEthernet(rules)
   }
 
   /// Tells this host's connections from older ones.
@@ -94,7 +94,7 @@ struct ForwardingLink {
   var passingRules: [[NetfilterExpression]] {
     var rules: [[NetfilterExpression]] = onward
     if let first = plan.hops.first { rules.append(readdress(to: first)) }
-    return rules.map { $0 + [.counter, outlet, .forward] }
+    return Self.onEthernet(rules.map { $0 + [.counter, outlet, .forward] })
   }
 
   /// Sends the next hop a copy, and gives the frame its destination back.
@@ -107,7 +107,13 @@ struct ForwardingLink {
     for destination in [hardwareAddress] + plan.virtualMACs {
       rules.append(Self.has(destination, at: 0) + readdress(to: first) + copy(restoring: destination))
     }
-    return rules
+    return Self.onEthernet(rules)
+  }
+
+  /// Without this condition nft(8) lists MAC addresses as plain numbers.
+  private static func onEthernet(_ rules: [[NetfilterExpression]]) -> [[NetfilterExpression]] {
+    let condition: [NetfilterExpression] = .meta(NFT_META_IFTYPE, NFT_CMP_EQ, UInt16(ARPHRD_ETHER))
+    return rules.map { condition + $0 }
   }
 
   /// Addresses what comes from a hop to the next one.

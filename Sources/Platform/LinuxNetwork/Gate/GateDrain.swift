@@ -68,6 +68,8 @@ struct GateDrain: Hashable, Sendable {
       message.put(NFTA_SET_KEY_LEN, key.length)
       message.put(NFTA_SET_DATA_TYPE, value.type)
       message.put(NFTA_SET_DATA_LEN, value.length)
+      // For nft(8), which would list the names backwards and could not load them again: keys (0) are in host order (1).
+      message.put(NFTA_SET_USERDATA, bytes: [0, 4] + bytes(of: UInt32(1)))
       // After the leases, the addresses and the ticket.
       message.put(NFTA_SET_ID, UInt32(LeaseGateTable.ip6.addressSets.count + 3))
     }
