@@ -86,6 +86,9 @@ package struct DrainMeasurement: Sendable {
     var plan: ClusterPlan = ClusterPlan(interval: interval)
     (plan.preempt, plan.probes, plan.drain, plan.virtualMAC) = (false, false, drain, virtualMAC)
     plan.allowsQuorum = false
+    // Other programs on this machine must not cost a host its lease.
+    Precedence.take(Precedence.hosts)
+    defer { Precedence.take(0) }
     let bench: Bench = try Bench(
       agent: agent,
       plan: plan,

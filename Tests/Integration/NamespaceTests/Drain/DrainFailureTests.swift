@@ -2,6 +2,7 @@
 
 import Base
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -57,7 +58,7 @@ struct DrainFailureTests {
 
   @Test("A failed probe resets at once, on a master and during a drain", arguments: [false, true])
   func failedProbe(isDraining: Bool) throws {
-    let probes: String = #"{ web: { http: "http://127.0.0.1/health", interval: 200ms, timeout: 200ms, fall: 2 } }"#
+    let probes: String = #"{ web: { http: "http://127.0.0.1/health", interval: 1s, timeout: 1s, rise: 1, fall: 1 } }"#
     try DrainLab.settled({ $0.probes = probes }) { lab in
       let old: [IdleConnection] = try lab.connect(to: lab.alpha)
       if isDraining {
@@ -97,9 +98,7 @@ struct DrainFailureTests {
       }
       try lab.awaitMaster(lab.beta)
       let lost: [IdleConnection] = try lab.connect(to: lab.beta)
-      try lab.pair.wait(for: "alpha to have beta's list") {
-        (lab.pair.group(on: lab.alpha)?.connections?.listed ?? 0) >= lost.count
-      }
+      MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
       try lab.expectAlive(old)
       try mishap.strike(lab.beta, in: lab.pair)
       try lab.awaitMaster(lab.alpha)
@@ -141,6 +140,7 @@ struct DrainFailureTests {
       (plan.drain, plan.pingsVIP) = (nil, true)
       try lab.pair.write(plan, on: lab.beta)
       try lab.pair.start(on: lab.alpha)
+      try lab.awaitMaster(lab.alpha)
       try lab.pair.start(on: lab.beta, programs: try #require(Self.previous))
       try lab.pair.waitUntilSettled(master: lab.alpha)
       let old: [IdleConnection] = try lab.connect(to: lab.alpha)

@@ -52,6 +52,8 @@ struct DrainLab {
       for host in lab.pair.lab.hosts {
         try lab.pair.write(plan, on: host)
         try lab.pair.start(on: host)
+        // Without preemption the first to start stays master.
+        if host == lab.alpha { try lab.awaitMaster(host) }
       }
       try lab.pair.waitUntilSettled(master: lab.alpha)
       try body(lab)
