@@ -73,6 +73,11 @@ final class DrainCheck {
 
   func follows(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
     let number: Int = connection.number
+    let host: Host = world.hosts[connection.host]
+    // A host that has the group back for good begins anew.
+    if host.agent?.node.isLeaving == false, host.answers(for: connection.address, at: world.now) {
+      drainedSince[number] = nil
+    }
     if drainedSince[number] == nil {
       drainedSince[number] = drains[Place(host: connection.host, group: connection.group)]
     }
