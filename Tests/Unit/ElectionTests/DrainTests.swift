@@ -59,6 +59,15 @@ extension SmallCluster.Host {
 
 @Suite("A drain")
 struct DrainTests {
+  @Test func `opens the gate for a virtual MAC before the kernel has added the VIPs`() throws {
+    var plan: Plan = Plan()
+    (plan.nodes, plan.preempt) = (2, false)
+    var cluster: SmallCluster = try SmallCluster(plan) { ($0.drain, $0.virtualMAC) = (.seconds(3), .router(51)) }
+    cluster.forgetEffects()
+    cluster.move(from: 0, to: "b")
+    #expect(cluster[1].did("beginLease", "openGate") == ["beginLease", "openGate", "openGate"])
+  }
+
   @Test func `keeps the VIPs under the lease until the last connection has ended`() throws {
     var cluster: SmallCluster = try .make()
     cluster.move(from: 0, to: "b")

@@ -186,6 +186,13 @@ extension Group {
 
   // MARK: Forwarding
 
+  /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6 address, the switch
+  /// follows it, and SYNs that the old master would have taken arrive here.
+  var opensGateEarly: Bool {
+    guard case .acquiring = phase else { return false }
+    return settings.virtualMAC != nil && !forwarder.chain.isEmpty
+  }
+
   /// Has the kernel forward to the nodes that drain or want to. Whether that is settled, for better or worse.
   mutating func prepareForwarding(for offerer: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
     let name: String = context.names[offerer]

@@ -17,6 +17,15 @@ extension Node {
     }
   }
 
+  /// Opens the gate for the groups that were taken in this turn and cannot wait for the kernel's answer.
+  func openGatesEarly(_ turn: inout Turn) {
+    guard let ends = lease.runningEnd else { return }
+    for case .addAddresses(let id, _, _) in turn.outbox.effects {
+      guard let position = index(of: id), groups[position].opensGateEarly else { continue }
+      turn.outbox.effects.append(.openGate(groups[position].settings.virtualAddresses, until: ends))
+    }
+  }
+
   /// Speaks to all, before a lease is begun or something is opened under it, when so little is left of what the last heartbeat
   /// gave that the kernel, which counts in whole ticks, might end it before the next: only at the shortest intervals.
   mutating func lengthenLease(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {

@@ -150,6 +150,7 @@ package struct Node: Hashable, Codable, Sendable {
     settleDispute(&turn)
     reportChanges(&turn)
     settleLease(&turn)
+    openGatesEarly(&turn)
     agreeOnVoters(&turn)
     settleQuorumLease(&turn)
     settleClaims(&turn)

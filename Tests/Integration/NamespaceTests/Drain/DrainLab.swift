@@ -72,7 +72,8 @@ struct DrainLab {
 
   /// Starts the command line without waiting for its end.
   func startBaton(_ host: Host, _ arguments: String...) throws -> ChildProcess {
-    let place: [String] = ["--runtime-directory", pair.runtime(of: host)]
+    // As one word, or the daemon, which has the same directory, would count as part of this program.
+    let place: [String] = ["--runtime-directory=" + pair.runtime(of: host)]
     return try pair.program([BatonTests.programs + "/baton"] + arguments + place, on: host)
   }
 

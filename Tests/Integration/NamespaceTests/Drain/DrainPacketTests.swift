@@ -84,7 +84,9 @@ struct DrainPacketTests {
     try DrainLab.settled(size: 3, { $0.virtualRouter = virtualRouter }) { lab in
       let traffic: Traffic = try Traffic(to: address, in: lab.pair.lab)
       let masters: [Host] = [0, 1, 2, 0, 2, 1, 0, 1, 0, 2, 0].map { lab.pair.lab.hosts[$0] }
-      for (master, successor) in zip(masters, masters.dropFirst()) {
+      for (move, (master, successor)) in zip(masters, masters.dropFirst()).enumerated() {
+        // At first drains overlap. Later each successor begins without the VIPs.
+        if move > 5 { try lab.pair.wait(for: "the drain to end") { !lab.hasAddresses(successor) } }
         MonotonicClock.sleep(for: .milliseconds(200))
         try lab.handOver(from: master, to: successor)
       }
