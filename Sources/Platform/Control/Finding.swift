@@ -47,7 +47,7 @@ extension StatusReport {
     var findings: [Finding] = []
     for node in nodes where !node.isHere {
       let isServing: Bool = groups.contains { $0.heartbeatsBlocked == true && $0.master == node.name }
-      if let text = isServing ? "no heartbeats from \(node.name)" : node.trouble {
+      if let text = isServing ? "no heartbeats from \(node.name)" : node.trouble(at: time) {
         findings.append(Finding(gravity: .warning, text: text))
       }
       for path in node.paths where node.state == .alive {
@@ -61,6 +61,7 @@ extension StatusReport {
     }
     findings += [maintenanceNote, disagreementNote, stateNote, journal?.note].compactMap(\.self)
       .map { Finding(gravity: .warning, text: $0) }
+    findings += nodeNotes.map { Finding(gravity: .warning, text: $0) }
     // A witness answers for nothing.
     guard let lease, !isOfWitness else { return findings }
     switch lease.gate {
@@ -86,10 +87,10 @@ extension StatusReport {
 
 extension NodeReport {
   /// Why it cannot be counted on; nil when it can.
-  fileprivate var trouble: String? {
+  fileprivate func trouble(at time: Timestamp) -> String? {
     switch state {
     // A suspicion is over before anybody has read of it.
-    case .alive, .suspect: maintenance ? "\(name) is in maintenance" : clockTrouble
+    case .alive, .suspect: maintenanceNote(at: time) ?? clockTrouble
     case .dead: "\(name) is dead"
     case .leaving: "\(name) is shutting down"
     case .unknown: "\(name) has not been seen since this agent started"

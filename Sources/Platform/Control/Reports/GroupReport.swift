@@ -144,6 +144,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var elsewhere: String?
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
+  /// Why it would not take the group over; nil for a master or a standby.
+  @Nullable package var noStandbyReason: String? = nil
+  /// The hooks whose last run failed there; nil when it is not heard or does not say.
+  @Nullable package var failedHooks: [String]? = nil
 
   package init(
     node: String,

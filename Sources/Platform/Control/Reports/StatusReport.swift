@@ -130,6 +130,16 @@ package struct NodeReport: Codable, Hashable, Sendable {
     package static var standIn: State { .unknown }
   }
 
+  /// What a node is there for.
+  package enum Role: String, LenientWord {
+    /// It may hold VIPs.
+    case node
+    /// It only votes.
+    case witness
+
+    package static var standIn: Role { .node }
+  }
+
   /// The node's name.
   package var name: String
   /// Whether it is the reporting node itself.
@@ -150,6 +160,23 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var clockDriftPartsPerMillion: Double?
   /// The paths to it; none for the reporting node.
   package var paths: [PathReport]
+  /// What the reporting node's configuration makes of it; nil from an older agent.
+  @Nullable package var role: Role? = nil
+  /// Whether it hears the reporting node; nil for that itself, and while nothing of it arrives.
+  @Nullable package var hearsUs: Bool? = nil
+  /// When its maintenance ends by itself; nil for never, or when that is not known.
+  @Nullable package var maintenanceUntil: Timestamp? = nil
+  /// Whether it has refused its configuration file, and runs an older one; nil when it is not alive or does not say.
+  @Nullable package var fileRefused: Bool? = nil
+  /// The ids of its first `mostKeys` keys, in the order of its key file; nil likewise.
+  @Nullable package var keyIDs: [Int]? = nil
+  /// Those of them that have another secret on the reporting node; nil likewise.
+  @Nullable package var conflictingKeyIDs: [Int]? = nil
+  /// The key with which the reporting node signs what it sends there; nil for itself, and for a node that is not alive.
+  @Nullable package var signingKeyID: Int? = nil
+
+  /// A node that lists so many keys may have more.
+  package static let mostKeys: Int = 16
 
   package init(
     name: String,
