@@ -21,25 +21,20 @@ package struct Tickle: Hashable, Sendable {
       flow.port, flow.remotePort, UInt16(sequence >> 16), UInt16(truncatingIfNeeded: sequence),
       UInt16(acknowledgement >> 16), UInt16(truncatingIfNeeded: acknowledgement), Self.lengthAndACK, Self.window, 0, 0,
     ]
-    // The pseudo-headers of both families add up to the addresses, the protocol and the length.
-    var sum: UInt32 = Self.sum(address) + Self.sum(flow.remote(address.family)) + 6 + UInt32(2 * words.count)
-    for word in words { sum += UInt32(word) }
-    sum = (sum & 0xffff) + (sum >> 16)
-    words[8] = ~UInt16(truncatingIfNeeded: sum + (sum >> 16))
     for index in words.indices { words[index] = words[index].bigEndian }
-    return words.withUnsafeBytes { Array($0) }
+    var segment: [UInt8] = words.withUnsafeBytes { Array($0) }
+    let checksum: UInt16 = InternetChecksum.of(
+      segment,
+      ipProtocol: Self.tcp,
+      from: address,
+      to: flow.remote(address.family)
+    )
+    (segment[16], segment[17]) = (UInt8(checksum >> 8), UInt8(truncatingIfNeeded: checksum))
+    return segment
   }
 
   /// Five words of header, and the flag ACK.
   private static let lengthAndACK: UInt16 = 0x5010
   private static let window: UInt16 = 1024
-
-  private static func sum(_ address: IPAddress) -> UInt32 {
-    var (rest, sum): (UInt128, UInt32) = (address.number, 0)
-    while rest != 0 {
-      sum += UInt32(UInt16(truncatingIfNeeded: rest))
-      rest >>= 16
-    }
-    return sum
-  }
+  private static let tcp: UInt8 = 6
 }

@@ -14,40 +14,13 @@ package enum ChecksumRule: String, Hashable, Codable, Sendable, CaseIterable {
   case multicastHeader = "multicast-header"
 }
 
-/// The internet checksum (RFC 1071) of some bytes.
-package struct Checksum {
-  private var sum: UInt32 = 0
-
-  /// Adds bytes; those of each call begin at an even position.
-  mutating func add(_ bytes: some Sequence<UInt8>) {
-    var isHigh = true
-    for byte in bytes {
-      sum += isHigh ? UInt32(byte) << 8 : UInt32(byte)
-      isHigh.toggle()
-    }
-  }
-
+/// The checksum of an advertisement.
+package enum Checksum {
   /// The value for the field. Zero over a message that has its right checksum in it.
-  var value: UInt16 {
-    let folded = (sum & 0xffff) + (sum >> 16)
-    return ~UInt16(truncatingIfNeeded: folded + (folded >> 16))
-  }
-
-  /// The checksum of a message.
   ///
   /// - Parameter ends: The source and destination in the pseudo-header; nil for none.
   package static func of(_ message: [UInt8], between ends: (IPAddress, IPAddress)?) -> UInt16 {
-    var checksum = Checksum()
-    if let ends {
-      checksum.add(ends.0.bytes)
-      checksum.add(ends.1.bytes)
-      // In IPv4 a zero, the protocol and 16 bits of length; in IPv6 (RFC 8200, section 8.1) more zeros, which add nothing.
-      checksum.add([
-        0, Advertisement.ipProtocol, UInt8(truncatingIfNeeded: message.count >> 8),
-        UInt8(truncatingIfNeeded: message.count),
-      ])
-    }
-    checksum.add(message)
-    return checksum.value
+    guard let (source, destination) = ends else { return InternetChecksum.of(message) }
+    return InternetChecksum.of(message, ipProtocol: Advertisement.ipProtocol, from: source, to: destination)
   }
 }
