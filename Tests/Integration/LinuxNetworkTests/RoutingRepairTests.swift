@@ -87,13 +87,24 @@ extension KernelTests {
       #expect(try namespace.command("ip -4 rule") == before)
     }
 
+    @Test(arguments: [("10.1.0.0/16", "10.0.0.3"), ("2001:db8:1::/48", "2001:db8::3")])
+    func onlinkIsPartOfARoute(destination: String, router: String) throws {
+      try configure(["route \(destination) via \(router) dev d0 onlink"])
+      #expect(table.add([one]) == [])
+      table.reviewRoutes()
+      #expect(news().isEmpty)
+      try namespace.ip(["route replace \(destination) via \(router) dev d0 proto 66"])
+      table.reviewRoutes()
+      #expect(try namespace.command("ip -\(router.contains(":") ? 6 : 4) route show \(destination)").contains("onlink"))
+    }
+
     @Test(arguments: [("10.1.0.0/16", "10.0.0."), ("2001:db8:1::/48", "2001:db8::")])
     func aReplacedRouteIsNoticed(destination: String, net: String) throws {
       let show: String = "ip -\(net.contains(":") ? 6 : 4) route show \(destination)"
       try configure(["route \(destination) via \(net)3 dev d0 mtu 1400"])
       #expect(table.add([one]) == [])
       let before: String = try namespace.command(show)
-      for change in ["via \(net)4 mtu 1400", "via \(net)3 mtu 1300"] {
+      for change in ["via \(net)4 mtu 1400", "via \(net)3 mtu 1300", "via \(net)3 dev d0 mtu 1400 onlink"] {
         try namespace.ip(["route replace \(destination) \(change) proto 66"])
         table.reviewRoutes()
         #expect(try namespace.command(show) == before)

@@ -14,6 +14,7 @@ struct InstalledRoute: Sendable {
   private let device: UInt32?
   private let source: IPAddress?
   private let mtu: UInt32?
+  private let isOnLink: Bool
   private let isMultipath: Bool
 
   /// Reads an `RTM_NEWROUTE` message; nil for a route that is not Baton's.
@@ -35,6 +36,7 @@ struct InstalledRoute: Sendable {
     device = attributes.value(RTA_OIF)?.read(UInt32.self, at: 0)
     source = attributes.value(RTA_PREFSRC).flatMap { IPAddress(bytes: $0) }
     mtu = attributes.nested(RTA_METRICS)?.first(where: { $0.type == Int(RTAX_MTU) })?.value.read(UInt32.self, at: 0)
+    isOnLink = (message.payload.read(UInt32.self, at: 8) ?? 0) & UInt32(RTNH_F_ONLINK) != 0
     isMultipath = attributes.value(RTA_MULTIPATH) != nil
   }
 
@@ -54,7 +56,9 @@ struct InstalledRoute: Sendable {
   func matches(_ route: VirtualRoute, _ query: InterfaceQuery) -> Bool {
     // Somebody has appended a next hop, which is theirs.
     if isMultipath { return true }
-    guard gateway == route.gateway, source == route.source, mtu == route.mtu.map({ min($0, Self.largestMTU) }) else {
+    guard gateway == route.gateway, isOnLink == route.isOnLink, source == route.source,
+      mtu == route.mtu.map({ min($0, Self.largestMTU) })
+    else {
       return false
     }
     guard let name = route.device, let index = try? query.index(of: name) else { return true }
