@@ -33,4 +33,10 @@ struct LeaseRenewerTests {
     try gate.end()
     #expect(throws: LeaseGateError.expired(.renew)) { try renewer.renew(.node, of: gate, for: long) }
   }
+
+  @Test func `only an unknown expression is blamed on the module`() {
+    #expect(LeaseRenewer.cause(ofRefusedRules: .refused(.install, Errno(code: ENOENT))).contains("nft_objref"))
+    let other: String = LeaseRenewer.cause(ofRefusedRules: .refused(.install, Errno(code: ENOMEM)))
+    #expect(other.contains("ENOMEM") && !other.contains("nft_objref"))
+  }
 }

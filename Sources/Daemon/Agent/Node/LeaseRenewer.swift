@@ -2,6 +2,7 @@
 // safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads its rules.
 
 import Base
+import Glibc
 import Journal
 import LinuxNetwork
 import System
@@ -34,7 +35,7 @@ final class LeaseRenewer {
         try gate.install(addresses)
         return addresses
       } catch {
-        cause = "the kernel refuses the rules for packets, which need the module nft_objref"
+        cause = Self.cause(ofRefusedRules: error)
       }
     }
     var plain: GuardedAddresses = addresses
@@ -42,6 +43,14 @@ final class LeaseRenewer {
     try gate.install(plain)
     if let cause { fallBack(because: cause) }
     return plain
+  }
+
+  /// Why the gate could be put up only without the rules for packets.
+  static func cause(ofRefusedRules error: LeaseGateError) -> String {
+    guard case .refused(_, let cause) = error else { return "install the rules for packets: \(error)" }
+    // That is the kernel's answer to an unknown expression. The error's own detail names modules that have just proved to be there.
+    if cause.code == ENOENT { return "the kernel refuses the rules for packets, which need the module nft_objref" }
+    return "the kernel refuses the rules for packets: \(Errno(code: cause.code))"
   }
 
   /// Lets a lease live for this time at most.
