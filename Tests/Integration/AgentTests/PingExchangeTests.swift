@@ -3,6 +3,7 @@
 import Base
 import Election
 import LinuxNetwork
+import Settings
 import Testing
 
 @testable import Agent
@@ -68,5 +69,23 @@ struct PingExchangeTests {
       exchange.take(.echoed(station, token: $0), on: 2, at: now).count
     }
     #expect(counts == [0, 1, 0])
+  }
+
+  @Test func `an interface without an address of the VIP's family is reported once, and again after it had one`() {
+    var settings: ClusterSettings = DriverStage.settings()
+    settings.pingsVIP = true
+    var sources: PingSources = PingSources()
+    func review(_ own: IPAddress, down: Set<String> = []) -> [String] {
+      let port: PingExchange.Port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [own])
+      return sources.review(settings, ports: ["eth0": port], down: down)
+    }
+    let (v4, v6): (IPAddress, IPAddress) = (IPAddress(v4: 0x0a00_0001), IPAddress(v6: 1))
+    #expect(review(v6, down: ["eth0"]).isEmpty)
+    #expect(review(v6).map { $0.contains("no IPv4 address of its own on eth0") } == [true])
+    #expect(review(v6, down: ["eth0"]).isEmpty && review(v6).isEmpty && review(v4).isEmpty)
+    #expect(review(v6).count == 1)
+    #expect(review(v4).isEmpty)
+    settings.pingsVIP = false
+    #expect(review(v6).isEmpty)
   }
 }

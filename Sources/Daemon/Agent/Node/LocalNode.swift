@@ -42,7 +42,7 @@ final class LocalNode {
       isRealtime = opened.isRealtime
       host.neighbours.take(opened.links)
       host.neighbours.listen(for: driver)
-      host.pinger.take(links: opened.links, addresses: opened.addresses)
+      host.pinger.take(links: opened.links, addresses: opened.addresses, driver.settings)
       host.watchHooks(for: driver)
       host.trackConnections(for: driver)
       host.drains.start(links: opened.links, isGated: host.lease.state.isOn, for: driver)

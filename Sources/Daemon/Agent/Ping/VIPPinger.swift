@@ -19,6 +19,9 @@ final class VIPPinger {
   private var changes: Int?
   private var session: Session?
   private var warnedAt: Instant?
+  private var sources: PingSources = PingSources()
+  /// The names of the interfaces that are not up.
+  private var down: Set<String> = []
 
   /// What there is while anything is pinged.
   private struct Session {
@@ -37,7 +40,21 @@ final class VIPPinger {
   // MARK: The host
 
   /// Takes the interfaces as they are at the start.
-  func take(links: [Link], addresses: [InstalledAddress]) { ports = Self.ports(links, addresses) }
+  func take(links: [Link], addresses: [InstalledAddress], _ settings: ClusterSettings) {
+    take(Self.ports(links, addresses), down: Self.down(links), settings)
+  }
+
+  private func take(_ new: [String: PingExchange.Port], down: Set<String>, _ settings: ClusterSettings) {
+    guard new != ports || down != self.down else { return }
+    (ports, self.down) = (new, down)
+    reviewSources(settings)
+  }
+
+  private func reviewSources(_ settings: ClusterSettings) {
+    for warning in sources.review(settings, ports: ports, down: down) { journal.warn(warning) }
+  }
+
+  private static func down(_ links: [Link]) -> Set<String> { Set(links.filter { !$0.isUp }.flatMap(\.names)) }
 
   /// Reads the interfaces anew, on the kernel's thread, if these events may have changed them.
   func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
@@ -57,8 +74,10 @@ final class VIPPinger {
     changes = 0
     let bound = NIOLoopBound((pinger: self, driver: driver), eventLoop: driver.eventLoop)
     kernel.perform { [kernel] in
-      let ports: [String: PingExchange.Port]? = try? Self.ports(kernel.links(), kernel.addresses())
-      bound.execute { (pinger, _) in pinger.ports = ports ?? pinger.ports }
+      let links: [Link]? = try? kernel.links()
+      let ports: [String: PingExchange.Port]? = links.flatMap { try? Self.ports($0, kernel.addresses()) }
+      let down: Set<String> = Self.down(links ?? [])
+      if let ports { bound.execute { (pinger, driver) in pinger.take(ports, down: down, driver.settings) } }
       // Not more often than this, however much changes.
       bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
         let (pinger, driver) = bound.value
@@ -82,8 +101,11 @@ final class VIPPinger {
     return ports
   }
 
-  /// Forgets the nodes of the former configuration.
-  func configure(_ settings: ClusterSettings) { session?.exchange = Self.exchange(settings) }
+  /// Forgets the nodes of the former configuration, and looks at the VIPs of the new one.
+  func configure(_ settings: ClusterSettings) {
+    session?.exchange = Self.exchange(settings)
+    reviewSources(settings)
+  }
 
   private static func exchange(_ settings: ClusterSettings) -> PingExchange {
     var peers: [IPAddress: String] = [:]
