@@ -9,7 +9,7 @@ struct DrainWait {
   /// How far the node has come.
   enum Progress: Equatable {
     case done
-    /// What it is still busy with, a sentence each.
+    /// What it is still busy with, a sentence each. A drain without connections is waited for in silence.
     case pending([String])
     /// Why waiting is of no use.
     case stuck(String, hint: String)
@@ -28,10 +28,12 @@ struct DrainWait {
       return .stuck("\(node) is no longer in maintenance", hint: "run `baton maintenance on --wait` again")
     }
     var notes: [String] = []
+    var isDraining: Bool = false
     for report in status.groups where group == nil || report.name == group {
       guard let own = report.nodes.first(where: { $0.node == node }) else { continue }
       if let drain = own.draining {
-        notes.append(drain.note(node: node, group: report.name))
+        isDraining = true
+        if let note = drain.note(node: node, group: report.name) { notes.append(note) }
       } else if own.state == nil {
         return .stuck("\(node) is unreachable, so its connections are unknown", hint: "run `baton status` there")
       } else if own.state == .master {
@@ -41,7 +43,7 @@ struct DrainWait {
     }
     let more: Int = notes.count - Self.mostNotes
     if more > 0 { notes = notes.prefix(Self.mostNotes) + ["and \(counted(more, "more group"))"] }
-    return notes.isEmpty ? .done : .pending(notes)
+    return notes.isEmpty && !isDraining ? .done : .pending(notes)
   }
 
   /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the release.
@@ -71,7 +73,9 @@ struct DrainWait {
       status = (try? daemon.client.status(group: group)) ?? status
     }
     status.groups.removeAll { $0.draining(on: node) == nil }
-    if case .pending(let notes) = progress(in: status) { Terminal.write(notes.joined(separator: "\n") + "\n") }
+    if case .pending(let notes) = progress(in: status), !notes.isEmpty {
+      Terminal.write(notes.joined(separator: "\n") + "\n")
+    }
   }
 
   private func isUncounted(_ report: GroupReport) -> Bool {
@@ -94,7 +98,7 @@ struct DrainWait {
       case .pending(let notes):
         let counts: [Int?] = status.groups.map { $0.draining(on: node)?.connections }
         let isNews: Bool = shown.map { $0.counts != counts && status.time - $0.time >= .seconds(1) } ?? true
-        if isNews, !isQuiet, !status.groups.contains(where: isUncounted) {
+        if isNews, !isQuiet, !notes.isEmpty, !status.groups.contains(where: isUncounted) {
           Terminal.write(notes.joined(separator: "\n") + "\n")
           shown = (counts, status.time)
         }

@@ -38,6 +38,12 @@ import Testing
     }
   }
 
+  @Test func `a drain without connections is waited for, and not mentioned`() {
+    let idle: StatusReport = status(master: "beta", connections: 0)
+    #expect(handover.progress(in: idle) == .pending([]))
+    #expect(!statusText(idle, on: Canvas()).contains("is draining"))
+  }
+
   @Test func `a host that is master of another group cannot be rebooted`() {
     var status: StatusReport = status(master: "beta")
     status.groups.append(Samples.web)

@@ -12,10 +12,11 @@ package struct DrainingReport: Codable, Hashable, Sendable {
     self.remainingMilliseconds = remainingMilliseconds
   }
 
-  /// `alpha is draining 3 connections of web, for at most 29 s more`
+  /// `alpha is draining 3 connections of web, for at most 29 s more`; nil when none is open.
   ///
   /// - Parameter group: Nil where the reader knows which one is meant.
-  package func note(node: String, group: String? = nil) -> String {
+  package func note(node: String, group: String? = nil) -> String? {
+    guard connections != 0 else { return nil }
     let what: String = connections.map { counted($0, "connection") } ?? "its connections"
     let rest: Duration = .seconds((min(max(remainingMilliseconds, 1), .max - 999) + 999) / 1000)
     return "\(node) is draining \(what)\(group.map { " of \($0)" } ?? ""), for at most \(rest.readable) more"
@@ -26,6 +27,6 @@ extension GroupReport {
   /// The drain of one node; nil when it has none, or is not heard.
   package func draining(on node: String) -> DrainingReport? { nodes.first { $0.node == node }?.draining }
 
-  /// A sentence for each node that drains.
+  /// A sentence for each node that has connections to drain.
   package var drainingNotes: [String] { nodes.compactMap { $0.draining?.note(node: $0.node) } }
 }
