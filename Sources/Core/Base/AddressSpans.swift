@@ -35,6 +35,26 @@ public struct AddressSpans: Hashable, Codable, Sendable {
   /// Whether an address is among them.
   package func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }
 
+  /// Whether gaps may have been closed, so that not every address of the spans need be there.
+  package var mayBeWidened: Bool { spans.count >= Self.most }
+
+  /// The addresses that are not among the others.
+  package func subtracting(_ others: AddressSpans) -> AddressSpans {
+    let cuts: [ClosedRange<IPAddress>] = others.spans.sorted { $0.lowerBound < $1.lowerBound }
+    var rest: [ClosedRange<IPAddress>] = []
+    for span in spans {
+      var start: IPAddress? = span.lowerBound
+      for cut in cuts {
+        guard let first = start, cut.lowerBound <= span.upperBound else { break }
+        guard cut.upperBound >= first else { continue }
+        if first < cut.lowerBound { rest.append(first...first.with(cut.lowerBound.number - 1)) }
+        start = cut.upperBound < span.upperBound ? first.with(cut.upperBound.number + 1) : nil
+      }
+      if let start { rest.append(start...span.upperBound) }
+    }
+    return AddressSpans(spans: rest)
+  }
+
   /// Closes the narrowest gaps until there are few enough spans.
   private static func joined(_ spans: [ClosedRange<IPAddress>], most: Int) -> [ClosedRange<IPAddress>] {
     guard spans.count > most else { return spans }
@@ -55,6 +75,11 @@ public struct AddressSpans: Hashable, Codable, Sendable {
 }
 
 extension IPAddress {
+  /// Another address of the same family.
+  fileprivate func with(_ number: UInt128) -> IPAddress {
+    family == .v4 ? IPAddress(v4: UInt32(truncatingIfNeeded: number)) : IPAddress(v6: number)
+  }
+
   /// Whether another address is the next one, or the same.
   fileprivate func isFollowed(by other: IPAddress) -> Bool {
     family == other.family && other.number - number <= 1

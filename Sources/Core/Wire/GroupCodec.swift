@@ -27,6 +27,10 @@ enum BlockType: UInt8, CaseIterable {
   case arbiter = 10
   /// The sender's drain, or its wish for one.
   case drain = 11
+  /// A hash of the group's addresses, where `addresses` cannot tell them exactly.
+  case digest = 12
+  /// The sender does not preempt, after a manual handover.
+  case held = 13
 }
 
 extension ByteWriter {
@@ -64,6 +68,8 @@ extension ByteWriter {
       if let drain = record.drain { writer.writeBlock(BlockType.drain.rawValue) { $0.write(drain) } }
       if !record.addresses.isEmpty { writer.writeBlock(BlockType.addresses.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
+      if let digest = record.addressDigest { writer.writeBlock(BlockType.digest.rawValue) { $0.write(digest) } }
+      if record.holdsFailback { writer.writeBlock(BlockType.held.rawValue) { _ in } }
     }
   }
 
@@ -173,6 +179,10 @@ extension ByteReader {
     case .drain:
       guard let drain = readDrain() else { return false }
       record.drain = drain
+    case .digest:
+      guard let digest = read(UInt64.self) else { return false }
+      record.addressDigest = digest
+    case .held: record.holdsFailback = true
     }
     return true
   }

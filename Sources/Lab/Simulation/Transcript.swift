@@ -144,6 +144,7 @@ package func text(of event: Event) -> String {
   case .reconfigured: "the configuration changed"
   case .configurationsDisagree(let disagreement, let node):
     "\(disagreement.group): \(node) has \(disagreement.addresses) in another group"
+  case .addressesDropped(let group, let missing, let node): "\(group): \(node) lacks \(missing)"
   case .arbiterDisputed(let dispute): dispute?.description ?? "the arbiter counts again"
   case .drainBegan(let group, _, let limit): "\(group): drains for at most \(limit.readable)"
   case .drainEnded(let group, let end, let finished, let left, _):

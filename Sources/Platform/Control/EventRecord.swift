@@ -116,13 +116,22 @@ package struct MaintenanceOutcome: Codable, Hashable, Sendable {
   package var maintenance: MaintenanceReport
   /// The groups that the node goes on holding although in maintenance, because no other node can take them.
   package var stillHeld: [String]
+  /// For those that stay because a standby's configuration lacks VIPs, a sentence that names them; nil when there is none.
+  @Nullable package var obstacles: [String]?
   /// Why the next start may not know of it, since it could not be written down; nil when it was.
   @Nullable package var stateProblem: String?
 
-  package init(node: String, maintenance: MaintenanceReport, stillHeld: [String], stateProblem: String? = nil) {
+  package init(
+    node: String,
+    maintenance: MaintenanceReport,
+    stillHeld: [String],
+    obstacles: [String]? = nil,
+    stateProblem: String? = nil
+  ) {
     self.node = node
     self.maintenance = maintenance
     self.stillHeld = stillHeld
+    self.obstacles = obstacles
     self.stateProblem = stateProblem
   }
 }

@@ -38,11 +38,11 @@ extension GroupReport {
       + "check the firewalls for the heartbeat port, and that key, cluster name and port are the same on all nodes"
   }
 
-  /// What other nodes' configurations say otherwise of the group.
+  /// What other nodes' configurations say otherwise of the group, and the VIPs that are or would be lost.
   package var disagreementNotes: [String] {
     nodes.compactMap { node in
       node.elsewhere.map { "\(node.node) has \($0) in a different group: use the same configuration on all nodes" }
-    }
+    } + addressNotes
   }
 
   /// Which addresses are not where they should be, as the reporting node sees it.
@@ -109,6 +109,7 @@ extension StatusReport {
     return "if \(master) fails now, \(next.node) takes over"
       + (takeoverTime(of: group).map { " within \($0.readable)" } ?? "")
       + (group.asksBeforePromotion ? ", plus the run time of its before-promote hook" : "")
+      + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
   }
 
   /// How long clients would have no answer if the node that holds a group died now, at most; nil when nobody would take it over.

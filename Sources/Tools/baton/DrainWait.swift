@@ -51,7 +51,11 @@ struct DrainWait {
     guard report.master == node else { return nil }
     let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
-    return report.standbys.isEmpty ? .stuck("no other node can take \(report.name) from \(node)", hint: hint) : nil
+    guard report.successors.isEmpty else { return nil }
+    let lacks: [String] = report.standbys.compactMap { standby in
+      standby.missingAddresses.map { "; the configuration of \(standby.node) lacks \($0)" }
+    }
+    return .stuck("no other node can take \(report.name) from \(node)" + lacks.joined(), hint: hint)
   }
 
   /// The last line of a wait that has succeeded.

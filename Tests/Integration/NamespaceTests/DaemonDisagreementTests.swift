@@ -1,5 +1,6 @@
 // A rolling reload: for a while two hosts have different names for one group, and still one of them answers.
 
+import Glibc
 import Testbed
 import Testing
 
@@ -25,6 +26,56 @@ extension BatonTests {
         #expect(pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta))
         #expect(pair.lab.hosts.map { pair.group(on: $0)?.master } == ["alpha", "alpha"])
         #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "the address was never gone")
+      }
+    }
+
+    @Test("A VIP that only the master's file has is lost by no planned move, and by a stop with a warning")
+    func missingAddress() throws {
+      try DaemonPair.settled { pair in
+        let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
+        let extra: String = Lab.virtualAddress.split(separator: ".").dropLast().joined(separator: ".") + ".140"
+        var plan: DaemonPlan = DaemonPlan()
+        plan.virtualAddresses.append(extra + "/24")
+        try pair.write(plan, on: alpha)
+        try pair.reload(alpha)
+        try pair.wait(for: "both hosts to see what beta lacks") {
+          pair.lab.hosts.allSatisfy { pair.group(on: $0)?.nodes.last?.missingAddresses == extra }
+        }
+        let refused: [(Host, [String])] = [
+          (alpha, ["handover", "web"]), (beta, ["handover", "web"]), (alpha, ["maintenance", "on", "--wait"]),
+        ]
+        for (host, command) in refused {
+          let (status, output): (Int, String) = try pair.baton(host, command)
+          #expect(status == 1 && output.contains("beta, whose configuration lacks \(extra)"), "\(output)")
+        }
+        #expect(try pair.baton(alpha, "maintenance", "off").status == 0)
+        #expect(pair.has(extra, alpha) && pair.has(Lab.virtualAddress, alpha))
+
+        try pair.end(alpha, by: SIGTERM)
+        try pair.wait(for: "beta to serve, and both to warn") {
+          pair.has(Lab.virtualAddress, beta)
+            && pair.lab.hosts.allSatisfy { pair.log(of: $0).contains("VIPs are lost in the move to beta") }
+        }
+
+        // Without preemption alpha stays a standby that has a VIP of its own.
+        plan.preempt = false
+        try pair.write(plan, on: alpha)
+        try pair.start(on: alpha)
+        try pair.wait(for: "alpha to miss the VIP") { pair.group(on: alpha)?.virtualAddresses.last?.unserved == true }
+        let text: String = try pair.baton(alpha, "status").output
+        #expect(text.contains("nobody serves \(extra)") && !text.contains(extra + "/24"), "\(text)")
+
+        plan.preempt = true
+        for host in [beta, alpha] {
+          try pair.write(plan, on: host)
+          try pair.reload(host)
+        }
+        try pair.waitUntilSettled(master: alpha)
+        #expect(try pair.baton(alpha, "handover", "web").status == 0)
+        try pair.wait(for: "beta to serve both") { pair.has(extra, beta) && pair.isHeld(by: beta) }
+        for host in pair.lab.hosts {
+          #expect(try pair.baton(host, "status").output.contains("failback to alpha is held"))
+        }
       }
     }
 

@@ -87,7 +87,9 @@ private func event(after event: Event) -> Event? {
   case .arbiterDisputed: .reconfigured
   case .reconfigured:
     .configurationsDisagree(Disagreement(group: "web", node: 1, address: IPAddress(v4: 0xc000_020a)), node: "beta")
-  case .configurationsDisagree: .defect("web does not settle")
+  case .configurationsDisagree:
+    .addressesDropped(group: "web", MissingAddresses(named: AddressSpans(of: [virtual.address])), node: "beta")
+  case .addressesDropped: .defect("web does not settle")
   case .defect: nil
   }
 }

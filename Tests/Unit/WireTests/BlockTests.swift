@@ -100,6 +100,15 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   }
 }
 
+@Test func `the digest of the addresses and a held failback are blocks of their own`() throws {
+  var record: GroupRecord = plainRecord()
+  (record.addressDigest, record.holdsFailback) = (0x1112_1314_1516_1718, true)
+  let bytes: [UInt8] = block(1, plain + block(12, service) + block(13, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(12, [1]))) }
+}
+
 // MARK: Later versions
 
 @Test func `blocks that this version does not know are skipped, wherever they are`() throws {

@@ -18,6 +18,8 @@ struct AddressState: Hashable, Codable, Sendable {
   private(set) var isContested: Bool = false
   /// Addresses that have left the group, by the operations that remove them.
   var departing: [UInt64: [IPAddress]] = [:]
+  /// What a backup's configuration lacks of the last master's VIPs. It outlasts that master's reports.
+  var missing: MissingAddresses?
 
   /// Takes who serves the addresses under another name. Whether that has changed.
   mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
@@ -49,6 +51,7 @@ struct AddressState: Hashable, Codable, Sendable {
   mutating func enter(_ state: GroupState) {
     if state == .fault || state == .master { earlyConflict = nil }
     if state == .initial { foreignOwner = nil }
+    missing = nil
   }
 
   // MARK: Pauses

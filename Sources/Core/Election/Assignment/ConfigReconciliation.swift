@@ -24,6 +24,7 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
   struct Report: Hashable, Codable, Sendable {
     let addresses: AddressSpans
     let leaving: AddressSpans
+    let digest: UInt64?
   }
 
   init(file: ClusterSettings) { self.file = file }

@@ -24,6 +24,7 @@ extension Node {
         departing.isEmpty
         ? report.addresses : AddressSpans(of: settings.groups[index].virtualAddresses.map(\.address) + departing)
       records[place].leaving = report.leaving
+      records[place].addressDigest = report.digest
     }
     return records
   }
@@ -135,9 +136,11 @@ extension Node {
   private func reports(leaving: [AddressSpans]) -> [WireID: ConfigReconciliation.Report] {
     var reports = [WireID: ConfigReconciliation.Report](minimumCapacity: groups.count)
     for index in groups.indices {
+      let addresses: AddressSpans = AddressSpans(of: groups[index].settings.virtualAddresses)
       reports[groups[index].id] = ConfigReconciliation.Report(
-        addresses: AddressSpans(of: groups[index].settings.virtualAddresses),
-        leaving: leaving.indices.contains(index) ? leaving[index] : AddressSpans()
+        addresses: addresses,
+        leaving: leaving.indices.contains(index) ? leaving[index] : AddressSpans(),
+        digest: addresses.mayBeWidened ? AddressList(groups[index].settings.virtualAddresses).digest : nil
       )
     }
     return reports

@@ -218,6 +218,7 @@ extension Group {
   ) {
     let ineligibility = ineligibility(context)
     let name = context.names[successor]
+    warnOfLoss(to: successor, context, &outbox)
     drain?.stage = .running
     if let status = drain?.status {
       outbox.journal(.drainBegan(group: settings.name, to: name, limit: status.deadline - status.since))

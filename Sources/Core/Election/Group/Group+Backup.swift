@@ -16,6 +16,7 @@ extension Group {
       return true
     }
     let master = peers.incumbent(context)
+    if let master { addresses.missing = peers.missingAddresses(on: context.here, of: master, settings) }
     let isAble = ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
     if !isAble || master != nil && peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
     if reviewPromotionHook(context, &outbox) { return true }
@@ -201,7 +202,8 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     var isDue = false
-    if settings.preempt, !handovers.isPreemptionHeld, ineligibility == nil, isElectable(context),
+    if settings.preempt, !handovers.isPreemptionHeld, ineligibility == nil, addresses.missing == nil,
+      isElectable(context),
       peers.contenders(above: ownRank(context), in: settings, context).isEmpty,
       context.peers[master].isTwoWay, let proven = provenAt(context), let record = peers[master].record,
       record.state == .master,

@@ -20,6 +20,14 @@ extension Group {
       if handovers.request == nil { return endHandover(&outbox) }
     case .offer:
       guard isHolding else { return false }
+      // The answer may be the first report since a reload.
+      if !handover.cause.isForced, let missing = missingAddresses(on: handover.peer, context) {
+        let refusal: String = missing.refusal(toMove: settings.name, to: context.names[handover.peer])
+        failOffer(to: handover.peer, because: refusal, context, &outbox)
+        // It has refused nothing: it is asked again as soon as it has the addresses, or the group has to move.
+        peers[handover.peer].refusedUntil = nil
+        return true
+      }
       if answer == .ready {
         let reason: Reason = .handedOverTo(node: context.names[handover.peer], cause: handover.cause)
         guard prepareRelease(because: reason, context, &outbox) else { break }
@@ -85,9 +93,20 @@ extension Group {
 
   // MARK: The master
 
-  /// The same for a move that nothing forces: no address is given up for it.
+  /// The best successor for a move that nothing forces: no address is given up for it.
   func equalSuccessor(_ context: Context) -> Int? {
-    peers.bestSuccessor(context).flatMap { isLessAble($0, context) ? nil : $0 }
+    peers.bestSuccessor(context) { !isLessAble($0, context) && missingAddresses(on: $0, context) == nil }
+  }
+
+  /// The VIPs of this node that another one's configuration lacks.
+  func missingAddresses(on node: Int, _ context: Context) -> MissingAddresses? {
+    peers.missingAddresses(on: node, of: context.here, settings)
+  }
+
+  /// Warns if the group goes to a node that will not serve all of its VIPs.
+  func warnOfLoss(to successor: Int, _ context: Context, _ outbox: inout Outbox) {
+    guard let missing = missingAddresses(on: successor, context) else { return }
+    outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[successor]))
   }
 
   /// Whether a node can serve fewer of the addresses than the one that holds the group.

@@ -77,7 +77,7 @@ extension Group {
     switch ineligibility {
     case .leaving?, .notParticipating?, .probePending?, .probeFailing?:
       guard let ineligibility else { return false }
-      if let successor = peers.bestSuccessor(context) {
+      if let successor = equalSuccessor(context) ?? peers.bestSuccessor(context) {
         return offer(to: successor, cause: ineligibility.cause, context, &outbox)
       }
       if servesOutDrain(context) { return false }
@@ -130,25 +130,36 @@ extension Group {
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here]:
-        guard peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context), rank > own else {
-          continue
-        }
+        guard peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context), rank > own,
+          missingAddresses(on: node, context) == nil
+        else { continue }
         return offer(to: node, cause: .preempted, context, &outbox)
       case .demand:
         guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
-          peers.canSucceed(successor, context), !isLessAble(successor, context)
+          peers.canSucceed(successor, context), !isLessAble(successor, context),
+          missingAddresses(on: successor, context) == nil
         else { continue }
         return offer(to: successor, cause: .operator, context, &outbox)
       case .none, .request, .offer, .ready, .refuse, .release:
         continue
       }
     }
-    // Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
-    let isLowered = own.priority < settings.priorities[context.here] ?? 0
-    guard own.lacking > 0 || isLowered, let successor = peers.bestSuccessor(context),
-      let rank = peers.eligibleRank(of: successor, context), rank > own
+    return considerBetterSuccessor(than: own, context, &outbox)
+  }
+
+  /// Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
+  private mutating func considerBetterSuccessor(than own: Rank, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    let isLowered: Bool = own.priority < settings.priorities[context.here] ?? 0
+    guard own.lacking > 0 || isLowered else { return false }
+    if let successor = equalSuccessor(context), let rank = peers.eligibleRank(of: successor, context), rank > own {
+      if rank.lacking < own.lacking { return offer(to: successor, cause: .coverage, context, &outbox) }
+      return isLowered && offer(to: successor, cause: .degraded, context, &outbox)
+    }
+    // Only a failing probe is worth the VIPs that a successor's configuration lacks.
+    guard isLowered, let successor = peers.bestSuccessor(context),
+      let rank = peers.eligibleRank(of: successor, context),
+      rank > Rank(lacking: min(own.lacking, rank.lacking), priority: own.priority, address: own.address)
     else { return false }
-    if rank.lacking < own.lacking { return offer(to: successor, cause: .coverage, context, &outbox) }
-    return isLowered && offer(to: successor, cause: .degraded, context, &outbox)
+    return offer(to: successor, cause: .degraded, context, &outbox)
   }
 }

@@ -41,14 +41,15 @@ extension Group {
     case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
     case .vrrp:
       guard isHolding else { return "VRRP cannot request \(name) from its master; run the handover on the master" }
-      return target == nil ? nil : "VRRP elects the next master of \(name); do not name a node"
+      guard target == nil else { return "VRRP elects the next master of \(name); do not name a node" }
+      return peers.bestSuccessor(context).flatMap { loss(on: $0, inPlaceOf: context.here, context) }
     }
   }
 
   private func refusalAsMaster(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
     if target == context.here { return "\(context.names[context.here]) is already master of \(name)" }
-    guard let target = target ?? peers.bestSuccessor(context) else {
+    guard let target = target ?? equalSuccessor(context) ?? peers.bestSuccessor(context) else {
       return "no other node is ready to take \(name) over; `baton status \(name)` says why"
     }
     return inability(of: target, inPlaceOf: context.here, context)
@@ -67,13 +68,18 @@ extension Group {
     return inability(of: target, inPlaceOf: master, context)
   }
 
+  /// The VIPs that a move would lose, as a refusal; nil when it would lose none.
+  private func loss(on node: Int, inPlaceOf master: Int, _ context: Context) -> String? {
+    peers.missingAddresses(on: node, of: master, settings)?.refusal(toMove: settings.name, to: context.names[node])
+  }
+
   private func inability(of node: Int, inPlaceOf master: Int, _ context: Context) -> String? {
     let name = context.names[node]
     if isLessAble(node, than: master, context) {
       return "\(name) cannot serve all addresses of \(settings.name) that \(context.names[master]) serves; "
         + "`baton status \(settings.name)` on \(name) says why"
     }
-    guard node != context.here else { return nil }
+    guard node != context.here else { return loss(on: node, inPlaceOf: master, context) }
     if !context.peers[node].isAlive { return "\(name) is unreachable from this node" }
     if !context.peers[node].isTwoWay { return "\(name) does not receive this node's heartbeats" }
     guard let record = peers[node].record else { return "\(name) has no priority in \(settings.name)" }
@@ -81,7 +87,7 @@ extension Group {
       let why = Reason.text(code: record.reason).map { " (\($0))" } ?? ""
       return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
     }
-    return nil
+    return loss(on: node, inPlaceOf: master, context)
   }
 
   /// Answers the operator when the wanted master is there, or time is up.
@@ -97,7 +103,9 @@ extension Group {
         handovers.answer(.done(master: target), &outbox)
       } else if !alarms.wait(for: .request, until: request.deadline, context) {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
-        handovers.answer(.refused("\(target) did not take \(settings.name) over within \(time)"), &outbox)
+        // The master's addresses may have been heard only since the request.
+        let loss: String? = peers.incumbent(context).flatMap { self.loss(on: request.target, inPlaceOf: $0, context) }
+        handovers.answer(.refused(loss ?? "\(target) did not take \(settings.name) over within \(time)"), &outbox)
       }
     case .vrrp(let vrrp):
       if state.holding?.isReleaseRequested == true { return }

@@ -29,6 +29,9 @@ extension Group {
     // A node in maintenance takes back what its successor dropped, in spite of an earlier refusal.
     promotion.permits.forgetRefusals()
     takeBackDrained(context, &outbox)
+    if let missing = addresses.missing {
+      outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[context.here]))
+    }
     terms.take(term)
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)

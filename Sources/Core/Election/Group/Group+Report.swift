@@ -27,6 +27,7 @@ extension Group {
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     record.drain = drainRecord(context)
+    record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
@@ -78,6 +79,9 @@ extension Group {
       hindrance: publicState == .backup ? ineligibility(context) : nil,
       claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
+      missing: master.map { missingAddresses(of: $0, context) } ?? [:],
+      unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
+      heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),
       drain: drain?.stage == .switching ? nil : drain?.status,
       forwardsTo: forwarder.chain.map(\.node),
       health: health,
@@ -87,6 +91,35 @@ extension Group {
         return peers.report(of: node, context)
       }
     )
+  }
+
+  /// What the other members lack of the master's VIPs, by their positions.
+  private func missingAddresses(of master: Int, _ context: Context) -> [Int: MissingAddresses] {
+    var missing: [Int: MissingAddresses] = [:]
+    for node in peers.indices where node != master && settings.priorities[node] != nil {
+      guard node == context.here || context.peers[node].isAlive && peers[node].record?.priority ?? 0 > 0 else {
+        continue
+      }
+      missing[node] = peers.missingAddresses(on: node, of: master, settings)
+    }
+    return missing
+  }
+
+  /// The nodes that would preempt but for a manual handover.
+  ///
+  /// - Parameter master: Nil for a router that is no node.
+  private func heldFailbacks(from master: Int?, _ context: Context) -> [Int] {
+    let rank = { (node: Int) -> Rank? in
+      node == context.here ? ownRank(context) : peers[node].record.map { Rank($0, address: context.addresses[node]) }
+    }
+    return peers.indices.filter { node in
+      let isHeld: Bool =
+        node == context.here
+        ? handovers.isPreemptionHeld && settings.preempt
+        : context.peers[node].isAlive && peers[node].record?.holdsFailback == true
+      guard isHeld, let own = rank(node) else { return false }
+      return master.flatMap(rank).map { $0 < own } ?? true
+    }
   }
 
   /// Whether the group is on its way to another node or from there.

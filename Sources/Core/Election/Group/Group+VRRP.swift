@@ -44,6 +44,12 @@ extension Group {
   /// Whether this host would take over from a lesser master.
   private func mayPreempt(_ context: Context) -> Bool {
     guard settings.preempt, !handovers.isPreemptionHeld, ineligibility(context) == nil else { return false }
+    // Under VRRP, preemption is also how a master gives way whose probes have lowered its priority.
+    if addresses.missing != nil, let master = peers.incumbent(context).flatMap({ peers[$0].record }),
+      master.effectivePriority >= master.priority
+    {
+      return false
+    }
     return provenAt(context).map { context.now >= $0 } ?? false
   }
 
@@ -57,6 +63,9 @@ extension Group {
       return true
     }
     if reviewPromotionHook(context, &outbox) { return true }
+    if let master = peers.incumbent(context) {
+      addresses.missing = peers.missingAddresses(on: context.here, of: master, settings)
+    }
     // Of a node that elects without VRRP.
     refuseOffers(context, &outbox)
     guard ineligibility == nil || ineligibility == .maintenance, case .vrrp(let vrrp) = election,
@@ -112,21 +121,30 @@ extension Group {
       return true
     case let fault? where fault.isFault:
       guard fault.isImmediate || prepareRelease(because: .givenUp(fault.cause), context, &outbox) else { return false }
+      if let successor = peers.bestSuccessor(context) { warnOfLoss(to: successor, context, &outbox) }
       release(next: .fault(fault), &outbox)
       return true
     // It stays where nobody else took it.
-    case .maintenance? where mastership.keptThough != .maintenance: return giveUp(for: .maintenance, context, &outbox)
+    case .maintenance? where mastership.keptThough != .maintenance && !wouldLoseAddresses(context):
+      return giveUp(for: .maintenance, context, &outbox)
     case nil where mastership.keptThough != nil && mastership.keptThough != gap:
       state.updateMastership { $0.keptThough = gap }
     default: break
     }
     if holding.isReleaseRequested { return giveUp(for: .operator, context, &outbox) }
-    if gap != nil, mastership.keptThough == nil { return giveUp(for: .coverage, context, &outbox) }
+    if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(context) {
+      return giveUp(for: .coverage, context, &outbox)
+    }
     if holding.releaseHook != nil {
       repeatMasterHook()
       state.forgetPlannedRelease()
     }
     return false
+  }
+
+  /// Whether the node that VRRP would elect next lacks some of the VIPs.
+  private func wouldLoseAddresses(_ context: Context) -> Bool {
+    peers.bestSuccessor(context).flatMap { missingAddresses(on: $0, context) } != nil
   }
 
   /// Lets go and becomes a backup once `before-release` has run. Whether it lets go now.

@@ -56,6 +56,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   /// and receiver have the same configuration.
   package var addresses = AddressSpans()
   package var leaving = AddressSpans()
+  /// A hash of the exact addresses, where there are too many spans for `addresses` to tell them.
+  package var addressDigest: UInt64?
+  /// Whether the sender does not preempt, because an operator has moved the group away from it.
+  package var holdsFailback: Bool = false
 
   package init(
     id: WireID,
@@ -156,6 +160,9 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case degraded = 4
   case preempted = 5
   case coverage = 6
+
+  /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
+  var isForced: Bool { self == .shutdown || self == .probe || self == .degraded }
 
   package var description: String {
     switch self {

@@ -55,6 +55,8 @@ extension GroupRecord {
     if lacking > 0 { size += Self.blockSize + 2 }
     if !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
     if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }
+    if addressDigest != nil { size += Self.blockSize + 8 }
+    if holdsFailback { size += Self.blockSize }
     return size
   }
 

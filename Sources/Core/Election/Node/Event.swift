@@ -78,6 +78,8 @@ package enum Event: Hashable, Sendable {
   case damped(losses: Int, for: Duration)
   /// Another node's configuration has addresses of a group in a group of another name.
   case configurationsDisagree(Disagreement, node: String)
+  /// A group had to move to a node whose configuration lacks some of its VIPs. Both the old and the new master note it.
+  case addressesDropped(group: String, MissingAddresses, node: String)
   /// Another node may be using another etcd cluster, or none may any more.
   case arbiterDisputed(ArbiterDispute?)
   /// A new configuration is in force.

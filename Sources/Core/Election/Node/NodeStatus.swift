@@ -62,6 +62,12 @@ package struct GroupStatus: Sendable {
   package let claims: [AddressConflict]
   /// The positions of the nodes of which one serves the VIPs though it is not heard; none while nobody is known to.
   package let unheardMasters: [Int]
+  /// The master's VIPs that other nodes' configurations lack, by their positions.
+  package let missing: [Int: MissingAddresses]
+  /// The VIPs of this node's configuration that the master's lacks, so that nobody serves them.
+  package let unserved: AddressSpans
+  /// The positions of the nodes that would preempt but for a manual handover.
+  package let heldFailbacks: [Int]
   /// This node's drain, until its VIPs are removed; nil when there is none.
   package let drain: DrainStatus?
   /// The names of the nodes that this one forwards to.

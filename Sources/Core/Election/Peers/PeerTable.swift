@@ -125,10 +125,19 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   }
 
   /// The highest-ranked node that could take over; nil when there is none.
-  func bestSuccessor(_ context: Context) -> Int? {
-    indices.filter { canSucceed($0, context) }
+  func bestSuccessor(_ context: Context, where isFit: (Int) -> Bool = { _ in true }) -> Int? {
+    indices.filter { canSucceed($0, context) && isFit($0) }
       .compactMap { node in eligibleRank(of: node, context).map { (node, $0) } }
       .max { $0.1 < $1.1 }?.0
+  }
+
+  /// The VIPs that one node has in the group and another lacks; either may be this one. Nil when there are none.
+  func missingAddresses(on node: Int, of holder: Int, _ settings: GroupSettings) -> MissingAddresses? {
+    guard peers[node].record?.addresses.isEmpty == false || peers[holder].record?.addresses.isEmpty == false else {
+      return nil
+    }
+    let list = { (node: Int) in AddressList(peers[node].record) ?? AddressList(settings.virtualAddresses) }
+    return list(holder).missing(in: list(node))
   }
 
   /// The live node that offers the group to this one, or has released it. A release that was accepted counts as well: once

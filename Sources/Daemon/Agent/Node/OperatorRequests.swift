@@ -79,13 +79,19 @@ struct OperatorRequests {
     guard !done.isEmpty else { return }
     settlings.removeAll(where: isDone)
     let maintenance = node.maintenance
+    let held: [GroupStatus] = maintenance.isOn ? node.groups.filter { $0.state == .master } : []
+    let obstacles: [String] = held.flatMap { group in
+      group.missing.sorted { $0.key < $1.key }
+        .map { $1.refusal(toMove: group.settings.name, to: node.settings.nodes[$0].name) }
+    }
     let report = MaintenanceOutcome(
       node: node.settings.node.name,
       maintenance: MaintenanceReport(
         on: maintenance.isOn,
         until: maintenance.until.map { Timestamp.now + ($0 - node.time) }
       ),
-      stillHeld: maintenance.isOn ? node.groups.filter { $0.state == .master }.map(\.settings.name) : []
+      stillHeld: held.map(\.settings.name),
+      obstacles: obstacles.isEmpty ? nil : obstacles
     )
     for settling in done { settling.answer(.maintenance(report)) }
   }

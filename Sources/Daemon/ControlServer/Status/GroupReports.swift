@@ -31,7 +31,8 @@ extension Snapshot {
           prefixLength: address.prefixLength,
           interface: address.interface,
           present: present.contains(address),
-          virtualMAC: group.settings.virtualInterface(of: address).map { "\($0.hardwareAddress)" }
+          virtualMAC: group.settings.virtualInterface(of: address).map { "\($0.hardwareAddress)" },
+          unserved: group.unserved.contains(address.address)
         )
       },
       reason: "\(group.reason)",
@@ -200,6 +201,8 @@ extension Snapshot {
       probes: zip(group.settings.probes, verdicts).map { PeerProbeReport(name: $0.name, outcome: "\($1)") },
       found: found(of: settings.nodes[index].name, in: group),
       elsewhere: node.disagreements.first { $0.node == index && $0.group == group.settings.name }?.addresses,
+      missingAddresses: group.missing[index]?.description,
+      failbackHeld: record.map { _ in group.heldFailbacks.contains(index) },
       draining: drain(of: index, in: group)
     )
   }

@@ -31,6 +31,7 @@ extension Event {
     case .addressesFailed, .defect: .error
     case .vacant, .heartbeatsBlocked, .vipUnanswered: .warning
     case .promotionRefused, .kept, .termRefused, .configurationsDisagree: .warning
+    case .addressesDropped: .warning
     case .peerDead, .peerObituary: .warning
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
@@ -59,6 +60,7 @@ extension Event {
       .forwardingFailed(let group, _):
       group
     case .configurationsDisagree(let disagreement, _): disagreement.group
+    case .addressesDropped(let group, _, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
       .stoodStill, .leaseLost, .damped, .reconfigured, .defect:
@@ -88,7 +90,7 @@ extension Event {
     case .leaseLost: "lease"
     case .damped: "lapse"
     case .arbiterDisputed: "arbiter"
-    case .reconfigured, .configurationsDisagree: "configuration"
+    case .reconfigured, .configurationsDisagree, .addressesDropped: "configuration"
     case .defect: "defect"
     }
   }
@@ -154,6 +156,9 @@ extension Event {
     case .configurationsDisagree(let disagreement, let node):
       "\(disagreement.group): \(node) has \(disagreement.addresses) in a differently named group; "
         + "until the configurations agree, each VIP stays on the node that serves it"
+    case .addressesDropped(let group, let missing, let node):
+      "\(group): VIPs are lost in the move to \(node), whose configuration lacks \(missing); "
+        + "use the same configuration on all nodes"
     case .defect(let what): "internal error, please report it: \(what)"
     }
   }
@@ -215,6 +220,7 @@ extension Event {
     case .reconfigured: [:]
     case .configurationsDisagree(let disagreement, let node):
       ["node": node, "address": "\(disagreement.address)", "count": "\(disagreement.count)"]
+    case .addressesDropped(_, let missing, let node): ["node": node, "addresses": "\(missing)"]
     case .defect(let what): ["cause": what]
     }
   }

@@ -110,8 +110,18 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
   package var present: Bool
   /// The MAC address at which neighbours find it on whatever node; nil for that of the node's interface.
   @Nullable package var virtualMAC: String?
+  /// Whether nobody serves it, because the master's configuration lacks it; nil from an agent that does not compare them.
+  @Nullable package var unserved: Bool?
 
-  package init(address: String, prefixLength: Int, interface: String, present: Bool, virtualMAC: String? = nil) {
+  package init(
+    address: String,
+    prefixLength: Int,
+    interface: String,
+    present: Bool,
+    virtualMAC: String? = nil,
+    unserved: Bool? = nil
+  ) {
+    self.unserved = unserved
     self.virtualMAC = virtualMAC
     self.address = address
     self.prefixLength = prefixLength
@@ -142,6 +152,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var found: [PeerProbeReport]?
   /// The group's addresses that this node has in a group of another name, as a text; nil when there are none.
   @Nullable package var elsewhere: String?
+  /// The master's VIPs that this node's configuration lacks, as a text; nil when there are none.
+  @Nullable package var missingAddresses: String?
+  /// Whether it would preempt but for a manual handover; nil when it is not heard.
+  @Nullable package var failbackHeld: Bool?
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
   /// Why it would not take the group over; nil for a master or a standby.
@@ -160,6 +174,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
     probes: [PeerProbeReport],
     found: [PeerProbeReport]? = nil,
     elsewhere: String? = nil,
+    missingAddresses: String? = nil,
+    failbackHeld: Bool? = nil,
     draining: DrainingReport? = nil
   ) {
     self.draining = draining
@@ -173,6 +189,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
     self.probes = probes
     self.found = found
     self.elsewhere = elsewhere
+    self.missingAddresses = missingAddresses
+    self.failbackHeld = failbackHeld
   }
 }
 

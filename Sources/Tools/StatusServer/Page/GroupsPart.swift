@@ -34,7 +34,7 @@ struct GroupsPart {
 
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {
     let gravity = findings.map(\.gravity).max()
-    let addresses = group.virtualAddresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: ", ")
+    let addresses = group.listedAddresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: ", ")
     let next = group.standbys.map(\.node).joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
     let notes = findings.map { "<li class=\"\($0.gravity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
@@ -44,7 +44,7 @@ struct GroupsPart {
       <p class="holder">\(group.master.map { "master <b>\($0)</b>" as HTML } ?? "<b>no master</b>")\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: Self.coarse(status.time - group.since)))</p>\
-      \(group.drainingNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
+      \((group.drainingNotes + group.failbackNotes).map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>

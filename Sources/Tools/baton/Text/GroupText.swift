@@ -29,7 +29,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
-  lines += group.drainingNotes
+  lines += group.drainingNotes + group.failbackNotes
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose else { return lines }
   if let connections = group.connections {
@@ -45,7 +45,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
 
 private func addressTable(_ group: GroupReport, on node: String) -> Table {
   var table = Table("VIP", "INTERFACE", "LOCAL")
-  for address in group.virtualAddresses {
+  for address in group.listedAddresses {
     let here =
       switch group.presence(of: address, on: node) {
       case .expected: address.present ? Cell("present", .good) : Cell("absent", .faint)
@@ -184,6 +184,7 @@ func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String
   if outcome.maintenance.on, !outcome.stillHeld.isEmpty {
     lines.append("still master, because no other node can take over: \(outcome.stillHeld.joined(separator: ", "))")
   }
+  lines += outcome.obstacles ?? []
   if let problem = outcome.stateProblem { lines.append("warning: this may not survive a restart: \(problem)") }
   return lines.joined(separator: "\n") + "\n"
 }

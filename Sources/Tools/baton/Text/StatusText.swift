@@ -165,7 +165,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     if report.groups.allSatisfy({ $0.effectivePriority == $0.priority }) { table.hide("PRIORITY") }
   }
   for group in report.groups {
-    let addresses = group.virtualAddresses.map { "\($0.address)/\($0.prefixLength)" }
+    let addresses = group.listedAddresses.map { "\($0.address)/\($0.prefixLength)" }
     table.add(
       Cell(group.name, .title),
       masterCell(group),
@@ -179,7 +179,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
     if !group.reason.isEmpty, !group.isOnlyVotedFor { table.note("↳ \(group.reason)") }
-    for note in group.drainingNotes { table.note("↳ \(note)") }
+    for note in group.drainingNotes + group.failbackNotes { table.note("↳ \(note)") }
     for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes {
       table.note("↳ \(note)", .warning)
     }

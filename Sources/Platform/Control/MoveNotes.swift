@@ -1,0 +1,51 @@
+// What keeps a group from moving, and which of its VIPs nobody serves.
+
+import Base
+
+extension GroupReport {
+  /// The VIPs to show beside the master: all but those that its configuration lacks.
+  package var listedAddresses: [VirtualAddressReport] { virtualAddresses.filter { $0.unserved != true } }
+
+  /// The standbys that a handover, maintenance or failback may go to, since they would serve all that the master does.
+  package var successors: [GroupNodeReport] {
+    let lacking: Int = nodes.first { $0.node == master }?.lacking ?? 0
+    return standbys.filter { $0.missingAddresses == nil && $0.lacking ?? 0 <= lacking }
+  }
+
+  /// The VIPs that nobody serves, and those that a failover would lose.
+  package var addressNotes: [String] {
+    guard let master else { return [] }
+    var notes: [String] = []
+    let unserved: [String] = virtualAddresses.filter { $0.unserved == true }.map(\.address)
+    if !unserved.isEmpty {
+      let more: String = unserved.count > Self.mostNamed ? " and \(unserved.count - Self.mostNamed) more" : ""
+      notes.append(
+        "nobody serves \(unserved.prefix(Self.mostNamed).joined(separator: ", "))\(more), "
+          + "which the configuration of master \(master) lacks: use the same configuration on all nodes"
+      )
+    }
+    // The master itself names them among its warnings.
+    if state != .master, let lacking = nodes.first(where: { $0.node == master })?.lacking, lacking > 0 {
+      notes.append(
+        "nobody serves \(counted(lacking, "VIP")) that master \(master) cannot use: see `baton status` there"
+      )
+    }
+    return notes
+      + nodes.compactMap { node in
+        node.missingAddresses.map {
+          "the configuration of \(node.node) lacks \($0): no planned move goes there, and a failover loses VIPs"
+        }
+      }
+  }
+
+  /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
+  package var failbackNotes: [String] {
+    nodes.filter { $0.failbackHeld == true }.map { node in
+      let way: String =
+        safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
+      return "failback to \(node.node) is held after a manual handover; \(way) moves it back"
+    }
+  }
+
+  private static let mostNamed: Int = 4
+}

@@ -1,0 +1,55 @@
+// What an operator reads of VIPs that a configuration lacks, and of a held failback.
+
+import Control
+import Testing
+
+@testable import baton
+
+@Suite struct MoveNotesTests {
+  private func status(_ change: (inout GroupReport) -> Void) -> StatusReport {
+    var status: StatusReport = Samples.status
+    status.groups = [Samples.web]
+    change(&status.groups[0])
+    return status
+  }
+
+  private func texts(_ status: StatusReport) -> [String] {
+    [statusText(status, on: Canvas()), groupText(status.groups[0], in: status, on: Canvas())]
+  }
+
+  @Test func `a VIP that the master lacks is not listed, and is named as not served`() {
+    let status: StatusReport = status { group in
+      (group.state, group.master) = (.backup, "beta")
+      group.virtualAddresses[1].unserved = true
+    }
+    for text in texts(status) {
+      #expect(!text.contains("2001:db8::100/64") && text.contains("10.0.0.100/24"))
+      #expect(text.contains("nobody serves 2001:db8::100, which the configuration of master beta lacks"))
+    }
+  }
+
+  @Test func `a standby says that the master cannot serve all VIPs`() {
+    let status: StatusReport = status { ($0.state, $0.master, $0.nodes[1].lacking) = (.backup, "beta", 1) }
+    for text in texts(status) { #expect(text.contains("nobody serves 1 VIP that master beta cannot use")) }
+  }
+
+  @Test func `a standby that lacks a VIP is a warning, and maintenance does not wait for it`() {
+    var status: StatusReport = status { $0.nodes[1].missingAddresses = "10.0.0.100" }
+    status.maintenance.on = true
+    for text in texts(status) + [status.forecast(for: status.groups[0])] { #expect(text.contains("lacks 10.0.0.100")) }
+    #expect(status.groups[0].findings(on: "alpha").contains { $0.text.contains("beta lacks 10.0.0.100") })
+    guard case .stuck(let cause, _) = DrainWait(node: "alpha", group: nil).progress(in: status) else {
+      Issue.record("it would wait for ever")
+      return
+    }
+    #expect(cause.contains("beta lacks 10.0.0.100"))
+  }
+
+  @Test func `a held failback is named with its way out, and is no warning`() {
+    let status: StatusReport = status { $0.nodes[1].failbackHeld = true }
+    for text in texts(status) {
+      #expect(text.contains("failback to beta is held after a manual handover; `baton handover web --to beta`"))
+    }
+    #expect(status.groups[0].findings(on: "alpha") == Samples.web.findings(on: "alpha"))
+  }
+}
