@@ -26,18 +26,20 @@ package struct KeyGenerationError: Error, Hashable, Sendable, CustomStringConver
 }
 
 extension KeyFile {
+  /// The comment with which a key file begins.
+  package static let heading: String = """
+    # A key of a Baton cluster: the same file on every node, readable by root alone.
+    # One key a line: its number, and 64 hexadecimal digits. The first one signs, all of them are accepted.
+
+    """
+
   /// Makes a new key file with one random key (mode 0600) and gives back the key.
   ///
   /// - Parameter id: The key's number; a key that is to replace another needs one of its own.
   package static func generate(path: String, id: UInt8 = 1) throws(KeyGenerationError) -> SharedKey {
     var generator = SystemRandomNumberGenerator()
     let key = SharedKey(id: id, using: &generator)
-    let text = """
-      # A key of a Baton cluster: the same file on every node, readable by root alone.
-      # One key a line: its number, and 64 hexadecimal digits. The first one signs, all of them are accepted.
-      \(line(for: key))
-
-      """
+    let text: String = heading + line(for: key) + "\n"
     do throws(SystemError) {
       try WholeFile.create(path, with: text.utf8, permissions: 0o600)
     } catch {

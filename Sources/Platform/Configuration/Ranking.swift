@@ -24,7 +24,7 @@ package struct Candidate: Hashable, Sendable {
 
 extension GroupSettings {
   /// The nodes that take part, the preferred one first, all of them healthy.
-  func ranking(of nodes: [NodeSettings]) -> [Candidate] {
+  package func ranking(of nodes: [NodeSettings]) -> [Candidate] {
     zip(nodes, priorities).compactMap { node, priority in
       guard let priority, let address = node.addresses.first else { return nil }
       return Candidate(node: node.name, priority: priority, address: address)
