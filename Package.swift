@@ -187,8 +187,8 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Base", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Settings", "Sodium", "System",
-        argumentParser,
+        "Base", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Rollout", "Settings", "Sodium",
+        "System", argumentParser,
       ]
     ),
     tools.library(
@@ -199,6 +199,7 @@ let package = Package(
       ],
       embedding: ["Page/page.css", "Page/page.js", "openapi.json"]
     ),
+    tools.library("Rollout", ["Base", "Configuration", "Control", "Health", "Settings", "System", "Wire"]),
     tools.program(
       "baton-web",
       ["Base", "Configuration", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
@@ -260,6 +261,7 @@ let package = Package(
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
+    unit.tests("RolloutTests", ["Configuration", "Control", "Rollout", "Settings", "Wire"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(

@@ -37,8 +37,6 @@ struct FirstFiles {
   /// Where `batond` looks for it as a service.
   static let directory = "/etc/baton"
   static let usualPath = directory + "/baton.yaml"
-  /// Where a witness looks for its clusters.
-  static let witnessDirectory = directory + "/witness"
 
   init(_ configuration: String) {
     self.configuration = configuration

@@ -12,7 +12,7 @@ struct Init: ParsableCommand {
     commandName: "init",
     abstract: "Create the configuration and key of a new cluster.",
     discussion: """
-      Run it on one of the hosts. It detects what it can, prompts for the rest, and prints the commands for the other \
+      Run it on one of the hosts. It detects what it can, and prompts for the rest; `baton apply` then sets up all \
       hosts. Without a terminal, a missing value is an error. Existing files are never overwritten; an existing key is \
       reused.
 
@@ -67,7 +67,7 @@ struct Init: ParsableCommand {
       let first = try answers()
       let files = FirstFiles(output)
       try files.write(first)
-      Terminal.write(NextSteps(first, files, hostName: HostName.current).text)
+      Terminal.write(NextSteps(first, files).text)
     } catch {
       Terminal.complain(error.message, hint: error.hint)
       throw error.exit

@@ -10,8 +10,7 @@ struct Keygen: ParsableCommand {
     abstract: "Generate a key file, readable only by its owner.",
     discussion: """
       Copy it to every node. An existing file is never overwritten, because losing the key would split a running \
-      cluster. To rotate a key, generate one with another --id and keep both in the file until every node has the new \
-      one.
+      cluster. `baton rotate-key` replaces the key of a running cluster.
       """
   )
 

@@ -1,5 +1,4 @@
-// What `baton init` says in the end: what it has written, and the commands that follow, to be copied as they are. Hosts are
-// reached by their addresses there, because a fresh host has no other names for them.
+// What `baton init` says in the end: what it has written, and the command that follows, to be copied as it is.
 
 import Base
 import Configuration
@@ -8,12 +7,8 @@ import Configuration
 struct NextSteps {
   private let first: FirstConfiguration
   private let files: FirstFiles
-  private let hostName: String
 
-  /// - Parameter hostName: The name of the host that has the files.
-  init(_ first: FirstConfiguration, _ files: FirstFiles, hostName: String) {
-    (self.first, self.files, self.hostName) = (first, files, hostName)
-  }
+  init(_ first: FirstConfiguration, _ files: FirstFiles) { (self.first, self.files) = (first, files) }
 
   var text: String {
     let addresses = first.virtualAddresses.map { "\($0.address)/\($0.prefixLength) on \($0.interface)" }
@@ -25,31 +20,18 @@ struct NextSteps {
         hosts      \(first.nodes.map(\.name).joined(separator: ", then "))
         probe      \(probe)
 
-      Next, run these commands here:
+      Next, copy both to all hosts over ssh, and start Baton there:
 
-      \(commands.map { "  \($0)\n" }.joined())
+        baton apply\(argument)
+
       """
   }
 
-  private var commands: [String] {
-    let usual = FirstFiles(FirstFiles.usualPath)
-    let isInPlace = files.configuration == usual.configuration
-    let copies =
-      isInPlace ? [] : ["cp -p \(files.key) \(usual.key)", "cp -p \(files.configuration) \(usual.configuration)"]
-    let names = [hostName, String(hostName.prefix { $0 != "." })].map { $0.lowercased() }
-    let others = first.hosts.filter { !names.contains($0.name.lowercased()) }
-    let distribution = others.flatMap { node in
-      let isWitness = node.name == first.witness?.name
-      let directory = isWitness ? FirstFiles.witnessDirectory : FirstFiles.directory
-      let service = isWitness ? "baton-witness" : "batond"
-      return [
-        "scp -p \(usual.key) \(usual.configuration) \(node.address.family == .v6 ? "[\(node.address)]" : "\(node.address)"):"
-          + "\(directory)/",
-        "ssh \(node.address) 'baton check \(directory)/baton.yaml && systemctl enable --now \(service)'",
-      ]
-    }
-    // The files may be written on a host that is none of them.
-    guard others.count < first.hosts.count else { return copies + distribution }
-    return copies + distribution + ["systemctl enable --now batond", "baton status"]
+  /// The file as a word of the shell, unless it is the default.
+  private var argument: String {
+    let path: String = files.configuration
+    guard path != FirstFiles.usualPath else { return "" }
+    let isPlain: Bool = path.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
+    return isPlain ? " \(path)" : " '" + path.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
   }
 }

@@ -1,0 +1,92 @@
+// The way to a root shell on a node: the operator's own ssh, with the operator's own configuration, keys and agent.
+
+import Base
+import System
+
+/// Opens connections to hosts.
+package struct SSH {
+  /// What the operator has said of how to reach nodes.
+  private let destinations: [String: String]
+  private let user: String?
+
+  /// Runs its first argument in bash, as root.
+  private static let becomeRoot: String = #"test "$(id -u)" = 0 || set -- sudo -n; exec "$@" bash --norc -c "$0""#
+  /// Settings that tell whether ~/.ssh/config has an entry for a name.
+  private static let hostSettings: [String] = ["user", "port", "identityfile", "proxyjump", "proxycommand"]
+  /// Without these, a host that is off or a path that fails would be waited for without end.
+  private static let timeouts: [(unset: String, option: String)] = [
+    ("connecttimeout none", "ConnectTimeout=10"), ("serveraliveinterval 0", "ServerAliveInterval=5"),
+  ]
+
+  package init(destinations: [String: String], user: String?) { (self.destinations, self.user) = (destinations, user) }
+
+  /// - Parameter address: The node's first one.
+  package func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost {
+    let shortName: Substring = HostName.current.prefix { $0 != "." }
+    let isHere: Bool =
+      [HostName.current.lowercased(), shortName.lowercased()].contains(node.lowercased())
+      || InterfaceAddress.all().contains { "\($0.address)" == address }
+    if isHere, destinations[node] == nil {
+      return try open(["sh", "-c", Self.becomeRoot, ShellSession.loop()], node: node, way: "on this host")
+    }
+    let destination: String = destinations[node] ?? (Self.hasEntry(node, settings: Self.settings) ? node : address)
+    let command: [String] = Self.command(to: destination, user: user, settings: Self.settings(for: destination))
+    return try open(command, node: node, way: "by `ssh \(destination)`")
+  }
+
+  /// - Parameter settings: What ssh would use for the destination.
+  static func command(to destination: String, user: String?, settings: [String]) -> [String] {
+    let options: [String] = ["RemoteCommand=none"] + timeouts.filter { settings.contains($0.unset) }.map(\.option)
+    return ["ssh", "-T"] + options.flatMap { ["-o", $0] } + (user.map { ["-l", $0] } ?? [])
+      + ["--", destination, "sh -c '\(becomeRoot)' '\(ShellSession.loop())'"]
+  }
+
+  /// Whether ssh treats a name otherwise than one that it has never heard of.
+  static func hasEntry(_ name: String, settings: (String) -> [String]) -> Bool {
+    let own: [String] = settings(name)
+    if own.contains(where: { $0.hasPrefix("hostname ") && $0.lowercased() != "hostname \(name.lowercased())" }) {
+      return true
+    }
+    let matters = { (line: String) -> Bool in hostSettings.contains { line.hasPrefix($0 + " ") } }
+    return own.filter(matters) != settings("unknown-host").filter(matters)
+  }
+
+  /// `ssh -G` connects to nothing.
+  private static func settings(for destination: String) -> [String] {
+    ChildProcess.output(of: ["ssh", "-T", "-G", "--", destination]).split(separator: "\n").map(String.init)
+  }
+
+  private func open(_ command: [String], node: String, way: String) throws(RolloutError) -> any RemoteHost {
+    let session: ShellSession
+    do throws(SystemError) {
+      session = try ShellSession(command)
+    } catch {
+      throw RolloutError(.failed, "cannot reach \(node): \(error)", hint: "install the OpenSSH client")
+    }
+    guard
+      let tools = session.run("for tool in baton systemctl flock; do type $tool >/dev/null 2>&1 || echo $tool; done")
+    else {
+      // ssh(1) ends with 255 for its own failures, and has said why.
+      guard session.end() == .exited(255) else {
+        throw RolloutError(
+          .failed,
+          "cannot run bash as root on \(node) \(way)",
+          hint: "log in as root (--user root), or as a user who may use sudo without a password"
+        )
+      }
+      throw RolloutError(
+        .unreachable,
+        "cannot reach \(node) \(way)",
+        hint: "to reach it another way, add `Host \(node)` to ~/.ssh/config, or pass --host \(node)=DESTINATION"
+      )
+    }
+    if let tool = printableLines(tools.output).first {
+      throw RolloutError(
+        .failed,
+        "\(node) has no \(quoted(tool))",
+        hint: "each host needs Baton, systemd and util-linux"
+      )
+    }
+    return ShellHost(node: node, session)
+  }
+}

@@ -1,0 +1,169 @@
+// A host's requests as lines of bash. They use coreutils, systemctl, and only what `baton` could do in 0.1.0.
+
+import Configuration
+import Control
+import FoundationEssentials
+
+/// A host behind a shell.
+final class ShellHost: RemoteHost {
+  private let node: String
+  private let session: ShellSession
+
+  /// Statuses that `baton` and the lines below use for "there is none".
+  private static let absent: Int = 3
+
+  init(node: String, _ session: ShellSession) { (self.node, self.session) = (node, session) }
+
+  /// - Parameter arguments: Become `$1`, `$2` and so on. Nothing from outside is part of the script itself.
+  private func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (
+    status: Int, output: [UInt8]
+  ) {
+    let words: String = arguments.map(ShellSession.quote).joined(separator: " ")
+    guard let reply = session.run("set -- \(words); " + script.joined(separator: "; ")) else {
+      throw RolloutError(.unreachable, "the connection to \(node) is lost")
+    }
+    return reply
+  }
+
+  private func answer(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> HostAnswer {
+    let (status, output) = try run(script, arguments)
+    return HostAnswer(isSuccess: status == 0, lines: printableLines(output))
+  }
+
+  private func failure(_ operation: String, _ output: [UInt8]) -> RolloutError {
+    RolloutError(.failed, "cannot \(operation) on \(node)", details: printableLines(output))
+  }
+
+  func lock(for owner: String) throws(RolloutError) -> String? {
+    let found: HostAnswer = try answer([#"flock -n 9 || { cat "$lock"; exit 1; }"#, #"echo "$1" >"$lock""#], [owner])
+    return found.isSuccess ? nil : found.lines.first ?? "somebody"
+  }
+
+  func hostName() throws(RolloutError) -> String { try answer(["uname -n"]).lines.first ?? "" }
+
+  // MARK: Files
+
+  private static let printChangeTime: String = #"stat -L -c %.3Z -- "$1""#
+
+  /// Reads a line such as `1700000000.123`.
+  private static func time(_ line: some Collection<UInt8>) -> Timestamp? {
+    Int64(String(decoding: line.filter { $0 != UInt8(ascii: ".") }, as: UTF8.self)).map(Timestamp.init(milliseconds:))
+  }
+
+  func read(_ path: String) throws(RolloutError) -> HostFile? {
+    let (status, output) = try run(
+      [
+        "set -e", #"[ -e "$1" ] || exit \#(Self.absent)"#, #"[ -f "$1" ] || { echo "not a regular file"; exit 1; }"#,
+        #"head -c 0 -- "$1""#, Self.printChangeTime, #"head -c \#(ConfigurationText.maximumSize + 1) -- "$1""#,
+      ],
+      [path]
+    )
+    if status == Self.absent { return nil }
+    let line: ArraySlice<UInt8> = output.prefix { $0 != UInt8(ascii: "\n") }
+    // What follows the first line may be a key.
+    guard status == 0, let changed = Self.time(line) else { throw failure("read \(path)", Array(line)) }
+    return HostFile(bytes: Array(output.dropFirst(line.count + 1)), changed: changed)
+  }
+
+  func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile {
+    let (status, output) = try run(
+      [
+        "set -e", #"file=$(realpath -m -- "$1")"#, #"new=${file%/*}/.baton-apply.new"#, #"trap 'rm -f "$new"' EXIT"#,
+        #"(umask 022; mkdir -p "${file%/*}")"#, #"rm -f "$new""#, #"printf %s "$2" | base64 -d >"$new""#,
+        #"if [ -e "$file" ]; then chown --reference="$file" "$new"; chmod --reference="$file" "$new""#,
+        #"else chmod "$3" "$new"; fi"#, #"sync "$new""#, #"mv -fT "$new" "$file""#, #"sync "${file%/*}""#,
+        Self.printChangeTime,
+      ],
+      [path, Data(bytes).base64EncodedString(), String(mode, radix: 8)]
+    )
+    guard status == 0, let changed = Self.time(output.dropLast()) else { throw failure("write \(path)", output) }
+    return HostFile(bytes: bytes, changed: changed)
+  }
+
+  /// Sets `files` to the witness's configurations.
+  private static let listWitnessFiles: String =
+    "shopt -s nullglob; files=(\(Place.witnessDirectory)/*.yaml \(Place.witnessDirectory)/*/*.yaml)"
+
+  private func paths(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> [String] {
+    try run(script, arguments).output.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  func witnessFiles() throws(RolloutError) -> [String] {
+    try paths([Self.listWitnessFiles, #"printf '%s\0' "${files[@]}""#])
+  }
+
+  func missing(_ paths: [String]) throws(RolloutError) -> [String] {
+    try self.paths([#"for file; do [ -e "$file" ] || printf '%s\0' "$file"; done"#], paths)
+  }
+
+  func check(_ bytes: [UInt8], at place: Place, withKey: Bool) throws(RolloutError) -> HostAnswer {
+    // Beside the real file it finds a relative `key-file`.
+    let trial: String = (withKey ? place.directory : "/run") + "/.baton-apply.check"
+    return try answer(
+      [
+        "set -e", #"trial=$1"#, #"trap 'rm -f "$trial"' EXIT"#, #"(umask 022; mkdir -p "${1%/*}")"#,
+        #"printf %s "$2" | base64 -d >"$1""#, #"said=$(baton check $4 "$1" 2>&1 >/dev/null) && status=0 || status=$?"#,
+        #"printf '%s\n' "${said//"$1"/"$3"}""#, "exit $status",
+      ],
+      [trial, Data(bytes).base64EncodedString(), place.path, withKey ? "" : "--without-key"]
+    )
+  }
+
+  // MARK: The daemon
+
+  func daemon(at place: Place) throws(RolloutError) -> DaemonState? {
+    // In this order, the status is never older than the last reload that is known.
+    let (status, output) = try run(
+      [
+        #"baton events --json --kind configuration -n 100 --runtime-directory "$1" 2>/dev/null"#, #"printf '\0'"#,
+        #"baton status --json --runtime-directory "$1""#,
+      ],
+      [place.runtimeDirectory]
+    )
+    if status == Self.absent { return nil }
+    let events: ArraySlice<UInt8> = output.prefix { $0 != 0 }
+    let rest: [UInt8] = Array(output.dropFirst(events.count + 1))
+    guard let report = try? JSONDecoder().decode(StatusReport.self, from: Data(rest)) else {
+      throw failure("read the status", Array(rest.prefix(1000)))
+    }
+    let records: [EventRecord] = events.split(separator: UInt8(ascii: "\n")).compactMap {
+      try? EventRecord(line: Array($0))
+    }
+    return DaemonState(report, events: records)
+  }
+
+  func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer {
+    try answer([#"baton probe --runtime-directory "$1" -- "$2""#], [place.runtimeDirectory, "\(group)/\(name)"])
+  }
+
+  func canReload(_ place: Place) throws(RolloutError) -> Bool {
+    try answer([#"systemctl show --property=CanReload "$1""#], [place.unit]).lines.contains("CanReload=yes")
+  }
+
+  func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer {
+    let enable: String = #"systemctl --quiet enable "$1""#
+    let disable: String = #"systemctl --quiet disable --now "$1""#
+    let script: [String] =
+      switch (order, place.isWitness) {
+      case (.reload, _): [#"systemctl reload "$1""#]
+      case (.restart, _): [#"systemctl restart "$1""#]
+      // It may be running already, and waiting for a file that names its host.
+      case (.start, false): [enable, #"systemctl restart "$1""#]
+      case (.stop, false): [disable]
+      // A witness may vote in other clusters, and leaves one only when it starts.
+      case (.start, true): [enable, #"systemctl reload-or-restart "$1""#]
+      case (.stop, true):
+        [
+          #"[ ! -e "$2" ] || mv -f "$2" "$2.removed""#, Self.listWitnessFiles,
+          #"if [ ${#files[@]} = 0 ]; then \#(disable); else systemctl try-restart "$1"; fi"#,
+        ]
+      }
+    return try answer(["set -e", #"touch "$lock""#] + script, [place.unit, place.path])
+  }
+
+  func log(at place: Place) throws(RolloutError) -> [String] {
+    let since: String = #"--since "@$(stat -c %.6Y "$lock")""#
+    return try answer([#"journalctl --quiet --no-pager --output cat --lines 8 --unit "$1" \#(since)"#], [place.unit])
+      .lines
+  }
+}

@@ -1,0 +1,155 @@
+// A shell on a host, for the length of a run. It reads one request a line from its standard input, so no file or key is ever on a
+// command line, and a request that is cut short is never carried out. It needs nothing of Baton, since a host may have any release.
+
+import FoundationEssentials
+import Glibc
+import Synchronization
+import System
+
+/// A running bash, here or behind ssh.
+package final class ShellSession {
+  private let channel: Channel
+  private let process: pid_t
+  private var unread: [UInt8] = []
+
+  /// How long the shell outlives a connection that has fallen silent, in seconds. With it ends its lock.
+  static let idleTimeout: Int = 30
+  private static let replyMark: String = "baton-reply"
+  /// Twice the largest configuration, encoded.
+  private static let longestReply: Int = 64 << 20
+
+  /// What bash runs. It passes through any login shell between single quotes, so it has no single quote, backslash, exclamation mark
+  /// or newline. A request that has begun is finished, whatever happens to the connection.
+  package static func loop(lockFile: String = "/run/baton-apply.lock") -> String {
+    [
+      #"trap "" INT HUP"#, "umask 077", "export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+      "lock=\(lockFile)", "exec 9>>$lock || exit", "echo",
+      #"while IFS= read -r -t \#(idleTimeout) line; do [ -n "$line" ] || continue"#,
+      #"reply=$( (eval "$line") </dev/null 2>&1 | base64 -w 0; echo " ${PIPESTATUS[0]}")"#,
+      #"echo "\#(replyMark) $reply"; done"#,
+    ].joined(separator: "; ")
+  }
+
+  /// Our end of the shell's standard input and output, which a second thread keeps from falling silent.
+  private final class Channel: Sendable {
+    let descriptor: OwnedDescriptor
+    private let sending: Mutex<Void> = Mutex(())
+
+    init(_ number: Int32) { descriptor = OwnedDescriptor(owning: number) }
+
+    func send(_ text: String) -> Bool {
+      sending.withLock { _ in
+        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+        while !rest.isEmpty {
+          let count: Int = rest.withUnsafeBytes {
+            Glibc.send(descriptor.number, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+          }
+          guard count > 0 || errno == EINTR else { return false }
+          rest = rest.dropFirst(max(count, 0))
+        }
+        return true
+      }
+    }
+  }
+
+  /// - Parameter command: A program that ends up running `loop`. It shares this process's terminal and standard error.
+  package init(_ command: [String]) throws(SystemError) {
+    let child: (id: pid_t, descriptor: Int32) = try ChildProcess.start(command)
+    (process, channel) = (child.id, Channel(child.descriptor))
+    SideThread.start { [channel] in
+      repeat { sleep(UInt32(Self.idleTimeout / 6)) } while channel.send("\n")
+    }
+  }
+
+  deinit { shutdown(channel.descriptor.number, Int32(SHUT_RDWR)) }
+
+  /// Runs a line of bash. Nil if the connection has ended.
+  func run(_ line: String) -> (status: Int, output: [UInt8])? {
+    guard channel.send(line + "\n") else { return nil }
+    // A login script may have printed something before the first reply.
+    for _ in 0..<1000 {
+      guard let reply = nextLine() else { return nil }
+      let words: [ArraySlice<UInt8>] = reply.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
+      guard words.count == 3, words[0].elementsEqual(Self.replyMark.utf8) else { continue }
+      guard let output = Data(base64Encoded: Data(words[1])),
+        let status = Int(String(decoding: words[2], as: UTF8.self))
+      else { return nil }
+      return (status, Array(output))
+    }
+    return nil
+  }
+
+  private func nextLine() -> [UInt8]? {
+    var searched: Int = 0
+    var chunk: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
+    while unread.count <= Self.longestReply {
+      if let end = unread[searched...].firstIndex(of: UInt8(ascii: "\n")) {
+        defer { unread.removeFirst(end + 1) }
+        return Array(unread[..<end])
+      }
+      searched = unread.count
+      let count: Int = read(channel.descriptor.number, &chunk, chunk.count)
+      guard count > 0 || count < 0 && errno == EINTR else { return nil }
+      unread += chunk[..<max(count, 0)]
+    }
+    return nil
+  }
+
+  /// Ends the connection, and tells how the program has ended.
+  func end() -> CommandEnd {
+    shutdown(channel.descriptor.number, Int32(SHUT_RDWR))
+    return ChildProcess.wait(for: process)
+  }
+
+  /// A word that bash reads as exactly this text, on one line.
+  static func quote(_ text: String) -> String {
+    let escaped: [String] = text.utf8.map { (byte: UInt8) -> String in
+      let isPlain: Bool = (0x20..<0x7f).contains(byte) && byte != UInt8(ascii: "'") && byte != UInt8(ascii: "\\")
+      return isPlain ? String(Unicode.Scalar(byte)) : (byte < 16 ? "\\x0" : "\\x") + String(byte, radix: 16)
+    }
+    return "$'" + escaped.joined() + "'"
+  }
+}
+
+/// A program of the operator's, found by PATH and run with the operator's environment and terminal. `Child` gives it neither.
+enum ChildProcess {
+  /// Returns it with a socket that is its standard input and output.
+  static func start(_ command: [String]) throws(SystemError) -> (id: pid_t, descriptor: Int32) {
+    var ends: [Int32] = [-1, -1]
+    guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+      throw .last("make a socket pair")
+    }
+    defer { close(ends[1]) }
+    var actions: posix_spawn_file_actions_t = posix_spawn_file_actions_t()
+    posix_spawn_file_actions_init(&actions)
+    defer { posix_spawn_file_actions_destroy(&actions) }
+    for number in [STDIN_FILENO, STDOUT_FILENO] { posix_spawn_file_actions_adddup2(&actions, ends[1], number) }
+    let words: [UnsafeMutablePointer<CChar>?] = command.map { strdup($0) } + [nil]
+    defer { for word in words { free(word) } }
+    var id: pid_t = 0
+    let code: Int32 = posix_spawnp(&id, command.first ?? "", &actions, nil, words, environ)
+    guard code == 0 else {
+      close(ends[0])
+      throw SystemError("start \(command.first ?? "")", code: code)
+    }
+    return (id, ends[0])
+  }
+
+  static func wait(for id: pid_t) -> CommandEnd {
+    var status: Int32 = 0
+    while waitpid(id, &status, 0) < 0 {
+      guard errno == EINTR else { return .stopped }
+    }
+    return CommandEnd(waitStatus: status)
+  }
+
+  /// The first 64 KiB of what a program prints.
+  static func output(of command: [String]) -> String {
+    guard let child = try? start(command) else { return "" }
+    var bytes: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
+    let count: Int = recv(child.descriptor, &bytes, bytes.count, Int32(MSG_WAITALL))
+    close(child.descriptor)
+    _ = wait(for: child.id)
+    return String(decoding: bytes.prefix(max(count, 0)), as: UTF8.self)
+  }
+}

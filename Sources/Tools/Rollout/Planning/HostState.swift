@@ -1,0 +1,149 @@
+// What a host has on disk and in force. Plans are made from this alone, so a run needs to know nothing of an earlier one.
+
+import Base
+import Configuration
+import Control
+import Wire
+
+/// Where a host keeps its part in a cluster.
+package struct Place: Hashable, Sendable {
+  package static let serverPath: String = "/etc/baton/baton.yaml"
+  package static let witnessDirectory: String = "/etc/baton/witness"
+  static let server: Place = Place(path: serverPath, runtimeDirectory: ControlSocket.defaultRuntimeDirectory)
+
+  /// That of the configuration.
+  let path: String
+  let runtimeDirectory: String
+
+  static func witness(of cluster: String, at path: String) -> Place {
+    Place(path: path, runtimeDirectory: "\(ControlSocket.witnessDirectory)/\(cluster)")
+  }
+
+  var isWitness: Bool { path != Self.serverPath }
+  var unit: String { isWitness ? "baton-witness" : "batond" }
+  var directory: String { String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]) }
+  /// A copy of the text in force, for when the file itself has been edited.
+  var recordPath: String { "\(directory)/.\(Self.baseName(path)).loaded" }
+
+  /// Where a configuration's `key-file` is. A witness sees only its own directory.
+  func keyPath(_ keyFile: String) -> String {
+    if isWitness { return "\(directory)/\(Self.baseName(keyFile))" }
+    return keyFile.hasPrefix("/") ? keyFile : "\(directory)/\(keyFile)"
+  }
+
+  private static func baseName(_ path: String) -> Substring { path.split(separator: "/").last ?? "" }
+}
+
+/// A file on a host.
+package struct HostFile: Hashable, Sendable {
+  let bytes: [UInt8]
+  /// By the host's clock.
+  let changed: Timestamp
+}
+
+/// A configuration on a host, which may be anything.
+struct StoredConfiguration: Sendable {
+  let file: HostFile
+  /// Nil if it is invalid.
+  let content: ClusterFile?
+  let namesNode: Bool
+
+  init(_ file: HostFile) {
+    self.file = file
+    content = try? ClusterFile(file.bytes)
+    namesNode = (content?.tree ?? ConfigurationTree(bytes: file.bytes))?["node"] != nil
+  }
+}
+
+/// A key file on a host.
+struct StoredKeys: Sendable {
+  let file: HostFile
+  /// The signing one first; none if the file is invalid.
+  let keys: [SharedKey]
+
+  init(_ file: HostFile) {
+    self.file = file
+    keys = (try? KeyFile.parse(bytes: file.bytes, fileName: "")) ?? []
+  }
+
+  /// Whether each of two hosts with these files accepts what the other signs.
+  func isCompatible(with other: StoredKeys) -> Bool {
+    guard let own = keys.first, let theirs = other.keys.first else { return false }
+    return other.keys.contains(own) && keys.contains(theirs)
+  }
+}
+
+/// One node's host.
+struct HostState: Sendable {
+  let node: String
+  let hostName: String
+  let place: Place
+  /// Whether its unit can be reloaded. That of an older witness cannot.
+  var canReload: Bool = true
+  /// Nil unless the node runs.
+  var daemon: DaemonState?
+  var disk: StoredConfiguration?
+  var record: StoredConfiguration?
+  /// The key files that any of the configurations names, by their paths.
+  var keyFiles: [String: StoredKeys] = [:]
+  /// The key files of a witness's other clusters.
+  var foreignKeyPaths: Set<String> = []
+
+  /// Whether the daemon has read its files since this one was written.
+  func hasLoaded(_ file: HostFile) -> Bool { daemon.map { file.changed <= $0.loaded } ?? false }
+
+  /// Whether the file on disk is the one in force.
+  var isCurrent: Bool {
+    disk.map { hasLoaded($0.file) && $0.content?.fingerprint == daemon?.fingerprint } ?? false
+  }
+
+  /// The file in force, if this host alone proves which it is.
+  var provenFile: ClusterFile? {
+    if isCurrent { return disk?.content }
+    // The record is written after each load. An older one may have been overtaken by a reload by hand.
+    guard let record, !hasLoaded(record.file), record.content?.fingerprint == daemon?.fingerprint else { return nil }
+    return record.content
+  }
+
+  func keys(of file: ClusterFile) -> StoredKeys? { keyFiles[place.keyPath(file.keyFile)] }
+}
+
+/// All hosts that were reached.
+struct ClusterState: Sendable {
+  /// By the names of their nodes.
+  let hosts: [String: HostState]
+  /// The file that each daemon runs, where that is known.
+  let inForce: [String: ClusterFile]
+
+  init(_ states: [HostState]) {
+    let sorted: [HostState] = states.sorted { $0.node < $1.node }
+    hosts = Dictionary(sorted.map { ($0.node, $0) }) { first, _ in first }
+    let proven: [ClusterFile] = sorted.compactMap(\.provenFile)
+    let stored: [ClusterFile] = sorted.compactMap(\.record?.content) + sorted.compactMap(\.disk?.content)
+    var inForce: [String: ClusterFile] = [:]
+    for host in sorted {
+      // The fingerprint leaves out a few settings, so it is the last resort.
+      inForce[host.node] = host.provenFile ?? (proven + stored).first { $0.fingerprint == host.daemon?.fingerprint }
+    }
+    self.inForce = inForce
+  }
+
+  /// The hosts whose daemons run, in the order in which to change them: witnesses, standbys, and then masters.
+  var running: [HostState] {
+    let rank = { (host: HostState) -> (Int, Int, String) in
+      (host.place.isWitness ? 0 : 1, host.daemon?.groups.values.count { $0.master == host.node } ?? 0, host.node)
+    }
+    return hosts.values.filter { $0.daemon != nil }.sorted { rank($0) < rank($1) }
+  }
+
+  /// The running nodes that hear this one.
+  func listeners(of node: String) -> [String] {
+    running.filter { $0.daemon?.peers[node]?.isAlive == true }.map(\.node)
+  }
+
+  /// The node that says it is master of a group.
+  func master(of group: String) -> String? { running.last { $0.daemon?.groups[group]?.master == $0.node }?.node }
+
+  /// The key file that a host's daemon uses.
+  func keysInUse(on host: HostState) -> StoredKeys? { (inForce[host.node] ?? host.disk?.content).flatMap(host.keys) }
+}

@@ -1,0 +1,127 @@
+// The files that lead from those in force to a new one. Mostly that is the new one alone. Voters come and go one at a time, and an
+// arbiter changes while no majority is needed (Docs/Design/Quorum.md#changing-the-configuration).
+
+import Base
+import Configuration
+import Settings
+
+/// The way to a configuration. From any point on it, it is the rest of the same way.
+struct Route {
+  /// A file that all hosts get before any gets the next.
+  struct Stage {
+    let file: ClusterFile
+    let title: String
+  }
+
+  let cluster: ClusterState
+  let target: ClusterFile
+
+  /// The file in force that is farthest from the target; nil if no other is known to be in force.
+  var origin: ClusterFile? {
+    let others: [ClusterFile] = inForce.filter { $0.shared != target.shared }
+    let rank = { (file: ClusterFile) -> (Int, Int, Int) in
+      (changesArbiter(file) ? 1 : 0, distance(file.names), file.isIntermediate ? 0 : 1)
+    }
+    // Of equals the master's counts, which is the last to be changed.
+    return others.reversed().max { rank($0) < rank($1) }
+  }
+
+  private var inForce: [ClusterFile] { cluster.running.compactMap { cluster.inForce[$0.node] } }
+
+  private func distance(_ names: Set<String>) -> Int { names.symmetricDifference(target.names).count }
+
+  private func changesArbiter(_ file: ClusterFile) -> Bool {
+    ConfigurationChange(from: file.configuration, to: target.configuration).ofArbiter != nil
+  }
+
+  func stages() throws(RolloutError) -> [Stage] {
+    let last: Stage = Stage(file: target, title: "the new file")
+    guard let origin else { return [last] }
+    let isSuspended: Bool = origin.isIntermediate && !origin.settings.hasQuorum && target.settings.arbiter != nil
+    guard changesArbiter(origin) || isSuspended else { return try voterStages(from: origin) + [last] }
+    let change: Stage = Stage(file: try withoutQuorum(target), title: "the change, still without quorum")
+    if isSuspended { return [change, last] }
+    return [Stage(file: try withoutQuorum(origin), title: "suspend the quorum, for the arbiter's sake"), change, last]
+  }
+
+  private func withoutQuorum(_ file: ClusterFile) throws(RolloutError) -> ClusterFile {
+    try target.intermediate(Self.withoutQuorum(file.tree))
+  }
+
+  private static func withoutQuorum(_ original: ConfigurationTree) -> ConfigurationTree {
+    var tree: ConfigurationTree = original
+    (tree["arbiter"], tree["on-arbiter-loss"]) = (nil, nil)
+    tree["safety"] = .scalar(Safety.available.rawValue)
+    changeGroups(of: &tree) { _, group in group["safety"] = nil }
+    return tree
+  }
+
+  private static func changeGroups(of tree: inout ConfigurationTree, _ body: (String, inout ConfigurationTree) -> Void)
+  {
+    var groups: [ConfigurationTree.Entry] = tree["groups"]?.entries ?? []
+    for index in groups.indices { body(groups[index].key, &groups[index].value) }
+    tree["groups"] = .mapping(groups)
+  }
+
+  // MARK: Voters
+
+  private func voterStages(from origin: ClusterFile) throws(RolloutError) -> [Stage] {
+    guard origin.names != target.names else { return [] }
+    var stages: [Stage] = []
+    if origin.settings.hasQuorum, needsCatchingUp(with: origin) {
+      stages.append(Stage(file: try target.intermediate(origin.tree), title: "the same file on all present nodes"))
+    }
+    var current: ClusterFile = origin
+    // A round that was interrupted is finished first.
+    var begun: Set<String>? = inForce.map(\.names).first { distance($0) < distance(origin.names) }
+    while begun != nil || current.settings.hasQuorum {
+      let names: Set<String> = begun ?? next(after: current)
+      guard names != target.names else { break }
+      let added: [String] = names.subtracting(current.names).sorted().map { "add \($0)" }
+      let removed: [String] = current.names.subtracting(names).sorted().map { "remove \($0)" }
+      (current, begun) = (try file(with: names, from: origin), nil)
+      stages.append(Stage(file: current, title: (removed + added).joined(separator: ", ")))
+    }
+    return stages
+  }
+
+  /// A daemon accepts another voter only when it has heard all present ones run its own file.
+  private func needsCatchingUp(with origin: ClusterFile) -> Bool {
+    origin.names.intersection(target.names).contains { (name: String) -> Bool in
+      guard let host = cluster.hosts[name] else { return false }
+      guard let daemon = host.daemon else { return origin.node(name)?.addresses == target.node(name)?.addresses }
+      return Set(daemon.peers.keys).union([name]) == origin.names && daemon.fingerprint != origin.fingerprint
+    }
+  }
+
+  /// One node more or less. Those that serve leave last, when their successors are there.
+  private func next(after current: ClusterFile) -> Set<String> {
+    let leaving: [NodeSettings] = current.settings.nodes.filter { !target.names.contains($0.name) }
+    let addresses: Set<IPAddress> = Set(target.settings.nodes.flatMap(\.addresses))
+    let isDown = { (node: NodeSettings) -> Bool in cluster.hosts[node.name]?.daemon == nil }
+    let early: NodeSettings? =
+      leaving.first(where: isDown) ?? leaving.first { $0.isWitness || !addresses.isDisjoint(with: $0.addresses) }
+    if let early, current.names.count > 2 { return current.names.subtracting([early.name]) }
+    if let new = target.settings.nodes.first(where: { !current.names.contains($0.name) }) {
+      return current.names.union([new.name])
+    }
+    return current.names.subtracting(leaving.prefix(1).map(\.name))
+  }
+
+  /// The target with these nodes. Those that are yet to leave stay as they were.
+  private func file(with names: Set<String>, from origin: ClusterFile) throws(RolloutError) -> ClusterFile {
+    var tree: ConfigurationTree = target.tree
+    let differing: [String] = names.symmetricDifference(target.names).sorted()
+    for name in differing { tree["nodes"]?[name] = names.contains(name) ? origin.tree["nodes"]?[name] : nil }
+    Self.changeGroups(of: &tree) { (groupName: String, group: inout ConfigurationTree) in
+      for name in differing {
+        group["priority"]?[name] = names.contains(name) ? origin.tree["groups"]?[groupName]?["priority"]?[name] : nil
+      }
+    }
+    // A group that only a later node serves comes with that node.
+    let served: [ConfigurationTree.Entry]? = tree["groups"]?.entries.filter { $0.value["priority"]?.entries != [] }
+    tree["groups"] = .mapping(served ?? [])
+    let hasQuorum: Bool = target.settings.hasQuorum && (names.count > 2 || target.settings.arbiter != nil)
+    return try target.intermediate(hasQuorum ? tree : Self.withoutQuorum(tree))
+  }
+}

@@ -1,0 +1,69 @@
+// Changes that no order of steps makes safe, and clusters of which too little is known to change them.
+
+import Base
+import Settings
+
+/// Refuses a plan before it is made.
+struct SafetyRules {
+  let cluster: ClusterState
+  let target: ClusterFile
+
+  /// The paths on which a node is heard under both files.
+  static func keptPaths(from old: NodeSettings, to new: NodeSettings) -> Set<Int> {
+    Set(zip(old.addresses, new.addresses).enumerated().filter { $0.element.0 == $0.element.1 }.map(\.offset))
+  }
+
+  func check() throws(RolloutError) {
+    try checkHosts()
+    try checkPaths()
+  }
+
+  private func checkHosts() throws(RolloutError) {
+    for node in target.settings.nodes {
+      guard let host = cluster.hosts[node.name] else { continue }
+      if host.daemon == nil, let listener = cluster.listeners(of: node.name).first {
+        throw RolloutError(
+          .failed,
+          "\(listener) hears \(node.name), but no daemon answers on the host that was reached as \(node.name)",
+          hint: "if the node moves to another host, stop it on the old one first"
+        )
+      }
+      if host.daemon != nil, host.place.isWitness, !node.isWitness,
+        target.settings.groups.contains(where: { hasPriority(node, in: $0) })
+      {
+        throw RolloutError(
+          .failed,
+          "\(node.name) runs as a witness, which cannot hold VIPs",
+          hint: "apply a file without \(node.name), and then this one"
+        )
+      }
+    }
+  }
+
+  private func hasPriority(_ node: NodeSettings, in group: GroupSettings) -> Bool {
+    zip(target.settings.nodes, group.priorities).contains { $0.name == node.name && $1 != nil }
+  }
+
+  /// Nodes whose addresses all change are stopped while the others learn them. The rest must have a path in common throughout.
+  private func checkPaths() throws(RolloutError) {
+    var kept: [Set<Int>] = []
+    for host in cluster.running {
+      guard let file = cluster.inForce[host.node], let old = file.node(host.node), let new = target.node(host.node)
+      else { continue }
+      guard file.settings.port == target.settings.port else { throw Self.parting("`heartbeat.port`") }
+      kept.append(Self.keptPaths(from: old, to: new))
+    }
+    let staying: [Set<Int>] = kept.filter { !$0.isEmpty }
+    if !kept.isEmpty, staying.reduce(staying.first ?? [], { $0.intersection($1) }).isEmpty {
+      throw Self.parting("every heartbeat path")
+    }
+  }
+
+  static func parting(_ what: String) -> RolloutError {
+    RolloutError(
+      .failed,
+      "this changes \(what), so the hosts would not hear each other until all have it, and could all take the VIPs",
+      hint: "stop batond and baton-witness on all hosts, which takes the VIPs down, and apply it then"
+    )
+  }
+}

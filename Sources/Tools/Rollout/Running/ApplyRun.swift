@@ -1,0 +1,193 @@
+// `baton apply` from its start to its end: survey, plan, check on every host, steps, and the way back if one fails.
+
+import Base
+import Configuration
+import Control
+import Health
+import Settings
+
+/// Brings a configuration into force on all its nodes.
+package struct ApplyRun {
+  private let target: ClusterFile
+  private let localKey: StoredKeys?
+  private let console: any Console
+  private let options: RolloutOptions
+  private let fleet: Fleet
+
+  static let runAgain: String = "the cluster is safe as it is; run the same command again to finish"
+
+  /// - Parameter readKey: The bytes of a key file on this machine, for a cluster that does not run yet.
+  package init(_ target: ClusterFile, options: RolloutOptions, console: any Console, readKey: (String) -> [UInt8]?) {
+    (self.target, self.options, self.console) = (target, options.allowing(target), console)
+    localKey = readKey(target.configuration.keyFile).map { StoredKeys(HostFile(bytes: $0, changed: .now)) }
+    fleet = Fleet(console, owner: options.owner, skipping: options.skipped)
+  }
+
+  /// - Parameter isSourceUnchanged: Whether the operator's file still is the target. Another run may have replaced it meanwhile.
+  package func run(isSourceUnchanged: () -> Bool = { true }) throws(RolloutError) {
+    let cluster: ClusterState = try survey()
+    guard isSourceUnchanged() else {
+      throw RolloutError(.failed, "the file has changed since this run began", hint: "look at it, and run this again")
+    }
+    let rounds: [Round] = try ApplyPlanner.plan(cluster, to: target, localKey: localKey)
+    let runner: StepRunner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
+    let hasSteps: Bool = rounds.contains { !$0.steps.isEmpty }
+    if hasSteps {
+      PlanText(cluster: cluster, rounds: rounds).lines(to: target, lost: fleet.lost).forEach(console.say)
+      try check(rounds, cluster)
+      guard try options.mayBegin("Apply?", console) else { return }
+      try carryOut(rounds, runner)
+    } else if !options.isDryRun {
+      try record(cluster)
+    }
+    guard let last = rounds.last else { return }
+    do throws(RolloutError) {
+      try runner.settle(last, RoundVerification(round: last, before: nil).shortfall)
+    } catch {
+      throw error.with(hint: "the configuration is in force; `baton diagnose` there looks for the cause")
+    }
+    let start: String = hasSteps ? "The" : "Nothing to do: the"
+    console.say("\(start) configuration is in force on \(listed(last.members)).")
+    let skipped: Set<String> = options.skipped.intersection(target.names)
+    if !skipped.isEmpty { console.say("Run this again for \(listed(skipped)).") }
+  }
+
+  private func survey() throws(RolloutError) -> ClusterState {
+    let cluster: ClusterState
+    do throws(RolloutError) {
+      cluster = try fleet.survey(for: target)
+    } catch {
+      guard error.kind == .unreachable else { throw error }
+      let hint: String = "nothing was changed; --skip NODE goes on without a host that is down"
+      throw error.with(hint: [hint, error.hint].compactMap(\.self).joined(separator: "; "))
+    }
+    if let unknown = options.skipped.subtracting(target.names).subtracting(fleet.lost).min() {
+      throw RolloutError(.failed, "--skip: there is no node \(quoted(unknown))")
+    }
+    guard !cluster.hosts.isEmpty else { throw RolloutError(.failed, "--skip leaves no node") }
+    return cluster
+  }
+
+  // MARK: Before the first change
+
+  /// Has every host check every file that it is to get.
+  private func check(_ rounds: [Round], _ cluster: ClusterState) throws(RolloutError) {
+    var refusals: [String] = []
+    var refusing: Set<String> = []
+    var withoutKey: Set<String> = []
+    let steps: [Step] = rounds.flatMap(\.steps).filter { $0.action != .stop }
+    for step in steps where step.key != nil || step.host.place.isWitness { withoutKey.insert(step.node) }
+    // The operator's own file first: its mistakes are those of the intermediate ones too.
+    for step in steps.reversed() where !refusing.contains(step.node) {
+      guard let file = step.file else { continue }
+      let host: any RemoteHost = try fleet.host(step.node)
+      let bytes: [UInt8] = file.bytes(for: step.host)
+      var answer: HostAnswer = try host.check(bytes, at: step.host.place, withKey: !withoutKey.contains(step.node))
+      if answer.isSuccess, !file.isIntermediate {
+        let missing: [String] = try host.missing(try newPaths(for: step.node, cluster))
+        let lines: [String] = missing.map { "\(printable($0)) does not exist; copy it to this host first" }
+        if !lines.isEmpty { answer = HostAnswer(isSuccess: false, lines: lines) }
+      }
+      let lines: [String] = answer.lines.map { "\(step.node): \($0)" }
+      if !answer.isSuccess {
+        refusing.insert(step.node)
+        refusals += lines
+      } else if !file.isIntermediate, !lines.isEmpty {
+        (lines + [""]).forEach(console.say)
+      }
+    }
+    guard refusing.isEmpty else {
+      let verb: String = refusing.count == 1 ? "refuses" : "refuse"
+      throw RolloutError(.invalid, "\(listed(refusing)) \(verb) the file; nothing was changed", details: refusals)
+    }
+  }
+
+  /// The programs, certificates and password files that a node needs and has not needed so far. They may differ from host to host, so
+  /// they are not copied.
+  private func newPaths(for node: String, _ cluster: ClusterState) throws(RolloutError) -> [String] {
+    let paths = { (configuration: NodeConfiguration?) -> Set<String> in
+      guard let configuration, !configuration.settings.ownGroups.isEmpty else { return [] }
+      let probes: [ProbeSpecification] = configuration.settings.ownGroups.flatMap(\.allProbes)
+      return Set(configuration.programs.compactMap(\.arguments.first)).union(probes.flatMap(\.kind.files))
+        .union(configuration.etcd?.tls?.files ?? [])
+    }
+    let old: NodeConfiguration? = try cluster.inForce[node]?.configuration(of: node)
+    return paths(try target.configuration(of: node)).subtracting(paths(old)).sorted()
+  }
+
+  /// Writes down what each daemon runs, while that can still be told from the other hosts' files.
+  private func record(_ cluster: ClusterState) throws(RolloutError) {
+    for host in cluster.running {
+      guard let bytes = cluster.inForce[host.node]?.bytes(for: host) else { continue }
+      if let record = host.record, record.file.bytes == bytes, !host.hasLoaded(record.file) { continue }
+      _ = try fleet.host(host.node).write(bytes, to: host.place.recordPath, mode: 0o600)
+    }
+  }
+
+  // MARK: Forward and back
+
+  private func carryOut(_ rounds: [Round], _ runner: StepRunner) throws(RolloutError) {
+    do throws(RolloutError) {
+      try record(runner.before)
+      try runner.run(rounds)
+      guard let last = rounds.last else { return }
+      try runner.settle(last) { RoundVerification(round: last, before: runner.before).shortfall($0, serving: target) }
+    } catch {
+      guard error.kind == .failed else { throw error.with(hint: Self.runAgain) }
+      guard let old = Route(cluster: runner.before, target: target).origin else {
+        throw error.with(hint: error.hint ?? "remove the cause, and run the same command again")
+      }
+      throw rollBack(to: old, from: runner.before, after: error)
+    }
+  }
+
+  /// The way back is planned like any other, from what the hosts have now.
+  ///
+  /// - Returns: The failure, with what has come of it.
+  private func rollBack(to old: ClusterFile, from before: ClusterState, after failure: RolloutError) -> RolloutError {
+    console.say("Failed: \(failure.message)")
+    console.say("Putting the old file back:")
+    var notes: [String] = ["the old file is back on all hosts"]
+    var result: RolloutError = failure
+    do throws(RolloutError) {
+      for host in before.running {
+        // It was edited in place, and may be the only copy.
+        guard let edited = host.disk?.content, edited.shared != before.inForce[host.node]?.shared,
+          ClusterFile.goal(of: edited.shared) == target.shared
+        else { continue }
+        let path: String = host.place.path + ".rejected"
+        _ = try fleet.host(host.node).write(target.bytes(for: host), to: path, mode: 0o600)
+        notes.append("yours is kept as \(path) on \(host.node)")
+      }
+      let cluster: ClusterState = try fleet.survey(for: old)
+      let stopped: Set<String> = Set(before.hosts.filter { $0.value.daemon == nil }.keys)
+      let rounds: [Round] = try ApplyPlanner.plan(cluster, to: old, leaving: stopped)
+      try StepRunner(fleet: fleet, console: console, options: options, before: cluster, isRollback: true).run(rounds)
+    } catch {
+      result.details += ["the old file could not be put back everywhere: \(error.message)"] + error.details
+      notes[0] = "`baton status` shows the hosts that differ; `baton apply` with either file makes them equal"
+    }
+    return result.with(hint: (notes + [failure.hint].compactMap(\.self)).joined(separator: "; "))
+  }
+}
+
+extension RolloutOptions {
+  /// The same, with the time that a cluster takes by its own settings.
+  func allowing(_ file: ClusterFile) -> RolloutOptions {
+    var options: RolloutOptions = self
+    options.timeout += file.settings.interval * 10 + file.settings.startupDelay
+    return options
+  }
+
+  /// False in a dry run.
+  ///
+  /// - Throws: That the operator has declined.
+  func mayBegin(_ question: String, _ console: any Console) throws(RolloutError) -> Bool {
+    guard !isDryRun else {
+      console.say("Dry run: nothing was changed.")
+      return false
+    }
+    guard console.confirm(question) else { throw RolloutError(.failed, "nothing was changed") }
+    return true
+  }
+}

@@ -1,0 +1,168 @@
+// The hosts of a run: connects to them, locks them, and asks each what it has.
+
+import Base
+import Configuration
+import Settings
+
+/// The connections of one run. The hosts stay locked for as long as it lives.
+final class Fleet {
+  private let console: any Console
+  private let owner: String
+  private let skipped: Set<String>
+  /// A renamed node has two names at one address.
+  private var byAddress: [String: any RemoteHost] = [:]
+  private var byNode: [String: any RemoteHost] = [:]
+  /// Nodes that leave the cluster and cannot be reached.
+  private(set) var lost: Set<String> = []
+
+  /// Longer than a lock outlives its connection.
+  private static let lockTimeout: Duration = .seconds(ShellSession.idleTimeout + 10)
+
+  init(_ console: any Console, owner: String, skipping skipped: Set<String>) {
+    (self.console, self.owner, self.skipped) = (console, owner, skipped)
+  }
+
+  func host(_ node: String) throws(RolloutError) -> any RemoteHost {
+    guard let host = byNode[node] else { throw RolloutError(.unreachable, "there is no connection to \(node)") }
+    return host
+  }
+
+  /// Looks at the nodes of a file, at those that they still list, and at all that this run has looked at before.
+  func survey(for target: ClusterFile) throws(RolloutError) -> ClusterState {
+    // Runs that lock in the same order do not wait for each other forever.
+    for node in target.settings.nodes.sorted(by: { $0.name < $1.name }) where !skipped.contains(node.name) {
+      try connect(node.name, at: node.addresses.first.map { "\($0)" } ?? node.name)
+    }
+    var states: [HostState] = []
+    var seen: Set<String> = []
+    while let node = Set(byNode.keys).subtracting(seen).min() {
+      seen.insert(node)
+      let state: HostState = try HostSurvey(host: try host(node), node: node, target: target).state()
+      states.append(state)
+      for (name, peer) in (state.daemon?.peers ?? [:]).sorted(by: { $0.key < $1.key })
+      where !target.names.contains(name) {
+        try connect(leaving: name, peer)
+      }
+    }
+    return ClusterState(try withKeys(states, target))
+  }
+
+  private func connect(leaving node: String, _ peer: DaemonState.Peer) throws(RolloutError) {
+    do throws(RolloutError) {
+      if skipped.contains(node) || lost.contains(node) {
+        throw RolloutError(.unreachable, "\(node) leaves the cluster, but still runs", hint: "stop it there first")
+      }
+      try connect(node, at: peer.address)
+    } catch {
+      guard error.kind == .unreachable, !peer.isAlive else { throw error }
+      lost.insert(node)
+    }
+  }
+
+  private func connect(_ node: String, at address: String) throws(RolloutError) {
+    guard byNode[node] == nil else { return }
+    if byAddress[address] == nil {
+      let host: any RemoteHost = try console.connect(to: node, at: address)
+      try lock(host, node)
+      byAddress[address] = host
+    }
+    byNode[node] = byAddress[address]
+  }
+
+  private func lock(_ host: any RemoteHost, _ node: String) throws(RolloutError) {
+    let began: Duration = console.now
+    var hasTold: Bool = false
+    while let holder = try host.lock(for: owner) {
+      guard console.now - began < Self.lockTimeout else {
+        throw RolloutError(
+          .failed,
+          "\(node) is locked by another run: \(holder)",
+          hint: "try again when that has ended"
+        )
+      }
+      if !hasTold, console.now - began > .seconds(1) {
+        console.say("Waiting for another run on \(node): \(holder)")
+        hasTold = true
+      }
+      console.sleep(.milliseconds(250))
+    }
+  }
+
+  /// Reads the key files that any host's configuration names: the one in force may be known only from another host.
+  private func withKeys(_ states: [HostState], _ target: ClusterFile) throws(RolloutError) -> [HostState] {
+    let files: [ClusterFile] = [target] + states.flatMap { [$0.disk?.content, $0.record?.content].compactMap(\.self) }
+    var result: [HostState] = states
+    for (index, state) in states.enumerated() {
+      for path in Set(files.map { state.place.keyPath($0.keyFile) }) {
+        result[index].keyFiles[path] = try host(state.node).read(path).map(StoredKeys.init)
+      }
+    }
+    return result
+  }
+}
+
+/// Finds a node's files and daemon on its host.
+private struct HostSurvey {
+  let host: any RemoteHost
+  let node: String
+  let target: ClusterFile
+
+  private var cluster: String { target.settings.cluster }
+
+  func state() throws(RolloutError) -> HostState {
+    let (witness, foreignKeyPaths) = try witnessPlace()
+    let (server, voter): (DaemonState?, DaemonState?) = (try host.daemon(at: .server), try host.daemon(at: witness))
+    let isOwn = { (daemon: DaemonState?) -> Bool in daemon?.cluster == cluster && daemon?.node == node }
+    let hasWitnessFile: Bool = try host.missing([witness.path]).isEmpty
+    let isWitness: Bool = isOwn(voter) || !isOwn(server) && target.node(node)?.isWitness ?? hasWitnessFile
+    let (place, daemon): (Place, DaemonState?) = isWitness ? (witness, voter) : (.server, server)
+    var state: HostState = HostState(node: node, hostName: try host.hostName(), place: place)
+    if target.names.contains(node) { try checkIdentity(state.hostName, daemon) }
+    // Under another node's name the host is none of this node's business.
+    guard daemon == nil || isOwn(daemon) || target.names.contains(node) else { return state }
+    state.daemon = isOwn(daemon) ? daemon : nil
+    if isWitness { state.canReload = try host.canReload(place) }
+    state.disk = try host.read(place.path).map(StoredConfiguration.init)
+    state.record = try host.read(place.recordPath).map(StoredConfiguration.init)
+    state.foreignKeyPaths = isWitness ? foreignKeyPaths : []
+    // A host that has left may serve another cluster by now.
+    if !target.names.contains(node), state.disk?.content?.settings.cluster != cluster { state.disk = nil }
+    return state
+  }
+
+  private func checkIdentity(_ hostName: String, _ daemon: DaemonState?) throws(RolloutError) {
+    if let daemon, daemon.cluster != cluster {
+      throw RolloutError(
+        .failed,
+        "\(node) runs the cluster \(quoted(daemon.cluster)), and this file is for \(quoted(cluster))",
+        hint:
+          "to rename a cluster, stop batond and baton-witness on all hosts, which takes the VIPs down, and apply it then"
+      )
+    }
+    let others: [String] = daemon.map { [$0.node] } ?? target.nodes(called: hostName)
+    if !others.contains(node), let other = others.first(where: target.names.contains) {
+      throw RolloutError(
+        .failed,
+        "the host that was reached as \(node) is \(other)",
+        hint: "check the addresses under `nodes`, and ~/.ssh/config"
+      )
+    }
+  }
+
+  /// Where the witness has this cluster, or would have it, and the key files of its other clusters.
+  private func witnessPlace() throws(RolloutError) -> (Place, Set<String>) {
+    let paths: [String] = try host.witnessFiles()
+    var own: String?
+    var foreignKeyPaths: Set<String> = []
+    for path in paths {
+      guard let tree = try host.read(path).flatMap({ ConfigurationTree(bytes: $0.bytes) }) else { continue }
+      if tree["cluster"]?.word == cluster {
+        own = own ?? path
+      } else if let keyFile = tree["key-file"]?.word {
+        foreignKeyPaths.insert(Place.witness(of: cluster, at: path).keyPath(keyFile))
+      }
+    }
+    let usual: String = Place.witnessDirectory + (paths.isEmpty ? "" : "/\(cluster)") + "/baton.yaml"
+    return (Place.witness(of: cluster, at: own ?? usual), foreignKeyPaths)
+  }
+}

@@ -1,0 +1,53 @@
+// `baton rotate-key` from its start to its end.
+
+/// Replaces the key on all nodes of a cluster.
+package struct RotationRun {
+  private let file: ClusterFile
+  private let console: any Console
+  private let options: RolloutOptions
+  private let fleet: Fleet
+
+  /// - Parameter file: Names the nodes.
+  package init(_ file: ClusterFile, options: RolloutOptions, console: any Console) {
+    (self.file, self.options, self.console) = (file, options.allowing(file), console)
+    // A node that missed a rotation would not hear the others when it returns, and could serve beside them.
+    fleet = Fleet(console, owner: options.owner, skipping: [])
+  }
+
+  package func run() throws(RolloutError) {
+    let cluster: ClusterState = try fleet.survey(for: file)
+    var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+    let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
+    PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
+    guard try options.mayBegin("Replace the key?", console) else { return }
+    var runner: StepRunner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
+    var begun: [(step: Step, round: Int)] = []
+    do throws(RolloutError) {
+      try runner.run(rounds) { begun.append(($0, $1)) }
+    } catch {
+      guard error.kind == .failed else { throw error.with(hint: ApplyRun.runAgain) }
+      // Only the last round is undone. A host that cannot reload must still hear the others, which two rounds apart it would not.
+      let steps: [Step] = begun.filter { $0.round == begun.last?.round }.reversed().compactMap { (step, round) in
+        undo(step, after: rounds[..<round].flatMap(\.steps))
+      }
+      console.say("Failed: \(error.message)")
+      console.say("Putting the previous key file back:")
+      runner.isRollback = true
+      var failure: RolloutError = error
+      for step in steps {
+        console.say("  \(step.text)")
+        do throws(RolloutError) { try runner.perform(step) } catch { failure.details.append(error.message) }
+      }
+      throw failure.with(hint: error.hint ?? "remove the cause, and run the same command again")
+    }
+    console.say("Key \(id) is in force on \(listed(cluster.hosts.keys)), and the old key is gone.")
+  }
+
+  /// The step that gives a host the file that it had before.
+  private func undo(_ step: Step, after earlier: [Step]) -> Step? {
+    guard let path = step.key?.path,
+      let bytes = earlier.last(where: { $0.node == step.node })?.key?.bytes ?? step.host.keyFiles[path]?.file.bytes
+    else { return nil }
+    return Step(host: step.host, action: step.action, key: Step.Key(path: path, bytes: bytes))
+  }
+}

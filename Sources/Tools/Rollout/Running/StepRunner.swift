@@ -1,0 +1,160 @@
+// Carries out a plan, and waits after each step until the daemons confirm it. Nothing is decided here.
+
+import Base
+
+/// What the operator has asked of a run.
+package struct RolloutOptions: Sendable {
+  package var isDryRun: Bool = false
+  /// Whether to go on although VIPs go down for a moment, or a host stops being eligible.
+  package var isForced: Bool = false
+  /// How long each effect is waited for.
+  package var timeout: Duration = .seconds(30)
+  package var skipped: Set<String> = []
+  /// Who runs this, for a run that finds a host locked.
+  package var owner: String = ""
+  /// That of a configuration on a host that has none yet.
+  package var mode: UInt16 = 0o644
+
+  package init() {}
+}
+
+/// Changes hosts.
+struct StepRunner {
+  let fleet: Fleet
+  let console: any Console
+  let options: RolloutOptions
+  /// How the hosts were before the first step.
+  let before: ClusterState
+  /// While an old file is put back, a host is not asked to be any healthier than it is.
+  var isRollback: Bool = false
+
+  /// A daemon gives up reading its files after this time, and one of 0.1.0 refuses them in silence.
+  private static let loadTimeout: Duration = .seconds(10)
+  /// A probe that fails so often in a row is wrong.
+  private static let probeAttempts: Int = 3
+
+  /// - Parameter willRun: Is told of each step before it begins.
+  func run(_ rounds: [Round], willRun: (Step, _ round: Int) -> Void = { _, _ in }) throws(RolloutError) {
+    let total: Int = rounds.map(\.steps.count).reduce(0, +)
+    var number: Int = 0
+    for (index, round) in rounds.enumerated() {
+      for step in round.steps {
+        number += 1
+        console.say("[\(number)/\(total)] \(step.text)")
+        willRun(step, index)
+        try perform(step)
+      }
+      try settle(round) { RoundVerification(round: round, before: before).shortfall($0) }
+    }
+  }
+
+  /// Waits until nothing is amiss in what the members of a round report.
+  func settle(_ round: Round, _ shortfall: ([String: DaemonState]) -> String?) throws(RolloutError) {
+    try wait { () throws(RolloutError) in shortfall(try daemons(round.members)) }
+  }
+
+  private func daemons(_ nodes: some Sequence<String>) throws(RolloutError) -> [String: DaemonState] {
+    var found: [String: DaemonState] = [:]
+    for node in nodes {
+      guard let place = before.hosts[node]?.place else { continue }
+      let daemon: DaemonState? = try fleet.host(node).daemon(at: place)
+      found[node] = daemon?.node == node ? daemon : nil
+    }
+    return found
+  }
+
+  private func wait(
+    atMost timeout: Duration? = nil,
+    hint: String? = nil,
+    _ shortfall: () throws(RolloutError) -> String?
+  ) throws(RolloutError) {
+    let began: Duration = console.now
+    var pause: Duration = .milliseconds(50)
+    while let problem = try shortfall() {
+      guard console.now - began < timeout ?? options.timeout else { throw RolloutError(.failed, problem, hint: hint) }
+      console.sleep(pause)
+      pause = min(pause * 2, .milliseconds(500))
+    }
+  }
+
+  func perform(_ step: Step) throws(RolloutError) {
+    let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
+    if step.action == .stop || step.action == .restart, !options.isForced {
+      try wait(hint: "`baton status` says why; --force accepts the outage") { () throws(RolloutError) in
+        try daemons([step.node])[step.node]?.obstacleToLeaving
+      }
+    }
+    let former: DaemonState? = try daemons([step.node])[step.node]
+    if step.action == .stop { return try stop(step) }
+    var written: HostFile?
+    if let key = step.key { written = try host.write(key.bytes, to: key.path, mode: 0o600) }
+    if let file = step.file { written = try host.write(file.bytes(for: step.host), to: place.path, mode: options.mode) }
+    guard step.action != .write else { return }
+    let verification: StepVerification = StepVerification(
+      step: step,
+      before: former,
+      written: written,
+      keepsEligibility: !options.isForced && !isRollback
+    )
+    do throws(RolloutError) {
+      try activate(step, verification)
+    } catch {
+      guard error.kind == .failed else { throw error }
+      // A daemon that refuses every file still runs the old one.
+      if isRollback, step.action == .reload, former?.fingerprint == step.file?.fingerprint { return }
+      var failure: RolloutError = error
+      if failure.details.isEmpty { failure.details = try host.log(at: place) }
+      // One that the others do not hear could serve beside them.
+      if step.action == .start { _ = try host.order(.stop, at: place) }
+      throw failure
+    }
+    if let file = step.file { _ = try host.write(file.bytes(for: step.host), to: place.recordPath, mode: 0o600) }
+  }
+
+  private func activate(_ step: Step, _ verification: StepVerification) throws(RolloutError) {
+    let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
+    try give(step.action == .reload ? .reload : step.action == .start ? .start : .restart, step)
+    if step.action == .reload {
+      try wait(atMost: min(Self.loadTimeout, options.timeout)) { () throws(RolloutError) in
+        try host.daemon(at: place).map(verification.isLoaded) == true ? nil : "\(step.node) has not loaded the file"
+      }
+    }
+    // A changed probe keeps its verdict for some time, and by then the master would have it too.
+    for probe in step.probes where verification.wasEligible(for: probe.group) {
+      var answer: HostAnswer = try host.probe(probe.name, of: probe.group, at: place)
+      for _ in 1..<Self.probeAttempts where !answer.isSuccess {
+        console.sleep(.milliseconds(500))
+        answer = try host.probe(probe.name, of: probe.group, at: place)
+      }
+      guard answer.isSuccess else {
+        let message: String = "probe \(probe.name) of \(probe.group) fails on \(step.node)"
+        throw RolloutError(.failed, message, details: answer.lines, hint: "if that is as it should be, pass --force")
+      }
+    }
+    try wait { () throws(RolloutError) in verification.shortfall(try host.daemon(at: place)) }
+  }
+
+  private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {
+    let host: any RemoteHost = try fleet.host(step.node)
+    let answer: HostAnswer = try host.order(order, at: step.host.place)
+    guard answer.isSuccess else {
+      let log: [String] = try host.log(at: step.host.place)
+      let message: String = "cannot \(order) \(step.host.place.unit) on \(step.node)"
+      throw RolloutError(.failed, message, details: log.isEmpty ? answer.lines : log)
+    }
+  }
+
+  private func stop(_ step: Step) throws(RolloutError) {
+    try give(.stop, step)
+    // With a file that does not name it, a host that has left takes nothing even if somebody starts it.
+    if let file = step.file {
+      _ = try fleet.host(step.node).write(file.bytes(for: step.host), to: step.host.place.path, mode: options.mode)
+    }
+    // A daemon refuses a file without a node that it still hears.
+    try wait { () throws(RolloutError) in
+      let listener: String? = try daemons(before.hosts.keys).filter { $0.value.peers[step.node]?.isAlive == true }.keys
+        .min()
+      return listener.map { "\($0) still hears \(step.node)" }
+    }
+  }
+}

@@ -1,0 +1,130 @@
+// What an operator reads before agreeing: the difference, what will move, and the steps.
+
+import Base
+import Configuration
+import Settings
+
+/// A plan in words. Pure.
+struct PlanText {
+  let cluster: ClusterState
+  let rounds: [Round]
+
+  private static let mostMoves: Int = 30
+
+  /// - Parameter lost: The nodes that leave the cluster and cannot be reached.
+  func lines(to target: ClusterFile, lost: Set<String>) -> [String] {
+    let all: [String] = moves(to: target)
+    let hidden: Int = all.count - Self.mostMoves
+    let shown: [String] = hidden > 0 ? all.prefix(Self.mostMoves) + ["… and \(hidden) more"] : all
+    let warnings: [String] = lost.sorted().map {
+      "\($0) leaves the cluster and cannot be reached. It must not start again with its old file."
+    }
+    return differences(to: target) + (shown.isEmpty ? ["No VIP moves."] : shown) + warnings + [""] + steps
+  }
+
+  var steps: [String] {
+    var lines: [String] = ["Steps:"]
+    var number: Int = 0
+    for round in rounds where !round.steps.isEmpty {
+      if let title = round.title { lines.append("  \(title)") }
+      for step in round.steps {
+        number += 1
+        lines.append("  \(round.title == nil ? "" : "  ")\(number). \(step.text)")
+      }
+    }
+    return lines + [""]
+  }
+
+  /// Hosts with the same difference share it.
+  private func differences(to target: ClusterFile) -> [String] {
+    var blocks: [(nodes: [String], lines: [String])] = []
+    for node in target.names.sorted() {
+      guard let host = cluster.hosts[node] else { continue }
+      let lines: [String] = difference(on: host, to: target)
+      if let index = blocks.firstIndex(where: { $0.lines == lines }) {
+        blocks[index].nodes.append(node)
+      } else if !lines.isEmpty {
+        blocks.append(([node], lines))
+      }
+    }
+    return blocks.flatMap { ["\($0.nodes.joined(separator: ", ")):"] + $0.lines.map { "  " + $0 } + [""] }
+  }
+
+  private func difference(on host: HostState, to target: ClusterFile) -> [String] {
+    let disk: [UInt8]? = host.disk.map { $0.content?.shared ?? $0.file.bytes }
+    let inForce: ClusterFile? = cluster.inForce[host.node]
+    var notes: [String] = []
+    if host.disk?.namesNode != true, target.bytes(for: host) != target.shared {
+      notes.append("gets the line `node: \(host.node)`, because its host name is \(quoted(host.hostName))")
+    }
+    if host.daemon != nil, inForce == nil {
+      notes.append("runs a file that is on no host any more, so that cannot be put back")
+    }
+    if let inForce, let disk, ![inForce.shared, target.shared].contains(disk),
+      host.disk?.content?.isIntermediate != true
+    {
+      notes.append("its file on disk has other changes, which are not in force and will be lost")
+    }
+    guard let old = inForce?.shared ?? disk else { return notes + ["has no configuration yet"] }
+    guard (inForce ?? host.disk?.content)?.isIntermediate != true else { return notes + ["is at an intermediate step"] }
+    return notes + Difference(from: old, to: target.shared).lines
+  }
+
+  // MARK: Moves
+
+  private func moves(to target: ClusterFile) -> [String] {
+    let origin: ClusterSettings? = Route(cluster: cluster, target: target).origin?.settings
+    guard let old = origin ?? (cluster.running.isEmpty ? nil : target.settings) else {
+      return target.settings.groups.map { "\($0.name) comes up with \(addresses($0.virtualAddresses))" }
+    }
+    let before: [String: GroupSettings] = Dictionary(old.groups.map { ($0.name, $0) }) { $1 }
+    let kept: Set<VirtualAddress> = Set(target.settings.groups.flatMap(\.virtualAddresses))
+    var lines: [String] = []
+    for group in old.groups {
+      let gone: [VirtualAddress] = group.virtualAddresses.filter { !kept.contains($0) }
+      if !gone.isEmpty { lines.append("\(group.name) loses \(addresses(gone))") }
+    }
+    for group in target.settings.groups {
+      let former: GroupSettings? = before[group.name]
+      let gained: [VirtualAddress] = group.virtualAddresses.filter { former?.virtualAddresses.contains($0) != true }
+      if !gained.isEmpty { lines.append("\(group.name) gains \(addresses(gained))") }
+      if let former, let line = move(of: group, in: target.settings, from: former, in: old) { lines.append(line) }
+    }
+    return lines
+  }
+
+  private func addresses(_ list: [VirtualAddress]) -> String { list.map(\.description).joined(separator: ", ") }
+
+  private func move(
+    of group: GroupSettings,
+    in new: ClusterSettings,
+    from former: GroupSettings,
+    in old: ClusterSettings
+  ) -> String? {
+    guard let master = cluster.master(of: group.name) else { return nil }
+    let actions: [Step] = rounds.flatMap(\.steps)
+    let starting: Set<String> = Set(actions.filter { $0.action == .start }.map(\.node))
+    let ranking: [String] = Self.ranking(group, new).filter {
+      starting.contains($0) || cluster.hosts[$0]?.daemon.map { $0.groups[group.name]?.isEligible != false } == true
+    }
+    let successor: String = ranking.first { $0 != master } ?? "no node"
+    guard Self.ranking(group, new).contains(master) else {
+      return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
+    }
+    // One that ranked higher before as well has not taken it back, as after a handover.
+    let formerlyBetter: ArraySlice<String> = Self.ranking(former, old).prefix { $0 != master }
+    if group.preempt, let best = ranking.first, best != master,
+      starting.contains(best) || !formerlyBetter.contains(best)
+    {
+      return "\(group.name) moves from \(master) to \(best), which has the higher priority"
+    }
+    guard actions.contains(where: { $0.node == master && [.restart, .stop].contains($0.action) }) else { return nil }
+    let returns: Bool = group.preempt && ranking.first == master
+    return "\(group.name) moves from \(master) to \(successor) while \(master) restarts" + (returns ? ", and back" : "")
+  }
+
+  /// The nodes of a group, the preferred one first.
+  private static func ranking(_ group: GroupSettings, _ settings: ClusterSettings) -> [String] {
+    group.ranking(of: settings.nodes).map(\.node)
+  }
+}

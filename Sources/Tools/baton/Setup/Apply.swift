@@ -1,0 +1,177 @@
+// `baton apply` and `baton rotate-key`: the commands that change all hosts of a cluster, through the operator's ssh.
+
+import ArgumentParser
+import Base
+import Configuration
+import Glibc
+import Rollout
+import System
+
+/// `baton apply [FILE]`
+struct Apply: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    abstract: "Bring a configuration into force on all nodes, over ssh.",
+    discussion: """
+      Shows the difference and what will move, checks the file on every host, and then changes one host at a time, \
+      standbys first. New nodes get the key and are started; removed ones are stopped. If a step fails, the old file \
+      is put back everywhere. After an interruption, run it again.
+
+      Needs ssh access to the other nodes as root, or as a user who may use sudo without a password.
+      """
+  )
+
+  @OptionGroup var rollout: RolloutArguments
+
+  @Option(help: ArgumentHelp("Go on without this node, which is down. Repeatable.", valueName: "node"))
+  var skip: [String] = []
+
+  func run() throws {
+    try rollout.run { (source: RolloutSource, given: RolloutOptions, console: any Console) throws(RolloutError) in
+      var options: RolloutOptions = given
+      options.skipped = Set(skip)
+      let run: ApplyRun = ApplyRun(source.file, options: options, console: console) { (path: String) in
+        (try? FileContent(path: path, limit: KeyFile.maximumSize))?.bytes
+      }
+      try run.run { source.isUnchanged }
+    }
+  }
+}
+
+/// `baton rotate-key [FILE]`
+struct RotateKey: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    abstract: "Replace the cluster's key on all nodes, over ssh.",
+    discussion: """
+      Generates a key, and has all nodes accept it, then sign with it, and then forget the old one. No heartbeat is \
+      lost. After an interruption, run it again. All nodes must be reachable, as for `baton apply`.
+      """
+  )
+
+  @OptionGroup var rollout: RolloutArguments
+
+  func run() throws {
+    try rollout.run { (source: RolloutSource, options: RolloutOptions, console: any Console) throws(RolloutError) in
+      try RotationRun(source.file, options: options, console: console).run()
+    }
+  }
+}
+
+/// What both commands take.
+struct RolloutArguments: ParsableArguments {
+  @Argument(
+    help: "The configuration file. Default: /etc/baton/baton.yaml, or a witness's own.",
+    completion: .file(extensions: ["yaml", "yml"])
+  )
+  var file: String?
+
+  @Flag(help: "Show and check, but change nothing.")
+  var dryRun: Bool = false
+
+  @Flag(name: .shortAndLong, help: "Do not ask before the first change.")
+  var yes: Bool = false
+
+  @Flag(help: "Go on even if a restart takes VIPs down, or a node can no longer hold them.")
+  var force: Bool = false
+
+  @Option(help: "Log in as this user.")
+  var user: String?
+
+  @Option(
+    name: .customLong("host"),
+    help: ArgumentHelp(
+      "How ssh reaches a node. Repeatable. Default: its name if ~/.ssh/config has it, else its first address.",
+      valueName: "node=destination"
+    )
+  )
+  var hosts: [String] = []
+
+  @Option(help: ArgumentHelp("How long to wait for the effect of each step. Default: 30s.", valueName: "time"))
+  var timeout: Span?
+
+  private var destinations: [String: String] {
+    let pairs: [[Substring]] = hosts.map { $0.split(separator: "=", maxSplits: 1) }.filter { $0.count == 2 }
+    return Dictionary(pairs.map { (String($0[0]), String($0[1])) }) { $1 }
+  }
+
+  func validate() throws {
+    guard destinations.count == hosts.count else {
+      throw ValidationError("--host takes NODE=DESTINATION, such as beta=admin@beta.example.org, once for each node")
+    }
+  }
+
+  func run(_ body: (RolloutSource, RolloutOptions, any Console) throws(RolloutError) -> Void) throws {
+    let console: TerminalConsole = TerminalConsole(
+      ssh: SSH(destinations: destinations, user: user),
+      asks: !yes && isatty(STDIN_FILENO) == 1
+    )
+    do throws(RolloutError) {
+      let source: RolloutSource = try RolloutSource(file)
+      var options: RolloutOptions = RolloutOptions()
+      (options.isDryRun, options.isForced, options.mode) = (dryRun, force, source.isPrivate ? 0o600 : 0o644)
+      options.owner = "process \(getpid()) on \(HostName.current)"
+      if let timeout { options.timeout = .seconds(timeout.seconds) }
+      leaveOnInterrupt { (number: Int32) in
+        let text: StaticString = "\nbaton: interrupted; run the same command again to finish\n"
+        _ = write(STDERR_FILENO, text.utf8Start, text.utf8CodeUnitCount)
+        signal(number, SIG_DFL)
+        raise(number)
+      }
+      try body(source, options, console)
+    } catch {
+      let details: String = error.details.map { "\n  " + $0 }.joined()
+      Terminal.complain(error.message + details, hint: error.hint)
+      throw error.kind == .invalid ? Exit.invalidConfiguration : Exit.failed
+    }
+  }
+}
+
+/// The operator's file.
+struct RolloutSource {
+  let file: ClusterFile
+  /// Whether others may not read it.
+  let isPrivate: Bool
+  private let path: String
+  private let bytes: [UInt8]
+
+  init(_ given: String?) throws(RolloutError) {
+    let usual: [String] = [Place.serverPath, Place.witnessDirectory + "/baton.yaml"]
+    path = given ?? usual.first { access($0, F_OK) == 0 } ?? Place.serverPath
+    let content: FileContent
+    do throws(FileError) {
+      content = try FileContent(path: path, limit: ConfigurationText.maximumSize)
+    } catch {
+      let isFirst: Bool = given == nil && error.code == ENOENT
+      throw RolloutError(
+        .invalid,
+        "\(path): \(error.message)",
+        hint: isFirst ? "`baton init` writes one" : error.suggestion
+      )
+    }
+    (bytes, isPrivate) = (ClusterFile.goal(of: content.bytes), content.permissions & S_IROTH == 0)
+    file = try ClusterFile(bytes, name: path)
+  }
+
+  var isUnchanged: Bool {
+    (try? FileContent(path: path, limit: ConfigurationText.maximumSize)).map { ClusterFile.goal(of: $0.bytes) } == bytes
+  }
+}
+
+/// The operator's terminal, clock and ssh.
+private struct TerminalConsole: Console {
+  let ssh: SSH
+  let asks: Bool
+
+  func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost {
+    try ssh.connect(to: node, at: address)
+  }
+
+  func say(_ line: String) { Terminal.write(line + "\n") }
+
+  func confirm(_ question: String) -> Bool {
+    !asks || ["y", "yes"].contains(Terminal.ask("\(question) [y/N]", nil)?.lowercased() ?? "")
+  }
+
+  var now: Duration { BootClock.now - Instant(nanoseconds: 0) }
+
+  func sleep(_ span: Duration) { usleep(UInt32(span / .microseconds(1))) }
+}
