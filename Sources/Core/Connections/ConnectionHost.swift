@@ -43,7 +43,9 @@ package enum Holder: Sendable {
   case hereUnverified
   /// This node and another one.
   case contested
-  /// Another node, or a VRRP router.
+  /// Another node, which gets this node's list.
   case elsewhere
+  /// A node of 0.1.0 or a foreign VRRP router, which tickles nobody.
+  case elsewhereWithoutList
   case nobody
 }

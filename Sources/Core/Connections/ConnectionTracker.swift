@@ -28,7 +28,7 @@ package enum ConnectionNotice: Sendable {
 package struct ResetCount: Hashable, Sendable {
   /// Sockets and conntrack entries, as the old holder.
   package var aborted: UInt64 = 0
-  /// Clients, as the new holder.
+  /// Clients, as the new holder or in its place.
   package var tickled: UInt64 = 0
 
   package init(aborted: UInt64 = 0, tickled: UInt64 = 0) { (self.aborted, self.tickled) = (aborted, tickled) }
@@ -179,8 +179,13 @@ package struct ConnectionTracker {
 
   private mutating func abort(_ host: some ConnectionHost) {
     guard releases.isAborting else { return }
-    for connection in host.abort(releases.nextDoomed(atMost: Self.slice)) {
-      count(ResetCount(aborted: 1), for: connection.address)
+    let doomed: ArraySlice<LocalConnection> = releases.nextDoomed(atMost: Self.slice)
+    for connection in host.abort(doomed) { count(ResetCount(aborted: 1), for: connection.address) }
+    // Whoever sends a tickle, the client's answer goes to the new holder, whose kernel resets it.
+    let served: ConnectionList = Array(doomed).served
+    let holders: [String: Holder] = host.holders(of: plan.groups(of: served.keys))
+    for (address, flows) in served where plan.targets[address].flatMap({ holders[$0.group] }) == .elsewhereWithoutList {
+      takeovers.queue.add(flows, of: address, pauses: TickleQueue.pauses)
     }
     if !unreported.isEmpty { reportAt = host.now + Self.reportDelay }
   }
@@ -227,6 +232,6 @@ package struct ConnectionTracker {
   /// Whether there have been more connections than a list takes.
   package var hasOverflowed: Bool { exchange.hasOverflowed }
 
-  /// Whether the peers have the last list, and nothing is left to abort.
-  package var isFinished: Bool { exchange.isSettled && !releases.isAborting }
+  /// Whether the peers have the last list, and nothing is left to abort or tickle now.
+  package var isFinished: Bool { exchange.isSettled && !releases.isAborting && !takeovers.isBusy }
 }

@@ -109,8 +109,9 @@ struct Releases {
   private mutating func ask(_ plan: ResetPlan, _ host: some ConnectionHost) {
     let holders: [String: Holder] = untaken.isEmpty ? [:] : host.holders(of: plan.groups(of: untaken.keys))
     let now: Instant = host.now
-    for address in Array(untaken.keys) where plan.targets[address].flatMap({ holders[$0.group] }) == .elsewhere {
-      take(address, at: now)
+    for address in Array(untaken.keys) {
+      let holder: Holder? = plan.targets[address].flatMap { holders[$0.group] }
+      if holder == .elsewhere || holder == .elsewhereWithoutList { take(address, at: now) }
     }
     askAt = untaken.isEmpty ? nil : now + Self.askingInterval
   }

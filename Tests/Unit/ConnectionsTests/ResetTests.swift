@@ -21,9 +21,17 @@ struct ResetTests {
     alpha.open(flows(3..<1000))
     move()
     pair.run(.milliseconds(100))
-    #expect(beta.tickled == flows(0..<1000) && alpha.kernel.isEmpty)
+    #expect(beta.tickled == flows(0..<1000) && alpha.kernel.isEmpty && alpha.tickles.isEmpty)
     #expect(alpha.tracker.takeResets(at: nil) == ["web": ResetCount(aborted: 1000)])
     #expect(beta.tracker.takeResets(at: nil) == ["web": ResetCount(tickled: 1000)])
+  }
+
+  @Test func `the old holder tickles in place of a successor that gets no list`() {
+    alpha.release()
+    alpha.seeOtherMaster()
+    alpha.holder = .elsewhereWithoutList
+    pair.run(.milliseconds(100))
+    #expect(alpha.tickled == flows(0..<3) && alpha.kernel.isEmpty)
   }
 
   @Test func `after a power failure each client gets all four tickles, in rounds that its rate limit allows`() {

@@ -159,8 +159,7 @@ final class KernelConnections: ConnectionHost {
       }
       return flows.count - causes.count
     } catch {
-      // The VIP has left again.
-      if error.code != EADDRNOTAVAIL { warn("\(error): clients may hang after a move") }
+      warn("\(error): clients may hang after a move")
       return 0
     }
   }

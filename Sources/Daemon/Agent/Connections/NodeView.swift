@@ -68,7 +68,13 @@ struct NodeView: Sendable {
 
   private static func holder(_ group: GroupStatus, _ driver: NodeDriver) -> Holder {
     let settings: ClusterSettings = driver.settings
-    guard group.state == .master else { return group.master != nil || group.router != nil ? .elsewhere : .nobody }
+    guard group.state == .master else {
+      guard let master = group.master else { return group.router != nil ? .elsewhereWithoutList : .nobody }
+      let isOld: Bool = driver.sessions.contains { (session: PeerSession) in
+        session.node == master && session.report.map { $0.version < ListPeer.leastVersion } == true
+      }
+      return isOld ? .elsewhereWithoutList : .elsewhere
+    }
     if group.records.indices.contains(where: { $0 != settings.here && group.records[$0]?.state == .master }) {
       return .contested
     }

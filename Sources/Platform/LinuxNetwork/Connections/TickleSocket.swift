@@ -32,7 +32,14 @@ package struct TickleSocket: ~Copyable {
       if (try? name.use(socket.number, bind)) == nil {
         // An address in a VRF is found only through its interface.
         setSocketOption(socket.number, level: SOL_SOCKET, SO_BINDTOIFINDEX, to: scope)
-        try name.use(socket.number, bind)
+        if (try? name.use(socket.number, bind)) == nil {
+          // The VIP has moved to a host that does not tickle.
+          let (level, option): (Int32, Int32) =
+            family == AF_INET ? (SOL_IP, IP_TRANSPARENT) : (SOL_IPV6, IPV6_TRANSPARENT)
+          setSocketOption(socket.number, level: SOL_SOCKET, SO_BINDTOIFINDEX, to: Int32(0))
+          setSocketOption(socket.number, level: level, option, to: Int32(1))
+          try name.use(socket.number, bind)
+        }
       }
       (self.address, self.scope) = (address, scope)
       self.socket = socket

@@ -147,8 +147,7 @@ struct DrainFailureTests {
       try lab.handOver(from: lab.alpha, to: lab.beta)
       try lab.awaitSkippedDrain(on: lab.alpha)
       try lab.awaitEndOfDrain(on: lab.alpha)
-      // 0.1.0 tickles nobody, so a remote client learns of it when it writes.
-      try lab.pair.wait(for: "the service's sockets to be aborted") { old.allSatisfy(\.isServerEnded) }
+      try lab.pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
       try lab.expectAlive(lab.connect(to: lab.beta))
       try lab.handOver(from: lab.beta, to: lab.alpha)
       #expect(lab.pair.status(of: lab.beta)?.rejectedDatagrams["dropped"] == 0)
