@@ -5,7 +5,7 @@ import Election
 
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
 enum BlockType: UInt8, CaseIterable {
-  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` are in a group.
+  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` and `host` are in a group.
   case group = 1
   /// The phase of a handover.
   case handover = 2
@@ -31,6 +31,12 @@ enum BlockType: UInt8, CaseIterable {
   case digest = 12
   /// The sender does not preempt, after a manual handover.
   case held = 13
+  /// The sender's keys, file and maintenance. In a heartbeat.
+  case host = 14
+  /// The hooks whose last run has failed.
+  case failedHooks = 15
+  /// Which probes the verdicts are of.
+  case probeList = 16
 }
 
 extension ByteWriter {
@@ -66,6 +72,10 @@ extension ByteWriter {
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
       if let end = record.hookEndedAt { writer.writeBlock(BlockType.hook.rawValue) { $0.write(end.nanoseconds) } }
       if let drain = record.drain { writer.writeBlock(BlockType.drain.rawValue) { $0.write(drain) } }
+      if !record.failedHooks.isEmpty {
+        writer.writeBlock(BlockType.failedHooks.rawValue) { $0.write(record.failedHooks.bits) }
+      }
+      if let list = record.probeList { writer.writeBlock(BlockType.probeList.rawValue) { $0.write(list.rawValue) } }
       if !record.addresses.isEmpty { writer.writeBlock(BlockType.addresses.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
       if let digest = record.addressDigest { writer.writeBlock(BlockType.digest.rawValue) { $0.write(digest) } }
@@ -146,7 +156,13 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter: break
+    case .arbiter, .host: break
+    case .failedHooks:
+      guard let bits = read(UInt16.self) else { return false }
+      record.failedHooks = HookSet(bits: bits)
+    case .probeList:
+      guard let list = read(UInt32.self) else { return false }
+      record.probeList = WireID(rawValue: list)
     case .handover:
       guard let peer = read(UInt32.self), let phase = read(UInt8.self).flatMap(HandoverPhase.init(rawValue:)),
         let cause = read(UInt8.self), phase != .none

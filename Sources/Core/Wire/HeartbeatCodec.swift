@@ -76,6 +76,7 @@ package struct HeartbeatCodec: Sendable {
     writer.write(heartbeat.version.patch)
     writer.write(heartbeat.loss)
     for record in heartbeat.groups { writer.write(record) }
+    if let host = heartbeat.host { writer.write(host) }
     guard let arbiter = heartbeat.arbiter else { return }
     writer.writeBlock(BlockType.arbiter.rawValue) { value in
       value.write(arbiter.cluster)
@@ -160,6 +161,10 @@ package struct HeartbeatCodec: Sendable {
       if block.type == BlockType.arbiter.rawValue {
         guard let cluster = block.value.read(UInt64.self), let mark = block.value.read(UInt64.self) else { return nil }
         heartbeat.arbiter = StoreIdentity(cluster: cluster, mark: mark)
+      }
+      if block.type == BlockType.host.rawValue {
+        guard heartbeat.host == nil, let host = block.value.readHost() else { return nil }
+        heartbeat.host = host
       }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }

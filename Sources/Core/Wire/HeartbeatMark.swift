@@ -20,6 +20,12 @@ extension HeartbeatCodec {
     datagram.count < 16 ? nil : UInt64(bigEndian: datagram.loadUnaligned(fromByteOffset: 8, as: UInt64.self))
   }
 
+  /// The sender that a datagram names, whatever else it is; nil when it is too short.
+  package static func sender(of datagram: UnsafeRawBufferPointer) -> WireID? {
+    guard datagram.count >= 20 else { return nil }
+    return WireID(rawValue: UInt32(bigEndian: datagram.loadUnaligned(fromByteOffset: 16, as: UInt32.self)))
+  }
+
   /// The marks of every heartbeat of a cluster to one of its nodes.
   package static func marks(cluster: UInt64, receiver: WireID) -> [HeartbeatMark] {
     [

@@ -47,10 +47,16 @@ package struct ListCodec: Sendable {
 
   // MARK: Encoding
 
-  /// - Parameter generator: Must be a cryptographic one.
-  package func encode(_ message: ListMessage, to peer: ListPeer, using generator: inout some RandomNumberGenerator)
-    -> [UInt8]
-  {
+  /// - Parameters:
+  ///   - chosen: The ring that signs for this peer, if that is not the codec's own.
+  ///   - generator: Must be a cryptographic one.
+  package func encode(
+    _ message: ListMessage,
+    to peer: ListPeer,
+    keys chosen: KeyRing? = nil,
+    using generator: inout some RandomNumberGenerator
+  ) -> [UInt8] {
+    let keys: KeyRing = chosen ?? self.keys
     var writer: ByteWriter = ByteWriter(size: Self.headerSize)
     writer.write(Self.magic)
     writer.write(Self.version)

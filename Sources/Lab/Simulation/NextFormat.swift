@@ -35,6 +35,7 @@ enum NextFormat {
   }
 
   private static func extend(record: Block) -> Block {
+    guard record.type == 1 else { return Block(type: record.type, value: record.value + added) }
     var value = Array(record.value[..<plainRecordSize])
     value += unknown
     for var block in blocks(in: record.value[plainRecordSize...]) {

@@ -1,5 +1,5 @@
 // The key file: who has it belongs to the cluster, so it must be nobody else's to read. One key a line, `ID SECRET`;
-// the first one signs, every one is accepted. To replace a key, add the new one below the old on every node, then put
+// the first one that the peers have signs, every one is accepted. To replace a key, add the new one below the old on every node, then put
 // it first on every node, then remove the old one: at each step any two nodes have the signing keys of each other.
 
 import Base

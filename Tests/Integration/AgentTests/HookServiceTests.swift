@@ -59,6 +59,22 @@ struct HookServiceTests {
     #expect(answers.all == ["1 grants", "2 exited with status 3: no route"])
   }
 
+  @Test func `a failure stands until the hook succeeds or is changed, and a cancelled run is none`() {
+    let failures: Collector<[Hook]> = Collector()
+    let service: HookService = service([
+      .master: Self.shell(#"[ "$BATON_TERM" = 2 ]"#), .beforePromote: Self.shell("sleep 30"),
+    ])
+    service.watchFailures { failures.take($1.hooks) }
+    run(.beforePromote, 1, on: service)
+    service.cancel(Self.web, 1)
+    waitUntil("the cancelled hook ends") { answers.all.count == 1 }
+    for term in [1, 1, 2, 3] as [UInt64] { service.notify(Self.web, change(to: .master, term: term)) }
+    waitUntil("the hook has failed again") { failures.all.count == 3 }
+    service.configure(DriverStage.settings(hooks: [.master: Self.shell("exit 0")]))
+    waitUntil("the failure is forgotten") { failures.all.count == 4 }
+    #expect(failures.all == [[.master], [], [.master], []])
+  }
+
   @Test func `a hook whose time is up is stopped, and its answer comes in time`() {
     let service = service([.beforePromote: Self.shell("trap '' TERM; sleep 30", timeout: .milliseconds(200))])
     let began = ContinuousClock.now

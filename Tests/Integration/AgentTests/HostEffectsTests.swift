@@ -89,7 +89,7 @@ struct HostEffectsTests {
     #expect(beat.holds && beat.due == end + Timing.kernelTick)
     let destination = Endpoint(address: IPAddress(v4: 0x0a00_0003), port: 7112)
     #expect(beat.obituaries.map(\.destination) == [destination])
-    #expect(beat.obituaries.first?.datagram == host.transport.encode(heartbeat))
+    #expect(beat.obituaries.first?.datagram == host.transport.encode(heartbeat, among: []))
   }
 
   @Test func `a lease that is over is lost, whoever needs it`() {

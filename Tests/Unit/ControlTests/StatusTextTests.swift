@@ -32,6 +32,9 @@ struct StatusTextTests {
         http      web       passing  passed               1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
         postgres  database  failing  connection refused        -  ineligible  4.5 s       127.0.0.1:5432
 
+        PEER  GROUP  ROLE     PROBES
+        beta  web    standby  http: connection refused
+
         rejected datagrams: 3 forged, 12 replayed
 
         """
@@ -66,6 +69,9 @@ struct StatusTextTests {
 
         PROBE  GROUP  STATE    FOR         TARGET
         http   web    passing  3 min 20 s  GET http://127.0.0.1:80/health
+
+        PEER  GROUP  ROLE     PROBES
+        beta  web    standby  http: connection refused
 
         """
     )

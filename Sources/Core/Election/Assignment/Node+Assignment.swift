@@ -12,8 +12,13 @@ extension Node {
     var records: [GroupRecord] = []
     records.reserveCapacity(indices.count)
     for index in indices { records.append(groups.ask(index) { $0.record(context, to: node) }) }
-    guard !reconciliation.reports.isEmpty else { return records }
     let differs = sessions[session].report.map { $0.fingerprint != settingsIndex.fingerprint } ?? false
+    if differs || !host.failedHooks.isEmpty {
+      for (place, index) in indices.enumerated() {
+        host.complete(&records[place], of: settings.groups[index], differs: differs)
+      }
+    }
+    guard !reconciliation.reports.isEmpty else { return records }
     for (place, index) in indices.enumerated() where records[place].priority > 0 || records[place].votes {
       let departing =
         groups[index].addresses.departing.isEmpty ? [] : Array(groups[index].addresses.departing.values.joined())

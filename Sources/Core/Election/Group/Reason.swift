@@ -150,7 +150,7 @@ extension Reason: CustomStringConvertible {
   }
 
   /// What a peer's reason code says, for a message; nil for a code from a newer version.
-  static func text(code: UInt8) -> String? {
+  package static func text(code: UInt8) -> String? {
     switch code {
     case 20: "no priority"
     case 21: "shutting down"

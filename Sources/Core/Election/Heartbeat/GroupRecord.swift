@@ -48,6 +48,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var cause: HandoverCause
   /// Four bits for each probe, in the order of the configuration: `ProbeVerdict`.
   package var verdicts: UInt64
+  /// Which probes those are, `GroupSettings.probeList`; nil as long as sender and receiver have the same configuration.
+  package var probeList: WireID?
+  /// The hooks whose last run has failed on the sender.
+  package var failedHooks: HookSet = HookSet()
   /// The kind of reason for the sender's state.
   package var reason: UInt8
   /// What the sender finds when it asks the receiver's service; nil where it does not ask, or has found nothing yet.

@@ -43,6 +43,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var groups: [GroupRecord]
   /// The etcd cluster whose votes the sender counts; nil when it names none.
   package var arbiter: StoreIdentity?
+  /// What the sender says of its host; nil from 0.1.0, and in a death notice.
+  package var host: HostRecord?
 
   package init(
     cluster: UInt64,

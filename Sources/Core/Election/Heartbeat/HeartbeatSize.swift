@@ -17,7 +17,8 @@ extension Heartbeat {
 
   /// The bytes of its datagram.
   package var encodedSize: Int {
-    groups.reduce(Self.emptySize + (arbiter == nil ? 0 : Self.arbiterSize)) { $0 + $1.encodedSize }
+    let own: Int = (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0)
+    return groups.reduce(Self.emptySize + own) { $0 + $1.encodedSize }
   }
 
   /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of nothing. A record
@@ -52,6 +53,8 @@ extension GroupRecord {
     if verdicts != 0 { size += Self.blockSize + Self.size(ofVerdicts: verdicts) }
     if let findings { size += Self.blockSize + 4 + Self.size(ofVerdicts: findings.verdicts) }
     if let drain { size += drain.links.reduce(Self.blockSize + 17) { $0 + 7 + $1.address.width / 8 } }
+    if !failedHooks.isEmpty { size += Self.blockSize + 2 }
+    if probeList != nil { size += Self.blockSize + 4 }
     if lacking > 0 { size += Self.blockSize + 2 }
     if !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
     if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }
@@ -65,6 +68,11 @@ extension GroupRecord {
 
   /// Two verdicts take a byte; those at the end that are not known take none.
   private static func size(ofVerdicts verdicts: UInt64) -> Int { (71 - verdicts.leadingZeroBitCount) / 8 }
+}
+
+extension HostRecord {
+  /// The bytes of its block: type and length, flags and count, the keys, and the end of maintenance.
+  var encodedSize: Int { 3 + 2 + 5 * keys.count + (maintenanceEnd == nil ? 0 : 8) }
 }
 
 extension AddressSpans {

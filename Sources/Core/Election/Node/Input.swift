@@ -61,6 +61,8 @@ package enum Input: Hashable, Codable, Sendable {
   /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that
   /// of thousands of groups takes longer than a lease can wait.
   case reconfigure(ClusterSettings, fingerprint: UInt64)
+  /// Something has changed that the peers show of this host.
+  case host(HostNews)
   /// The agent is asked to stop: hand everything over, then say so.
   case leave
   /// The agent is asked to stop once more: it waits for no drain any longer.

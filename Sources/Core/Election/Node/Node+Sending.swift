@@ -94,7 +94,7 @@ extension Node {
       guard sessions[index].isAlive else { return }
       let fitting = groups.indices.prefix(Heartbeat.longest / GroupRecord.leastSize)
       let records = records(on: fitting, to: index, at: turn.now)
-      guard let part = Heartbeat.parts(of: records, upTo: Heartbeat.longest - arbiterSize).first else { return }
+      guard let part = Heartbeat.parts(of: records, upTo: Heartbeat.longest - reservedSize).first else { return }
       let nonce = generator.nonce()
       let failure = sessions[index].paths[path].challengeFailure
       sessions[index].paths[path].size.ask(nonce, failure: failure, at: turn.now)
@@ -112,7 +112,7 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard !schedule.isMute else { return }
-    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - arbiterSize)
+    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - reservedSize)
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
       // One answer will do for all parts.
@@ -136,13 +136,17 @@ extension Node {
     if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
     heartbeat.arbiter = quorumState.arbiter.store?.identity
+    heartbeat.host = host.record(maintenanceEnd: maintenance.until.map { max($0, turn.now) })
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
-  /// The bytes that naming the arbiter takes from each heartbeat.
-  private var arbiterSize: Int { quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize }
+  /// The bytes that the blocks on the arbiter and on this host take from each heartbeat.
+  private var reservedSize: Int {
+    (quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize)
+      + (host.record(maintenanceEnd: maintenance.until)?.encodedSize ?? 0)
+  }
 
   /// What every heartbeat of this node says.
   var blankHeartbeat: Heartbeat {

@@ -28,6 +28,7 @@ package struct Node: Hashable, Codable, Sendable {
   package internal(set) var health: LocalHealth = LocalHealth()
   package internal(set) var lease: Lease = Lease()
   var links: HostLinks
+  var host: HostFacts = HostFacts()
   var schedule: HeartbeatSchedule
   var quorumState: QuorumState
   var budgets: Budgets = Budgets()
@@ -218,6 +219,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
+    case .host(let news): if host.take(news), !schedule.isMute { repeatSoon(at: turn.now) }
     case .leave: leave(isHurried: false, &turn)
     case .leaveNow: leave(isHurried: true, &turn)
     case .hardwareAddresses(let all): links.hardwareAddresses = all

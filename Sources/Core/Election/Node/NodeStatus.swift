@@ -13,6 +13,8 @@ package struct NodeStatus: Sendable {
   package let settings: ClusterSettings
   package let fingerprint: UInt64
   package let maintenance: Maintenance
+  /// What the peers are told of this host.
+  package let host: HostFacts
   /// When the lease ends; nil when nothing is held.
   package let leaseEnds: Instant?
   /// When a stop is over at the latest; nil unless the agent is stopping.
@@ -89,6 +91,7 @@ extension Node {
       settings: settings,
       fingerprint: settingsIndex.fingerprint,
       maintenance: maintenance,
+      host: host,
       leaseEnds: lease.isRunning ? lease.ends : nil,
       stopDeadline: stopDeadline,
       timesLate: health.timesLate,

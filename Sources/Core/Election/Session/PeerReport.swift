@@ -10,6 +10,10 @@ package struct PeerReport: Hashable, Codable, Sendable {
   package let fingerprint: UInt64
   /// The etcd cluster whose votes it counts; nil when it names none.
   let arbiter: StoreIdentity?
+  /// What it says of its host; nil from 0.1.0.
+  package let host: HostRecord?
+  /// When its maintenance ends by itself, by our clock.
+  package let maintenanceEnd: Instant?
   /// Since when the peer has said that it does not hear us; nil while it does.
   package let deafSince: Instant?
   /// When it said all this, in nanoseconds of its own clock.
@@ -22,6 +26,11 @@ package struct PeerReport: Hashable, Codable, Sendable {
     version = heartbeat.version
     fingerprint = heartbeat.fingerprint
     arbiter = heartbeat.arbiter
+    host = heartbeat.host
+    // Converted once, so that it stays the same whatever the heartbeats' delays are.
+    let end: Instant? = heartbeat.host?.maintenanceEnd
+    let known: Instant? = former?.host?.maintenanceEnd == end ? former?.maintenanceEnd : nil
+    maintenanceEnd = known ?? end.map { now + max($0 - Instant(nanoseconds: heartbeat.sentAt), .zero) }
     deafSince = hearsUs ? nil : former?.deafSince ?? now
     writtenAt = heartbeat.sentAt
   }

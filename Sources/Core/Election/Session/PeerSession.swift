@@ -303,6 +303,14 @@ package struct PeerSession: Hashable, Codable, Sendable {
     admission.lastAttempt.map { now - $0 < timing.detectionTime() } ?? false
   }
 
+  /// Whether the peer hears us; nil while nothing of it arrives. It takes a moment to do so after either has started.
+  package func hearsUs(at now: Instant) -> Bool? {
+    if isAlive { return report?.deafSince.map { now - $0 < detectionTime } ?? true }
+    // One that has not heard us since it started cannot answer our challenge, and so is never admitted.
+    guard isChallenged(at: now), let first = admission.firstAttempt, now - first > detectionTime else { return nil }
+    return false
+  }
+
   /// Until when an incarnation that speaks but has not been admitted is waited for; nil when there is none.
   ///
   /// A live one is admitted within a few round trips. Recordings of a dead one may go on for ever, so the wait ends.

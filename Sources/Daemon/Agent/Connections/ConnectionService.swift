@@ -72,6 +72,9 @@ final class ConnectionService: Sendable {
     }
   }
 
+  /// Takes note that a peer has other keys.
+  func noteChange() { post { $0.hasChanged = true } }
+
   /// Takes note of the nodes that the kernel forwards to now, by VIP.
   func noteForwarding(_ nodes: [IPAddress: Set<WireID>]) { post { $0.notices.append(.forwarding(nodes)) } }
 

@@ -50,7 +50,7 @@ final class KernelConnections: ConnectionHost {
     }
     facts = new
     let here: ListPeer = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
-    codec = ListCodec(keys: new.keys, cluster: settings.clusterID, here: here)
+    codec = ListCodec(keys: new.keys.ring, cluster: settings.clusterID, here: here)
     let recipients: [PeerSession] = new.sessions.filter { (session: PeerSession) in
       session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
         && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
@@ -167,7 +167,8 @@ final class KernelConnections: ConnectionHost {
   func send(_ message: ListMessage, to peer: ListPeer, path: Int?) {
     guard let facts, let codec else { return }
     let paths: [(HeartbeatSocket, IPAddress)] = Array(zip(facts.sockets, peers[peer.id] ?? []))
-    let datagram: [UInt8] = codec.encode(message, to: peer, using: &generator)
+    let keys: KeyRing = facts.keys.ring(for: peer.id, among: facts.sessions)
+    let datagram: [UInt8] = codec.encode(message, to: peer, keys: keys, using: &generator)
     for (index, (socket, address)) in paths.enumerated() where path.map({ $0 % paths.count == index }) ?? true {
       // What is lost is sent again, and the heartbeats report a path that fails.
       _ = socket.send(datagram, to: SocketName(address, port: facts.settings.port), isConfirmed: false)

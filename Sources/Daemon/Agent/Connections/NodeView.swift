@@ -14,7 +14,7 @@ struct NodeView: Sendable {
     let settings: ClusterSettings
     let bootID: UInt64
     let sessions: [PeerSession]
-    let keys: KeyRing
+    let keys: KeyChoice
     /// One for each path.
     let sockets: [HeartbeatSocket]
   }

@@ -35,7 +35,8 @@ final class HeartbeatTransport {
   /// Takes the datagrams of connection lists, which come in on the same sockets; nil for a witness.
   var connections: ConnectionService?
 
-  var keys: KeyRing { codec.keys }
+  /// The keys, and which of them signs for whom.
+  private(set) var keys: KeyChoice
   /// One for each path. Any thread may send over them.
   var sockets: [HeartbeatSocket] { paths.map(\.socket) }
 
@@ -51,6 +52,7 @@ final class HeartbeatTransport {
   ) throws(SystemError) {
     (self.eventLoop, self.shared, cluster) = (eventLoop, shared, settings.clusterID)
     codec = HeartbeatCodec(keys: keys)
+    self.keys = KeyChoice(keys, nodes: [])
     paths = []
     do throws(SystemError) {
       for address in settings.node.boundAddresses {
@@ -73,6 +75,7 @@ final class HeartbeatTransport {
   /// Learns where the peers are, and the keys.
   func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     codec.keys = keys
+    self.keys = KeyChoice(keys, nodes: settings.nodes.map { WireID(name: $0.name) })
     for path in paths.indices {
       paths[path].peers = settings.nodes.map { node in
         guard node.addresses.indices.contains(path) else { return nil }
@@ -109,8 +112,13 @@ final class HeartbeatTransport {
     if ListCodec.isList(datagram), let connections { return connections.receive(datagram) }
     do throws(HeartbeatCodec.Refusal) {
       guard !receiver.refuses(try codec.header(of: datagram)) else { return }
-      receiver.receive(try codec.decode(datagram))
+      let heartbeat: Heartbeat = try codec.decode(datagram)
+      if keys.hear(heartbeat) { connections?.noteChange() }
+      receiver.receive(heartbeat)
     } catch {
+      if error == .unknownKey || error == .badMAC, let sender = HeartbeatCodec.sender(of: datagram) {
+        keys.noteRefusal(of: sender)
+      }
       refused[error, default: 0] += 1
     }
   }
@@ -124,18 +132,23 @@ final class HeartbeatTransport {
 
   // MARK: Sending
 
-  /// A heartbeat as it is sent.
-  func encode(_ heartbeat: Heartbeat) -> [UInt8] { codec.encode(heartbeat) }
+  /// A heartbeat as it is sent, signed with a key that its receiver has.
+  func encode(_ heartbeat: Heartbeat, among sessions: [PeerSession]) -> [UInt8] {
+    let sequence: UInt64? = heartbeat.flags.contains(.obituary) ? nil : heartbeat.sequence
+    return HeartbeatCodec(keys: keys.ring(for: heartbeat.receiver, among: sessions, sequence: sequence)).encode(
+      heartbeat
+    )
+  }
 
   /// Sends a heartbeat over the path that it names; whether it gets there is the network's business, and silence tells.
   ///
   /// - Parameter isConfirmed: Whether the peer is known to hear us.
   /// - Returns: Why it did not leave this host; nil when it did.
-  func send(_ heartbeat: Heartbeat, to peer: Int, isConfirmed: Bool) -> Errno? {
+  func send(_ heartbeat: Heartbeat, to peer: Int, among sessions: [PeerSession], isConfirmed: Bool) -> Errno? {
     let path = Int(heartbeat.path)
     guard paths.indices.contains(path), paths[path].peers.indices.contains(peer),
       let address = paths[path].peers[peer]
     else { return nil }
-    return paths[path].socket.send(encode(heartbeat), to: address, isConfirmed: isConfirmed)
+    return paths[path].socket.send(encode(heartbeat, among: sessions), to: address, isConfirmed: isConfirmed)
   }
 }

@@ -31,6 +31,9 @@ final class HookService: Sendable {
     var whenIdle: (@Sendable () -> Void)?
     /// Gets to know the group whose `master` or `before-promote` has ended.
     var whenEnded: (@Sendable (WireID) -> Void)?
+    var failures: HookFailures = HookFailures()
+    /// Gets to know the failed hooks of a group, whenever they are others.
+    var whenFailed: (@Sendable (WireID, HookSet) -> Void)?
   }
 
   private let eventLoop: any EventLoop
@@ -52,10 +55,11 @@ final class HookService: Sendable {
 
   /// Learns the groups and their hooks; what runs goes on.
   func configure(_ settings: ClusterSettings) {
-    eventLoop.execute { [state] in
+    eventLoop.execute { [self] in
       let known = state.value.settings?.groups ?? []
       state.value.groups = Dictionary((known + settings.groups).map { (WireID(name: $0.name), $0) }) { _, new in new }
       state.value.settings = settings
+      for group in state.value.failures.keep(in: settings.groups) { reportFailures(of: group) }
     }
   }
 
@@ -63,6 +67,11 @@ final class HookService: Sendable {
   /// its process has.
   func watchEnds(_ whenEnded: @escaping @Sendable (WireID) -> Void) {
     eventLoop.execute { [state] in state.value.whenEnded = whenEnded }
+  }
+
+  /// Reports the hooks of a group whose last run has failed, on this service's loop, whenever they are others.
+  func watchFailures(_ whenFailed: @escaping @Sendable (WireID, HookSet) -> Void) {
+    eventLoop.execute { [state] in state.value.whenFailed = whenFailed }
   }
 
   // MARK: What the node wants
@@ -220,16 +229,30 @@ final class HookService: Sendable {
     run.timer.cancel()
     state.value.queues[name]?.running = nil
     if run.job.hook == .master || run.job.hook == .beforePromote { state.value.whenEnded?(WireID(name: name.group)) }
-    if !run.isOverdue { finish(run.job, HookReport.Run(result, since: run.since)) }
+    if !run.isOverdue {
+      finish(run.job, HookReport.Run(result, since: run.since), isCancelled: result.end == .stopped)
+    }
     leaveLine(name)
     startNext(in: name)
     callIfIdle()
   }
 
-  private func finish(_ job: HookJob, _ run: HookReport.Run) {
-    state.value.last[job.message.group, default: [:]][job.hook] = run
+  /// - Parameter isCancelled: Whether its result was no longer needed, which says nothing of the hook.
+  private func finish(_ job: HookJob, _ run: HookReport.Run, isCancelled: Bool = false) {
+    let group: String = job.message.group
+    state.value.last[group, default: [:]][job.hook] = run
+    let isConfigured: Bool = state.value.groups[WireID(name: group)]?.hooks[job.hook] == job.command
+    if isConfigured, !isCancelled, state.value.failures.note(job.hook, job.command, of: group, succeeded: run.succeeded)
+    {
+      reportFailures(of: group)
+    }
     note(.hookRan(group: job.message.group, hook: job.hook.rawValue, run))
     job.whenOver?(run.succeeded ? nil : run.result)
+  }
+
+  private func reportFailures(of group: String) {
+    let hooks: HookSet = state.value.failures[group]
+    state.value.whenFailed?(WireID(name: group), hooks)
   }
 
   private func skipped(_ job: HookJob, _ cause: String) {

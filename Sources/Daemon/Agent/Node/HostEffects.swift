@@ -79,7 +79,8 @@ final class HostEffects {
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
-      obituaries.keep(transport.encode(heartbeat), for: heartbeat, to: peer, driver.settings)
+      let datagram: [UInt8] = transport.encode(heartbeat, among: driver.sessions)
+      obituaries.keep(datagram, for: heartbeat, to: peer, driver.settings)
     case .addAddresses(let group, let operation, let addresses):
       drains.end(addresses)
       network.change(addresses, present: true, (group, operation), for: driver)
@@ -115,10 +116,13 @@ final class HostEffects {
     connections.start(NodeView(driver, transport), kernel, services.journal)
   }
 
-  /// Has the node told of the ends of hooks that may have moved something to this host.
+  /// Has the node told of the ends of hooks that may have moved something to this host, and of those that have failed.
   func watchHooks(for driver: NodeDriver) {
     let bound = driver.bound
     services.hooks.watchEnds { group in bound.execute { $0.handle(.hookEnded(group: group)) } }
+    services.hooks.watchFailures { group, hooks in
+      bound.execute { $0.handle(.host(.failedHooks(group: group, hooks))) }
+    }
   }
 
   private func runHook(

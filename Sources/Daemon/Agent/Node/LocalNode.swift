@@ -50,7 +50,7 @@ final class LocalNode {
       host.network.configure(driver.settings)
       host.network.take(links: opened.links, addresses: opened.addresses, for: driver)
     }
-    driver.handle(.start)
+    driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])
   }
 
   /// Takes what probes have found.
@@ -78,7 +78,7 @@ final class LocalNode {
     if let loss = host?.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     effects.reconfigure(settings, keys)
     if !FlightRecorder.bears(settings) { driver.recorder = nil }
-    driver.handle(.reconfigure(settings, fingerprint: new.fingerprint))
+    driver.handleTogether([.host(.keys(keys.tags)), .reconfigure(settings, fingerprint: new.fingerprint)])
     host?.drains.configure(settings, for: driver)
     host?.routers.closeRemoved(settings)
     host?.network.readTables(for: driver)
@@ -89,6 +89,10 @@ final class LocalNode {
     var snapshot: Snapshot = Snapshot(node: driver.status)
     snapshot.refusals = effects.transport.refusals
     snapshot.sending = effects.sending.faults
+    for session in driver.sessions where session.isAlive {
+      snapshot.signingKeys[session.node] =
+        effects.transport.keys.ring(for: session.id, among: driver.sessions).signingID
+    }
     snapshot.measurements.lateness = driver.lateness
     guard let host else { return snapshot }
     snapshot.present = host.network.present

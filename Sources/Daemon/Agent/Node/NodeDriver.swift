@@ -77,7 +77,7 @@ final class NodeDriver: HeartbeatReceiver {
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
   /// The sessions with the other nodes.
-  var sessions: [PeerSession] { node.sessions }
+  var sessions: [PeerSession] { ask { $0.sessions } }
   /// How long it is until the next heartbeat.
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   /// Whether the addresses of a group are here.

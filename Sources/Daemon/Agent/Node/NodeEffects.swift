@@ -45,7 +45,7 @@ final class NodeEffects: EffectHandler {
     case .send(let heartbeat, let peer):
       // A challenge goes to a suspect, of whom nothing is known just now.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
-      let cause = transport.send(heartbeat, to: peer, isConfirmed: isConfirmed)
+      let cause = transport.send(heartbeat, to: peer, among: driver.sessions, isConfirmed: isConfirmed)
       noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)

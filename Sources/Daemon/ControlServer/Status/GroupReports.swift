@@ -18,6 +18,8 @@ extension Snapshot {
     let master: String? = group.master.map { settings.nodes[$0].name } ?? group.router.map { "\($0)" }
     let blocked: [String] = unheard.map { [GroupReport.blockedHeartbeats(of: $0)] } ?? []
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
+    let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
+    let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
     return GroupReport(
       name: name,
       state: GroupReport.State(group.state),
@@ -40,8 +42,10 @@ extension Snapshot {
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
       votes: group.votes.map(report(votes:)),
-      nodes: settings.nodes.indices.compactMap { report(node: $0, in: group) },
-      warnings: blocked + ofHost
+      nodes: accounts.indices.compactMap { index in
+        report(node: index, in: group).map { accounts[index].completing($0, in: group) }
+      },
+      warnings: blocked + ofHost + ofHooks
         + group.claims.map { "address conflict: \($0)" }
         + RealServerCheck.problems(of: group.settings, in: settings, quiet: quietAddresses)
         .map { "\($0): \(RealServerCheck.suggestion)" } + ofRouters,

@@ -18,6 +18,8 @@ package struct Snapshot: Sendable {
   package var present: Set<VirtualAddress> = []
   /// How many datagrams were refused before the node looked at them, by cause.
   package var refusals: [String: UInt64] = [:]
+  /// The id of the key that signs for each live peer, by its position.
+  package var signingKeys: [Int: UInt8] = [:]
   /// The node's own addresses that do not work.
   package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
   /// The ways to peers on which this host does not let heartbeats go.
@@ -66,7 +68,7 @@ package struct Snapshot: Sendable {
       realtime: isRealtime,
       maintenance: MaintenanceReport(on: node.maintenance.isOn, until: node.maintenance.until.map(wallClock)),
       lease: lease,
-      nodes: settings.nodes.indices.map(report(node:)),
+      nodes: settings.nodes.indices.map { HostAccount($0, self).completing(report(node: $0)) },
       groups: node.groups.filter { only == nil || $0.settings.name == only }.map { report(group: $0, probeChanges) },
       rejectedDatagrams: rejections
     )

@@ -83,7 +83,7 @@ extension Metrics {
     Definition(
       "baton_group_warnings",
       .gauge,
-      "Active warnings about the group's VIPs on this node.",
+      "Active warnings about the group's VIPs on this node, and failed hooks on any node.",
       labels: ["group"]
     ) { $0.groups { Double($0.warnings.count) } },
   ]
@@ -179,7 +179,7 @@ extension StatsReport {
 }
 
 extension GroupReport.State {
-  fileprivate var number: Int {
+  var number: Int {
     switch self {
     case .initial: 0
     case .backup: 1

@@ -11,7 +11,8 @@ package enum Metrics {
   package static let mediaType = "text/plain; version=0.0.4; charset=utf-8"
 
   /// All metrics but `up`. Each series has the label `cluster`, since groups of several clusters may have the same name.
-  package static let all: [Definition] = ofAgent + ofLease + ofPeers + ofGroups + ofMoves + ofServices + ofBalancing
+  package static let all: [Definition] =
+    ofAgent + ofLease + ofPeers + ofCluster + ofGroups + ofMoves + ofServices + ofBalancing
 
   /// Whether the agent answers. It has no label, because a silent agent names no cluster.
   package static let up = Metric<Bool>("baton_up", .gauge, "Whether the agent has answered.") { [.init(value: $0)] }

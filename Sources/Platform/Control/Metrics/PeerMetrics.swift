@@ -78,7 +78,7 @@ extension Metrics {
 
 extension StatsReport {
   /// A sample of each other node that has one.
-  fileprivate func peers(_ sample: (NodeReport) -> Metrics.Definition.Sample?) -> [Metrics.Definition.Sample] {
+  func peers(_ sample: (NodeReport) -> Metrics.Definition.Sample?) -> [Metrics.Definition.Sample] {
     status.nodes.filter { !$0.isHere }.compactMap(sample)
   }
 

@@ -81,6 +81,7 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
       node.term.map { Cell("\($0)") } ?? .none,
       node.state == nil ? .none : probes
     )
+    if node.state != nil, let reason = node.noStandbyReason { table.note("↳ no standby: \(reason)", .warning) }
     addFindings(node.found, to: &table)
   }
   return table

@@ -20,6 +20,8 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if let note = total.note { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
   let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
+  let peers: Table = peerTable(report, verbose: verbose)
+  if !peers.isEmpty { blocks.append(peers.lines(on: canvas)) }
   // Every restart of a peer causes a few of these.
   let routine: Set<String> = ["replayed", "unknownLife"]
   let rejected = report.rejectedDatagrams.filter { $0.value > 0 && (verbose || !routine.contains($0.key)) }.sorted {
@@ -55,6 +57,7 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
     lines += leaseLines(lease, verbose: verbose, canvas)
   }
   if let note = report.disagreementNote { lines.append(canvas.paint(note, .warning)) }
+  lines += peerNotes(report).map { canvas.paint($0, .warning) }
   if let versions = mixedVersions(of: report.nodes) { lines.append(canvas.paint(versions, .warning)) }
   lines += [report.stateNote, report.journal?.note].compactMap(\.self).map { canvas.paint($0, .warning) }
   return lines
@@ -97,7 +100,9 @@ private func leaseLines(_ lease: LeaseReport, verbose: Bool, _ canvas: Canvas) -
 }
 
 private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
-  var table = Table("NODE", "STATE", "PATH", "", ">RTT", ">LOSS IN", ">LOSS OUT", "LAST SEEN", "VERSION")
+  var table = Table("NODE", "STATE", "PATH", "", ">RTT", ">LOSS IN", ">LOSS OUT", "LAST SEEN", "KEYS", "VERSION")
+  let keys: Set<Int> = Set(report.nodes.flatMap { $0.keyIDs ?? [] })
+  if keys.count < (verbose ? 1 : 2) { table.hide("KEYS") }
   if !verbose {
     let paths: [PathReport] = report.nodes.flatMap(\.paths)
     table.hide("VERSION")
@@ -109,7 +114,18 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
   for node in report.nodes {
     let version = node.version.map { Cell($0) } ?? .none
     if node.paths.isEmpty {
-      table.add(Cell(node.name, .title), stateCell(node), .empty, .empty, .empty, .empty, .empty, .empty, version)
+      table.add(
+        Cell(node.name, .title),
+        stateCell(node),
+        .empty,
+        .empty,
+        .empty,
+        .empty,
+        .empty,
+        .empty,
+        keysCell(node),
+        version
+      )
     }
     for (position, path) in node.paths.enumerated() {
       let isFirst = position == 0
@@ -123,6 +139,7 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
         lossCell(path.lossInPercent),
         lossCell(path.lossOutPercent),
         path.lastHeardMilliseconds.map { Cell("\(Duration.milliseconds($0).readable) ago") } ?? Cell("never", .faint),
+        isFirst ? keysCell(node) : .empty,
         isFirst ? version : .empty
       )
       if let problem = path.problem { table.note("↳ \(problem)", .bad) }
@@ -132,6 +149,12 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
 }
 
 private func stateCell(_ node: NodeReport) -> Cell {
+  var cell: Cell = livenessCell(node)
+  if node.role == .witness { cell.text += ", witness" }
+  return cell
+}
+
+private func livenessCell(_ node: NodeReport) -> Cell {
   if node.maintenance { return Cell(node.isHere ? "local, maintenance" : "\(node.state), maintenance", .warning) }
   if node.isHere { return Cell("local", .good) }
   return switch node.state {

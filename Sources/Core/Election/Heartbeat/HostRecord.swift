@@ -1,0 +1,61 @@
+// What a node says of its host, so that any node can show the whole cluster. The election uses none of it.
+
+import Base
+import Settings
+
+/// What a node says of its keys, its file and its maintenance.
+package struct HostRecord: Hashable, Codable, Sendable {
+  /// Its first `mostKeys` keys, in the order of its key file.
+  package var keys: [KeyTag]
+  /// Whether it has refused its configuration file. Why is not said: heartbeats are not encrypted.
+  package var hasRefusedFile: Bool
+  /// When its maintenance ends by itself, by its clock.
+  package var maintenanceEnd: Instant?
+
+  package static let mostKeys: Int = 16
+
+  package init(keys: [KeyTag], hasRefusedFile: Bool = false, maintenanceEnd: Instant? = nil) {
+    self.keys = Array(keys.prefix(Self.mostKeys))
+    (self.hasRefusedFile, self.maintenanceEnd) = (hasRefusedFile, maintenanceEnd)
+  }
+
+  /// Whether the node has a key, or may have it among those that it does not list.
+  package func mayHave(_ key: KeyTag) -> Bool {
+    keys.contains(key) || keys.count == Self.mostKeys && !keys.contains { $0.id == key.id }
+  }
+}
+
+/// Names a key without giving its secret away.
+package struct KeyTag: Hashable, Codable, Sendable {
+  package let id: UInt8
+  /// Derived from the secret: two hosts that have each run `baton keygen` have different keys under one id.
+  package let check: UInt32
+
+  package init(id: UInt8, check: UInt32) { (self.id, self.check) = (id, check) }
+}
+
+/// Some hooks of a group, a bit each.
+package struct HookSet: Hashable, Codable, Sendable {
+  package let bits: UInt16
+
+  package init(bits: UInt16 = 0) { self.bits = bits }
+
+  package init(_ hooks: some Sequence<Hook>) { bits = hooks.reduce(0) { $0 | Self.bit(of: $1) } }
+
+  /// Those that this version knows.
+  package var hooks: [Hook] { Hook.allCases.filter { bits & Self.bit(of: $0) != 0 } }
+  package var isEmpty: Bool { bits == 0 }
+
+  private static func bit(of hook: Hook) -> UInt16 {
+    switch hook {
+    case .master: 1
+    case .backup: 2
+    case .fault: 4
+    case .conflict: 8
+    case .serverUp: 16
+    case .serverDown: 32
+    case .beforeRelease: 64
+    case .beforePromote: 128
+    }
+  }
+}

@@ -1,0 +1,46 @@
+// What the agent knows of its host and the node only passes on to the peers.
+
+import Base
+import Settings
+
+/// A change of such a fact.
+package enum HostNews: Hashable, Codable, Sendable {
+  /// The keys in force, in the order of the key file.
+  case keys([KeyTag])
+  /// Whether the configuration file was refused.
+  case fileRefused(Bool)
+  /// The hooks of a group whose last run has failed.
+  case failedHooks(group: WireID, HookSet)
+}
+
+/// The facts as they stand. A node that was not told its keys says nothing of its host.
+package struct HostFacts: Hashable, Codable, Sendable {
+  package private(set) var keys: [KeyTag] = []
+  package private(set) var hasRefusedFile: Bool = false
+  /// Only groups that have any.
+  package private(set) var failedHooks: [WireID: HookSet] = [:]
+
+  /// - Returns: Whether anything has changed.
+  mutating func take(_ news: HostNews) -> Bool {
+    switch news {
+    case .keys(let new): return exchange(&keys, with: new) != new
+    case .fileRefused(let new): return exchange(&hasRefusedFile, with: new) != new
+    case .failedHooks(let group, let hooks):
+      let new: HookSet? = hooks.isEmpty ? nil : hooks
+      return exchange(&failedHooks[group], with: new) != new
+    }
+  }
+
+  /// What a heartbeat says of the host.
+  func record(maintenanceEnd: Instant?) -> HostRecord? {
+    keys.isEmpty ? nil : HostRecord(keys: keys, hasRefusedFile: hasRefusedFile, maintenanceEnd: maintenanceEnd)
+  }
+
+  /// Adds to a group's record what only status shows.
+  ///
+  /// - Parameter differs: Whether the receiver has another configuration, and so perhaps other probes.
+  func complete(_ record: inout GroupRecord, of group: GroupSettings, differs: Bool) {
+    record.failedHooks = failedHooks[record.id] ?? HookSet()
+    if differs, !keys.isEmpty, !group.probes.isEmpty { record.probeList = group.probeList }
+  }
+}

@@ -1,0 +1,40 @@
+// What a node says of its host, as a block of the heartbeat.
+
+import Base
+import Election
+
+private let fileRefused: UInt8 = 1
+private let maintenanceEnds: UInt8 = 2
+
+extension ByteWriter {
+  /// Writes the record as a block.
+  mutating func write(_ host: HostRecord) {
+    writeBlock(BlockType.host.rawValue) { writer in
+      writer.write((host.hasRefusedFile ? fileRefused : 0) | (host.maintenanceEnd == nil ? 0 : maintenanceEnds))
+      writer.write(UInt8(clamping: host.keys.count))
+      for key in host.keys {
+        writer.write(key.id)
+        writer.write(key.check)
+      }
+      if let end = host.maintenanceEnd { writer.write(end.nanoseconds) }
+    }
+  }
+}
+
+extension ByteReader {
+  /// Reads the value of the host's block; nil when it is cut short, or has no key, too many, or an impossible time.
+  mutating func readHost() -> HostRecord? {
+    guard let flags = read(UInt8.self), let count = read(UInt8.self), (1...HostRecord.mostKeys).contains(Int(count))
+    else { return nil }
+    var keys: [KeyTag] = []
+    for _ in 0..<count {
+      guard let id = read(UInt8.self), let check = read(UInt32.self) else { return nil }
+      keys.append(KeyTag(id: id, check: check))
+    }
+    var host: HostRecord = HostRecord(keys: keys, hasRefusedFile: flags & fileRefused != 0)
+    guard flags & maintenanceEnds != 0 else { return host }
+    guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return nil }
+    host.maintenanceEnd = Instant(nanoseconds: end)
+    return host
+  }
+}

@@ -1,0 +1,35 @@
+// The hooks that an operator has to look at. A failure stands until that hook succeeds, or a reload changes its command.
+
+import Election
+import Settings
+
+/// The hooks whose last run has failed. Pure.
+struct HookFailures {
+  /// The command that failed, by the name of the group.
+  private var failed: [String: [Hook: HookCommand]] = [:]
+
+  /// The failed hooks of a group.
+  subscript(group: String) -> HookSet { HookSet((failed[group] ?? [:]).keys) }
+
+  /// Takes the end of a run.
+  ///
+  /// - Returns: Whether that is news.
+  mutating func note(_ hook: Hook, _ command: HookCommand, of group: String, succeeded: Bool) -> Bool {
+    let former: HookSet = self[group]
+    failed[group, default: [:]][hook] = succeeded ? nil : command
+    if failed[group]?.isEmpty == true { failed[group] = nil }
+    return self[group] != former
+  }
+
+  /// Forgets the failures of commands that are no longer configured.
+  ///
+  /// - Returns: The groups that have fewer now.
+  mutating func keep(in groups: [GroupSettings]) -> [String] {
+    let former: [String: [Hook: HookCommand]] = exchange(&failed, with: [:])
+    for group in groups {
+      guard let kept = former[group.name]?.filter({ group.hooks[$0.key] == $0.value }), !kept.isEmpty else { continue }
+      failed[group.name] = kept
+    }
+    return former.keys.filter { failed[$0] != former[$0] }
+  }
+}

@@ -1,0 +1,80 @@
+// What is known of a node's host: of this one from the agent, of a peer from its heartbeats. What a dead peer said is not shown.
+
+import Base
+import Control
+import Election
+import Health
+import Settings
+
+/// What one node says of its host, for reports.
+struct HostAccount {
+  private let index: Int
+  private let snapshot: Snapshot
+  /// Nil for this node.
+  private let session: PeerSession?
+
+  /// - Parameter index: The node's position.
+  init(_ index: Int, _ snapshot: Snapshot) {
+    (self.index, self.snapshot, session) = (index, snapshot, snapshot.node.session(with: index))
+  }
+
+  private var host: HostRecord? {
+    let own: HostFacts = snapshot.node.host
+    guard let session else { return HostRecord(keys: own.keys, hasRefusedFile: own.hasRefusedFile) }
+    return session.isAlive ? session.report?.host : nil
+  }
+
+  /// Adds it to the report on the node.
+  func completing(_ report: NodeReport) -> NodeReport {
+    var report: NodeReport = report
+    let own: [KeyTag] = snapshot.node.host.keys
+    let end: Instant? = session == nil ? snapshot.node.maintenance.until : session?.report?.maintenanceEnd
+    report.role = snapshot.settings.nodes[index].isWitness ? .witness : .node
+    report.hearsUs = session?.hearsUs(at: snapshot.node.time)
+    report.maintenanceUntil = host == nil ? nil : end.map(snapshot.wallClock)
+    report.fileRefused = host?.hasRefusedFile
+    report.keyIDs = host?.keys.map { Int($0.id) }
+    report.conflictingKeyIDs = host?.keys.filter { key in own.contains { $0.id == key.id && $0 != key } }.map {
+      Int($0.id)
+    }
+    report.signingKeyID = snapshot.signingKeys[index].map(Int.init)
+    return report
+  }
+
+  /// Adds it to the report on the node's part in a group.
+  func completing(_ report: GroupNodeReport, in group: GroupStatus) -> GroupNodeReport {
+    var report: GroupNodeReport = report
+    // Verdicts have positions and no names.
+    if let list = group.records[index]?.probeList, list != group.settings.probeList {
+      report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }
+    }
+    report.noStandbyReason = noStandbyReason(in: group)
+    report.failedHooks = failedHooks(in: group)?.map(\.rawValue)
+    return report
+  }
+
+  /// A sentence for each hook of a group whose last run has failed on the node.
+  func hookWarnings(in group: GroupStatus) -> [String] {
+    (failedHooks(in: group) ?? []).map { (hook: Hook) in
+      let name: String = snapshot.settings.nodes[index].name
+      let failure: String = "hook \(hook.rawValue) failed on \(name)"
+      guard session == nil else { return "\(failure); `baton status` there says how" }
+      let run: HookReport.Run? = snapshot.hooks[group.settings.name]?.first { $0.name == hook.rawValue }?.last
+      return failure + (run.map { ": \($0.result)" } ?? "")
+    }
+  }
+
+  private func failedHooks(in group: GroupStatus) -> [Hook]? {
+    guard let record = group.records[index], host != nil else { return nil }
+    return session == nil ? snapshot.node.host.failedHooks[record.id]?.hooks ?? [] : record.failedHooks.hooks
+  }
+
+  private func noStandbyReason(in group: GroupStatus) -> String? {
+    guard let record = group.records[index] else {
+      return session?.isAlive == true ? "it does not report on this group" : "not heard"
+    }
+    if record.state == .master { return nil }
+    guard record.isEligible else { return Reason.text(code: record.reason) ?? "not eligible" }
+    return record.state == .backup ? nil : "starting"
+  }
+}

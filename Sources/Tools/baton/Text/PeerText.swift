@@ -1,0 +1,47 @@
+// What the peers say of themselves, in a status.
+
+import Control
+
+/// Each peer's part in each group. Without `verbose`, a master or standby without probes is left to the table of groups.
+func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
+  var table: Table = Table("PEER", "GROUP", "ROLE", "PROBES")
+  var hasProbes: Bool = false
+  for peer in report.nodes where !peer.isHere {
+    for group in report.groups {
+      // That a peer is not heard has been said once, for all groups.
+      guard let part = group.nodes.first(where: { $0.node == peer.name }),
+        part.state != nil || peer.state == .alive,
+        verbose || part.noStandbyReason != nil || !part.probes.isEmpty
+      else { continue }
+      hasProbes = hasProbes || !part.probes.isEmpty
+      table.add(Cell(peer.name, .title), Cell(group.name), roleCell(part), probesCell(part))
+    }
+  }
+  if !hasProbes { table.hide("PROBES") }
+  return table
+}
+
+private func roleCell(_ part: GroupNodeReport) -> Cell {
+  if let reason = part.noStandbyReason { return Cell("no standby: \(reason)", part.state == .fault ? .bad : .warning) }
+  guard let state = part.state else { return .none }
+  return state == .backup && part.eligible == true ? Cell("standby") : stateCell(state)
+}
+
+private func probesCell(_ part: GroupNodeReport) -> Cell {
+  guard part.state != nil, !part.probes.isEmpty else { return .none }
+  // The failing ones first: a narrow terminal cuts the line.
+  let failing: [PeerProbeReport] = part.probes.filter { $0.outcome != "passed" }
+  let all: [PeerProbeReport] = failing + part.probes.filter { $0.outcome == "passed" }
+  return Cell(all.map { "\($0.name): \($0.outcome)" }.joined(separator: ", "), failing.isEmpty ? .plain : .warning)
+}
+
+/// The ids of a node's keys.
+func keysCell(_ node: NodeReport) -> Cell {
+  node.keyIDs.map { Cell($0.map(String.init).joined(separator: ", ")) } ?? .none
+}
+
+/// What is wrong on the peers, and until when they are in maintenance.
+func peerNotes(_ report: StatusReport) -> [String] {
+  let timed: [NodeReport] = report.nodes.filter { !$0.isHere && $0.maintenanceUntil != nil }
+  return timed.compactMap { $0.maintenanceNote(at: report.time) } + report.nodeNotes
+}

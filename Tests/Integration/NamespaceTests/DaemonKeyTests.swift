@@ -1,0 +1,72 @@
+// Real daemons whose key files differ. The VIP is not pinged, so only the choice of the key prevents a split brain.
+
+import Control
+import Glibc
+import Testbed
+import Testing
+
+@Suite("Key files that differ", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
+struct DaemonKeyTests {
+  private let old: DaemonKey = DaemonKey(id: 1)
+  private let new: DaemonKey = DaemonKey(id: 2)
+
+  private func withPair(_ keys: [[DaemonKey]], _ body: (DaemonPair) throws -> Void) throws {
+    try DaemonPair.inLab { pair in
+      for (host, own) in zip(pair.lab.hosts, keys) {
+        var plan: DaemonPlan = DaemonPlan()
+        plan.pingsVIP = false
+        try pair.write(plan, on: host)
+        try pair.write(keys: own, on: host)
+        try pair.start(on: host)
+      }
+      try pair.waitUntilSettled(master: pair.alpha)
+      try body(pair)
+    }
+  }
+
+  private func refusals(on host: Host, _ pair: DaemonPair) throws -> UInt64 {
+    let counts: [String: UInt64] = try #require(pair.status(of: host)).rejectedDatagrams
+    return counts["unknownKey", default: 0] + counts["badMAC", default: 0]
+  }
+
+  @Test("A rotation that misses a host loses no heartbeat, connection list or death notice")
+  func missedHost() throws {
+    try withPair([[old], [old]]) { pair in
+      let mark: DaemonPair.Mark = try pair.mark()
+      try pair.write(keys: [new, old], on: pair.alpha)
+      try pair.reload(pair.alpha)
+      let connection: IdleConnection = try IdleConnection(
+        from: pair.lab.clientNamespace,
+        to: Lab.virtualAddress,
+        servedIn: pair.alpha.namespace
+      )
+      try pair.wait(for: "beta to have the list") { pair.group(on: pair.beta)?.connections?.listed == 1 }
+      try pair.exchange(3)
+      pair.expectSameMaster(since: mark)
+      #expect(pair.peer(of: pair.alpha)?.signingKeyID == 1 && pair.peer(of: pair.beta)?.keyIDs == [2, 1])
+      for host in pair.lab.hosts { #expect(try pair.baton(host, "status").output.contains("beta lacks key 2")) }
+
+      kill(try pair.agent(of: pair.alpha), SIGKILL)
+      try pair.wait(for: "the death notice") {
+        pair.events(of: pair.beta).contains { $0.message.contains("its guardian released the group") }
+      }
+      withExtendedLifetime(connection) {}
+      // The new agent knows nothing of beta's keys.
+      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.write(keys: [old, new], on: pair.beta)
+      try pair.reload(pair.beta)
+      try pair.wait(for: "alpha to sign with the new key") { pair.peer(of: pair.alpha)?.signingKeyID == 2 }
+    }
+  }
+
+  @Test("Nodes whose first keys have one id and different secrets find the key that they share")
+  func otherSecret() throws {
+    try withPair([[new, old], [DaemonKey(id: 2), old]]) { pair in
+      let before: [UInt64] = try pair.lab.hosts.map { try refusals(on: $0, pair) }
+      try pair.exchange(5)
+      #expect(try pair.lab.hosts.map { try refusals(on: $0, pair) } == before)
+      #expect(pair.peer(of: pair.alpha)?.conflictingKeyIDs == [2] && pair.peer(of: pair.beta)?.signingKeyID == 1)
+      #expect(!pair.events(of: pair.beta).contains { $0.message.contains("-> master") })
+    }
+  }
+}

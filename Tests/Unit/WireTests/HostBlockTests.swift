@@ -1,0 +1,59 @@
+// The blocks in which a node describes its host.
+
+import Base
+import Election
+import Settings
+import Testing
+
+@testable import Wire
+
+@Suite("Blocks on the host")
+struct HostBlockTests {
+  private static let key: [UInt8] = [7, 1, 2, 3, 4]
+  private static let end: [UInt8] = [0, 0, 0, 0, 0, 0, 1, 0]
+
+  private static func block(_ type: UInt8, _ value: [UInt8]) -> [UInt8] { [type, 0, UInt8(value.count)] + value }
+
+  private func read(_ blocks: [UInt8]) throws -> Heartbeat {
+    let signer: HeartbeatCodec = try codec((7, secret))
+    return try signer.decode(signed(signer.encode(example(groups: 0)).prefix(100) + blocks, signer))
+  }
+
+  @Test func `they are written as documented, and as long as the node reckons`() throws {
+    var heartbeat: Heartbeat = example()
+    heartbeat.host = HostRecord(
+      keys: [KeyTag(id: 7, check: 0x0102_0304)],
+      hasRefusedFile: true,
+      maintenanceEnd: Instant(nanoseconds: 256)
+    )
+    heartbeat.groups[0].failedHooks = HookSet([.master, .beforePromote])
+    heartbeat.groups[0].probeList = WireID(rawValue: 9)
+    let signer: HeartbeatCodec = try codec((7, secret))
+    let datagram: [UInt8] = signer.encode(heartbeat)
+    let host: [UInt8] = Self.block(14, [3, 1] + Self.key + Self.end)
+    #expect(
+      Array(datagram.dropLast(32).dropFirst(120)) == Self.block(15, [0, 129]) + Self.block(16, [0, 0, 0, 9]) + host
+    )
+    #expect(datagram.count == heartbeat.encodedSize)
+    #expect(try signer.decode(datagram) == heartbeat)
+  }
+
+  @Test func `what a later version adds is skipped`() throws {
+    let heartbeat: Heartbeat = try read(Self.block(14, [0x80, 1] + Self.key + [9, 9]))
+    #expect(heartbeat.host == HostRecord(keys: [KeyTag(id: 7, check: 0x0102_0304)]))
+    #expect(HookSet(bits: 0xffff).hooks == Hook.allCases)
+    #expect(Hook.allCases.allSatisfy { HookSet([$0]).hooks == [$0] })
+  }
+
+  @Test func `no key, too many, a short value, an impossible time or a second block is malformed`() {
+    let good: [UInt8] = Self.block(14, [0, 1] + Self.key)
+    let many: [UInt8] = Array(Array(repeating: Self.key, count: 17).joined())
+    let late: [UInt8] = Array(repeating: 0x7f, count: 8)
+    let values: [[UInt8]] = [
+      [], [0, 0], [0, 17] + many, [0, 2] + Self.key, [2, 1] + Self.key, [2, 1] + Self.key + late,
+    ]
+    for blocks in values.map({ Self.block(14, $0) }) + [good + good] {
+      #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(blocks) }
+    }
+  }
+}
