@@ -67,7 +67,15 @@ struct DrainLab {
 
   /// A new connection to each VIP, which must arrive at a host.
   func connect(to host: Host, from source: String? = nil) throws -> [IdleConnection] {
-    try Self.addresses.map { try IdleConnection(from: source ?? client, to: $0, servedIn: host.namespace) }
+    try Self.addresses.map { address in
+      // Until the announcement has arrived a SYN goes to the old master, where nobody listens.
+      var connection: IdleConnection?
+      try pair.wait(for: "a connection to \(address) on \(host.name)") {
+        connection = try? IdleConnection(from: source ?? client, to: address, servedIn: host.namespace)
+        return connection != nil
+      }
+      return try #require(connection)
+    }
   }
 
   /// Starts the command line without waiting for its end.
