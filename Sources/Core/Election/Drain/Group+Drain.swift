@@ -229,7 +229,9 @@ extension Group {
 
   private mutating func reviewForwarding(_ context: Context, _ outbox: inout Outbox) {
     guard !forwarder.isIdle else { return }
-    let isOffered: Bool = publicState == .backup && peers.offerer(context) != nil && handover?.phase != .refuse
+    // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
+    let isOffered: Bool =
+      publicState == .backup && peers.offerer(context) != nil && (handover?.phase != .refuse || isDraining)
     if !isOffered { forwarder.endOffer() }
     // Also a master that is letting go: a node that drains would give up just before it can take the group back.
     guard allowsTwoHosts, isOffered || isMaster || isDraining else { return forwarder.stop(id, &outbox) }

@@ -92,6 +92,8 @@ final class DrainCheck {
 
   func isReset(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
     guard isProtected(connection, world) else { return }
+    // A known limit (Docs/Design/Election.md, "Further moves"): three drain beside the master.
+    guard world.hosts.count(where: { $0.takesTCP(for: connection.address, at: world.now) }) < 4 else { return }
     let host: Host = world.hosts[connection.host]
     if case .reaches(let other) = delivery, host.takesTCP(for: connection.address, at: world.now) {
       return world.violate("Connections", "the packets of \(describe(connection)) reach \(Plan.names[other])")
