@@ -83,7 +83,8 @@ extension Group {
     state = .backup(backup)
     // The newest drain goes before every rank: its connections live on only there.
     if !isOverdue, peers.hasDrainer(since: isDraining ? drain?.term : nil, context) {
-      promotion.permits.drop(&outbox)
+      // Unless the drainer has released the group to this node, which is asking its hook for that.
+      if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
       return false
     }
     let able = candidacyEnds(context)
