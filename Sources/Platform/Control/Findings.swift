@@ -94,6 +94,12 @@ extension StatusReport {
 }
 
 extension StatusReport {
+  /// Whether nobody would take a group over if the node that holds it died now.
+  package func hasNoSuccessor(_ group: GroupReport) -> Bool {
+    guard let master = group.master else { return false }
+    return group.standbys.isEmpty || group.votes?.hasMajority(without: master) == false
+  }
+
   /// What would happen to a group if the node that holds it died now.
   package func forecast(for group: GroupReport) -> String {
     if group.heartbeatsBlocked == true {

@@ -12,7 +12,8 @@ struct Diagnose: ParsableCommand {
     abstract: "Check for common problems, and predict what happens if a master fails now.",
     discussion: """
       Queries the daemon, checks the configuration against this host, and tests the paths to unreachable nodes. Exits \
-      with 1 if a check fails. --compare shows how another node's configuration differs:
+      with 1 if a check fails, or if no node could take over from a master. --compare shows how another node's \
+      configuration differs:
 
         ssh beta cat /etc/baton/baton.yaml > beta.yaml
         baton diagnose --compare beta.yaml
@@ -41,6 +42,11 @@ struct Diagnose: ParsableCommand {
       let report = try client.status()
       diagnosis.take(report)
       status = report
+      if let refused = RefusedHeartbeats(since: report) {
+        var pause: timespec = timespec(tv_sec: Int(refused.pause.inSeconds.rounded(.up)), tv_nsec: 0)
+        nanosleep(&pause, nil)
+        if let cause = refused.cause(until: try client.status()) { diagnosis.add(.warning, cause.text, cause.advice) }
+      }
     } catch {
       diagnosis.add(.bad, error.description, error.hint)
     }

@@ -30,11 +30,18 @@ struct Diagnosis {
   mutating func take(_ status: StatusReport) {
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
-    for finding in status.findings {
+    // What the disk refused earlier is no fault of today.
+    let over: String? = status.journal?.problem == nil ? status.journal?.note : nil
+    // That there is no standby is a failure here, with its consequence.
+    for finding in status.findings where finding.text != over && finding.text != "no standby" {
       let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
       add(finding.gravity == .bad ? .bad : .warning, groups + finding.text)
     }
-    if let cause = status.refusedHeartbeats { add(.warning, cause.text, cause.advice) }
+    let exposed: [GroupReport] = status.groups.filter(status.hasNoSuccessor)
+    for (forecast, groups) in Dictionary(grouping: exposed, by: status.forecast(for:)).sorted(by: { $0.key < $1.key }) {
+      let names: String = groups.prefix(8).map(\.name).joined(separator: ", ")
+      add(.bad, "\(names): \(forecast)", "`baton status` shows what keeps the other nodes from taking over")
+    }
     forecasts = status.groups.map { "\($0.name): \(status.forecast(for: $0))" }
   }
 
@@ -89,21 +96,6 @@ struct Diagnosis {
       changes.isEmpty
       ? "the difference is in settings that `baton check` does not print" : changes.joined(separator: "\n")
     add(.warning, "\(path) differs:\n\(text)", "copy the same file to all nodes, and reload")
-  }
-}
-
-extension StatusReport {
-  /// What the heartbeats that are refused tell of the others' configuration; nil when none are that matter.
-  fileprivate var refusedHeartbeats: (text: String, advice: String)? {
-    func count(_ causes: String...) -> UInt64 { causes.reduce(0) { $0 + (rejectedDatagrams[$1] ?? 0) } }
-    let keys = count("badMAC", "unknownKey")
-    if keys > 0 { return ("\(keys) heartbeats failed authentication", "copy the key file to all hosts, and reload") }
-    let names = count("misaddressed")
-    if names > 0 {
-      return ("\(names) heartbeats were for another cluster or node", "compare `cluster` and `nodes` on all hosts")
-    }
-    let versions = count("version")
-    return versions > 0 ? ("\(versions) heartbeats had an unsupported protocol version", "upgrade all hosts") : nil
   }
 }
 

@@ -41,12 +41,27 @@ struct DiagnosisTests {
     )
   }
 
-  @Test func `refused heartbeats name the file that differs`() {
+  @Test func `refused heartbeats name the file that differs, as long as more are refused`() throws {
     var status = Samples.status
-    status.rejectedDatagrams = ["badMAC": 3, "replayed": 2]
+    status.rejectedDatagrams = ["replayed": 2]
+    #expect(RefusedHeartbeats(since: status) == nil)
+    status.rejectedDatagrams = ["badMAC": 3, "misaddressed": 1]
+    let refused: RefusedHeartbeats = try #require(RefusedHeartbeats(since: status))
+    #expect(refused.cause(until: status) == nil)
+    status.rejectedDatagrams["dropped"] = 9
+    #expect(refused.cause(until: status)?.text == "heartbeats arrive for another cluster or node")
+    status.rejectedDatagrams["badMAC"] = 4
+    #expect(refused.cause(until: status)?.text == "heartbeats fail authentication")
+  }
+
+  @Test func `a master without a successor is a failure, and a disk that works again is none`() {
+    var status = Samples.status
+    status.journal = JournalReport(lost: 3)
+    for index in status.groups[0].nodes.indices { status.groups[0].nodes[index].eligible = false }
     var diagnosis = Diagnosis()
     diagnosis.take(status)
-    #expect(diagnosis.items.contains { $0.text == "3 heartbeats failed authentication" && $0.advice != nil })
+    #expect(diagnosis.items.contains { $0.grade == .bad && $0.text.contains("if alpha fails now, the VIPs go down") })
+    #expect(!diagnosis.items.contains { $0.text.contains("on disk") })
     #expect(diagnosis.forecasts.first?.hasPrefix("web: if alpha fails now, ") ?? false, "\(diagnosis.forecasts)")
   }
 

@@ -12,7 +12,7 @@ package enum PeerTrial: Hashable, Sendable {
   /// This host or one on the way says that it cannot be reached.
   case failed(Errno)
   /// Nothing, as where batond listens; or where everything is dropped.
-  case silent
+  case silent(HostPresence)
 
   /// How long the kernel looks for a neighbour before it gives up, and a little more (arp(7): three questions, a second apart).
   private static let patience: Int32 = 3_500
@@ -40,10 +40,10 @@ package enum PeerTrial: Hashable, Sendable {
       && SocketName(address, port: port).with { connect(socket.number, $0, $1) } == 0
     guard isReady, send(socket.number, "?", 1, 0) == 1 else { throw .current }
     var watched = pollfd(fd: socket.number, events: Int16(POLLIN), revents: 0)
-    guard poll(&watched, 1, patience) > 0 else { return .silent }
+    guard poll(&watched, 1, patience) > 0 else { return .silent(HostPresence(of: address)) }
     var byte: UInt8 = 0
     guard recv(socket.number, &byte, 1, 0) >= 0 else { throw .current }
-    return .silent
+    return .silent(.present)
   }
 
   /// What to think of it.
@@ -54,7 +54,9 @@ package enum PeerTrial: Hashable, Sendable {
       "host unreachable: check its power, the cable and the switch"
     case .failed(let cause) where cause.code == EPERM: "blocked by this host's firewall"
     case .failed(let cause): "\(cause)"
-    case .silent: "no reply: the host is down, a firewall drops the heartbeats, or batond there rejects them"
+    case .silent(.absent): "the host does not answer at all: check its power, the cable and the switch"
+    case .silent(.present): "the host is up, but a firewall drops the heartbeats, or batond there rejects them"
+    case .silent(.unknown): "no reply; run `baton diagnose` as root to learn whether the host is up"
     }
   }
 }
