@@ -22,19 +22,24 @@ struct WallClock {
     let step = difference - former
     return step > Self.tolerance || step < .zero - Self.tolerance ? step : nil
   }
+}
 
-  /// Records, oldest first, with the times that a right clock would have given them: one that was set later was wrong before, as
-  /// far back as the agent's start.
-  static func corrected(_ records: [EventRecord]) -> [EventRecord] {
-    var corrected = records
-    var error: Duration = .zero
-    for index in records.indices.reversed() {
-      corrected[index].time = records[index].time + error
-      switch records[index].kind {
-      case "clock": error += .milliseconds(records[index].fields["stepMilliseconds"].flatMap { Int64($0) } ?? 0)
-      case "start": error = .zero
-      default: break
-      }
+/// Gives records the times that a right clock would have given them: one that was set later was wrong before, as far back as the
+/// agent's start.
+struct ClockCorrection {
+  /// The kinds of records that it must not miss.
+  static let kinds: Set<String> = ["clock", "start"]
+
+  private var error: Duration = .zero
+
+  /// Takes the record before the last one.
+  mutating func correct(_ record: EventRecord) -> EventRecord {
+    var corrected: EventRecord = record
+    corrected.time = record.time + error
+    switch record.kind {
+    case "clock": error += .milliseconds(record.fields["stepMilliseconds"].flatMap { Int64($0) } ?? 0)
+    case "start": error = .zero
+    default: break
     }
     return corrected
   }

@@ -11,6 +11,8 @@ package struct EventFilter: Hashable, Sendable {
   /// When it happened at the earliest, and at the latest.
   package var from: Timestamp?
   package var until: Timestamp?
+  /// A record before which it was noted. Only a search of the journal can tell that.
+  package var before: EventPosition?
 
   /// - Parameter kind: Its kind, or several with commas between them.
   package init(
@@ -18,14 +20,16 @@ package struct EventFilter: Hashable, Sendable {
     kind: String? = nil,
     node: String? = nil,
     from: Timestamp? = nil,
-    until: Timestamp? = nil
+    until: Timestamp? = nil,
+    before: EventPosition? = nil
   ) {
     kinds = Set((kind ?? "").split(separator: ",").map(String.init))
     (self.group, self.node, self.from, self.until) = (group, node, from, until)
+    self.before = before
   }
 
   /// Whether events from before the agent began are asked for, too.
-  package var reachesBack: Bool { from != nil || until != nil }
+  package var reachesBack: Bool { from != nil || until != nil || before != nil }
 
   /// Whether an event is wanted.
   package func admits(_ record: EventRecord) -> Bool {

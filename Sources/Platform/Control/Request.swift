@@ -133,7 +133,7 @@ package struct Request: Hashable, Sendable {
     case .events(let since, let limit, let follow, let filter):
       (body.group, body.node) = (filter.group, filter.node)
       body.kind = filter.kinds.isEmpty ? nil : filter.kinds.sorted().joined(separator: ",")
-      (body.from, body.until) = (filter.from, filter.until)
+      (body.from, body.until, body.before) = (filter.from, filter.until, filter.before)
       body.since = since
       body.limit = limit
       body.follow = follow ? true : nil
@@ -175,7 +175,8 @@ package struct Request: Hashable, Sendable {
             kind: body.kind,
             node: body.node,
             from: body.from,
-            until: body.until
+            until: body.until,
+            before: try Self.checkPosition(body)
           )
         )
       case "why": .why(group: try Self.require(body.group, "group"))
@@ -212,6 +213,13 @@ package struct Request: Hashable, Sendable {
     return seconds
   }
 
+  private static func checkPosition(_ body: Body) throws(ProtocolError) -> EventPosition? {
+    guard body.before == nil || body.since == nil else {
+      throw .malformed("\"before\" and \"since\" exclude each other")
+    }
+    return body.before
+  }
+
   private static func checkLimit(_ limit: Int?) throws(ProtocolError) -> Int {
     let limit = limit ?? ControlProtocol.defaultEventLimit
     guard (0...ControlProtocol.maximumEventLimit).contains(limit) else {
@@ -238,5 +246,6 @@ package struct Request: Hashable, Sendable {
     var node: String?
     var from: Timestamp?
     var until: Timestamp?
+    var before: EventPosition?
   }
 }

@@ -67,6 +67,10 @@ struct Events: ParsableCommand {
     if follow {
       leaveOnInterrupt()
       try daemon.follow(command) { (response) throws(ControlError) in try show(try response.eventRecords()) }
+    } else if filter.reachesBack {
+      try daemon.ask { (client) throws(ControlError) in
+        try show(try client.journal(matching: filter, limit: limit ?? .max))
+      }
     } else {
       try daemon.ask { (client) throws(ControlError) in try show(try client.ask(command).eventRecords()) }
     }

@@ -40,13 +40,12 @@ struct Report: ParsableCommand {
     let others = try journal.map(Self.read)
     let reports = try daemon.ask { (client) throws(ControlError) in
       let status = try client.status(group: group)
-      let own = try client.events(limit: ControlProtocol.maximumEventLimit, matching: .ofService)
-      return AvailabilityReport.all(
-        status.groups,
-        [own] + others,
-        from: since?.time ?? status.time + .seconds(-30 * 86_400),
-        until: status.time
-      )
+      let from: Timestamp = since?.time ?? status.time + .seconds(-30 * 86_400)
+      // After a start the journal tells anew how each group stands.
+      let own: [EventRecord] = try client.journal(matching: .ofService) { page in
+        page.contains { $0.kind == "start" && $0.time < from }
+      }
+      return AvailabilityReport.all(status.groups, [own] + others, from: from, until: status.time)
     }
     if json {
       try daemon.ask { (_) throws(ControlError) in try printJSON(reports, pretty: true) }

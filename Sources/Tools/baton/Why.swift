@@ -48,7 +48,7 @@ struct Why: ParsableCommand {
       return
     }
     let starts = EventFilter(kind: "start", from: time)
-    let next = try client.events(limit: ControlProtocol.maximumEventLimit, matching: starts).first
+    let next = try client.journal(matching: starts).first
     Terminal.write(pastText(PastStanding(of: group, at: time, events, next: next), on: Terminal.canvas))
   }
 }

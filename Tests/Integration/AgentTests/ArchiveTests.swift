@@ -31,12 +31,14 @@ final class JournalFilesTests {
   private func names() throws -> [String] { try FileManager.default.contentsOfDirectory(atPath: directory).sorted() }
 
   private var kept: [UInt64] {
-    var found: [UInt64] = []
-    files.read {
-      found = $0.map(\.sequence) + found
-      return true
+    var search: JournalSearch = JournalSearch(.max, matching: EventFilter(), present: [])
+    for path in files.paths.reversed() {
+      files.readBackwards(path) { lines in
+        search.take(lines: lines)
+        return true
+      }
     }
-    return found
+    return search.records.map(\.sequence)
   }
 
   private func append(_ sequence: UInt64, at seconds: Int64) throws {
@@ -132,6 +134,21 @@ final class ArchiveTests {
     #expect(found(two, before: present, limit: 2).map(\.sequence) == [3, 4])
   }
 
+  @Test func `pages give every record once, through long lines and a clock that was set`() {
+    var all: [EventRecord] = (1...900).map { record($0, $0 % 3 == 0 ? "hook" : "peer") }
+    all[400].message = String(repeating: "long", count: 30_000)
+    (all[701].kind, all[701].fields["stepMilliseconds"]) = ("clock", "-500000")
+    for record in all { archive.keep(record) }
+    var filter: EventFilter = EventFilter(kind: "peer", until: .distantFuture)
+    var read: [EventRecord] = []
+    for _ in 0..<10 {
+      read = found(filter, before: all.suffix(150), limit: 70) + read
+      filter.before = read.first?.position
+    }
+    #expect(read.map(\.sequence) == all.filter { $0.kind == "peer" }.map(\.sequence))
+    #expect(read.first?.time == Timestamp(milliseconds: -499_000))
+  }
+
   @Test func `how the agent before ended shows in its mark`() throws {
     let former = Collector<FormerRun?>()
     archive.findFormerRun(former.take)
@@ -163,6 +180,8 @@ struct WallClockTests {
     var step = record(4, "clock", at: 1_003)
     step.fields["stepMilliseconds"] = "1000000"
     let records = [record(1, at: 1), record(2, "start", at: 2), record(3, at: 3), step, record(5, at: 1_004)]
-    #expect(WallClock.corrected(records).map { $0.time.milliseconds / 1_000 } == [1, 1_002, 1_003, 1_003, 1_004])
+    var correction: ClockCorrection = ClockCorrection()
+    let seconds: [Int64] = records.reversed().map { correction.correct($0).time.milliseconds / 1_000 }
+    #expect(seconds == [1_004, 1_003, 1_003, 1_002, 1])
   }
 }

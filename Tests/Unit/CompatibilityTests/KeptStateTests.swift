@@ -17,11 +17,15 @@ struct KeptStateTests {
   }
 
   @Test(arguments: Release.all) func `each record of the journal is read whole`(release: Release) throws {
-    var records: [EventRecord] = []
-    JournalFiles(directory: release.path("state/journal")).read { older in
-      records = older + records
-      return true
+    let journal: JournalFiles = JournalFiles(directory: release.path("state/journal"))
+    var search: JournalSearch = JournalSearch(.max, matching: EventFilter(), present: [])
+    for path in journal.paths.reversed() {
+      journal.readBackwards(path) { lines in
+        search.take(lines: lines)
+        return true
+      }
     }
+    let records: [EventRecord] = search.records
     let files = try release.files(in: "state/journal").filter { $0.hasSuffix(".jsonl") }
     let lines = try files.flatMap { try release.lines("state/journal/\($0)") }
     try #require(records.count == lines.count && !lines.isEmpty)

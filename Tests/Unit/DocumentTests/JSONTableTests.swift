@@ -48,7 +48,14 @@ struct JSONTableTests {
         since: 1,
         limit: 1,
         follow: true,
-        matching: EventFilter(group: "web", kind: "peer", node: "beta", from: .now, until: .now)
+        matching: EventFilter(
+          group: "web",
+          kind: "peer",
+          node: "beta",
+          from: .now,
+          until: .now,
+          before: EventPosition(time: .now, sequence: 1)
+        )
       ), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),

@@ -110,20 +110,16 @@ package final class Archive: Sendable {
     _ completion: @escaping @Sendable ([EventRecord]) -> Void
   ) {
     thread.submit { [self] _ in
-      let known = Set(present)
-      var all = present
-      var isNewest = true
+      var search: JournalSearch = JournalSearch(limit, matching: filter, present: present)
       files.withLock { files in
-        files.read { records in
-          all = (isNewest ? Array(records.prefix { !known.contains($0) }) : records) + all
-          // What is in memory may lie in more than one file.
-          isNewest = isNewest && records.first.map(known.contains) ?? true
-          // The clock may have been wrong by then, but hardly by more than a day.
-          let isPast = filter.from.flatMap { from in records.first.map { $0.time + .seconds(86_400) < from } } ?? false
-          return !isPast && all.count(where: filter.admits) < limit
+        for path in files.paths.reversed() where !search.isDone && !search.isPast {
+          files.readBackwards(path) { lines in
+            search.take(lines: lines)
+            return !search.isDone
+          }
         }
       }
-      completion(Array(WallClock.corrected(all).filter(filter.admits).suffix(limit)))
+      completion(search.records)
     }
   }
 }

@@ -107,12 +107,29 @@ struct JournalFiles {
 
   // MARK: Reading
 
-  /// Hands over the records of each file, the newest file first, until that is enough. A line that nobody can read is left out.
-  func read(_ take: ([EventRecord]) -> Bool) {
-    for began in beginnings.reversed() {
-      let content = (try? FileContent(path: path(began), limit: largest * 2))?.bytes ?? []
-      let lines = content.split(separator: UInt8(ascii: "\n"))
-      guard take(lines.compactMap { try? EventRecord(line: Array($0)) }) else { return }
+  /// The files, oldest first.
+  var paths: [String] { beginnings.map(path) }
+
+  /// How much of a file is in memory at once, unless a line is longer.
+  private static let block: Int = 32 << 10
+
+  /// Hands over a file in blocks of whole lines, the last block first, until that is enough.
+  func readBackwards(_ path: String, _ take: (ArraySlice<UInt8>) -> Bool) {
+    let descriptor: Int32 = Glibc.open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+    guard descriptor >= 0 else { return }
+    defer { Glibc.close(descriptor) }
+    var (end, size): (Int, Int) = (Int(lseek(descriptor, 0, SEEK_END)), Self.block)
+    while end > 0, size <= max(largest * 2, Self.block) {
+      let start: Int = max(end - size, 0)
+      var bytes: [UInt8] = [UInt8](repeating: 0, count: end - start)
+      guard pread(descriptor, &bytes, end - start, off_t(start)) == end - start else { return }
+      // What stands before the first newline is the end of a line that begins in the block before.
+      guard let first = start == 0 ? 0 : bytes.firstIndex(of: UInt8(ascii: "\n")) else {
+        size *= 2
+        continue
+      }
+      guard take(bytes[first...]) else { return }
+      (end, size) = (start + first, Self.block)
     }
   }
 }
