@@ -27,7 +27,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain
+    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
   }
 
   static let configuration = CommandConfiguration(
@@ -78,6 +78,9 @@ struct MeasureCommand: ParsableCommand {
       drain: --moves handovers among three hosts under load, five a second, so that drains overlap. Counts the connections \
       that finished, broke, hung or lost a SYN: with `drain`, without it, and for keepalived if it is installed.
 
+      memory: what each agent's memory grows by in two rounds of --operations handovers, reloads and reports, and during a \
+      report over a full journal.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -111,6 +114,9 @@ struct MeasureCommand: ParsableCommand {
 
   @Option(help: "With drain: how many handovers.")
   var moves: Int = 100
+
+  @Option(help: "With memory: how many operations each round has.")
+  var operations: Int = 2_000
 
   @Flag(name: .customLong("virtual-mac"), help: "With drain: the group has a virtual MAC.")
   var virtualMAC: Bool = false
@@ -181,7 +187,7 @@ struct MeasureCommand: ParsableCommand {
     guard connections.allSatisfy((1...500_000).contains) else {
       throw ValidationError("--connections must be between 1 and 500000.")
     }
-    guard moves > 0 else { throw ValidationError("--moves must be at least 1.") }
+    guard moves > 0, operations > 0 else { throw ValidationError("--moves and --operations must be at least 1.") }
     guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
     }
@@ -206,6 +212,7 @@ struct MeasureCommand: ParsableCommand {
         case .files: try files(site, narrate)
         case .connections: try resets(site, narrate)
         case .drain: try drains(site, narrate)
+        case .memory: try memory(site, narrate)
         }
       let title = subject.rawValue
       write(
@@ -339,6 +346,13 @@ struct MeasureCommand: ParsableCommand {
     measurement.interval = interval.duration
     measurement.moves = moves
     measurement.virtualMAC = virtualMAC
+    measurement.fallbackService = site.fallbackService
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func memory(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: MemoryMeasurement = MemoryMeasurement(agent: try Baton(directory: site.programs))
+    measurement.operations = operations
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

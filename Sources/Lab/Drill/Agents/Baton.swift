@@ -132,6 +132,11 @@ package struct Baton: FailoverAgent {
     try Tool.run([tool, "status", "--runtime-directory", runtimeDirectory(of: host)])
   }
 
+  /// What `baton report` says on a host.
+  func report(on host: Host) throws(DrillError) -> String {
+    try Tool.run([tool, "report", "--runtime-directory", runtimeDirectory(of: host)])
+  }
+
   // MARK: - Probes
 
   /// How soon a probe's failure is a verdict, as `baton check` prints it.

@@ -1,0 +1,134 @@
+// Whether an agent's memory stays bounded: through thousands of handovers, reloads and reports, and a report over a full journal.
+
+import Base
+import Control
+import Glibc
+import Testbed
+
+/// Measures the memory of a pair's agents.
+package struct MemoryMeasurement: Sendable {
+  let agent: Baton
+  /// How many operations each of the two rounds has. The first has to fill the agent's 1,000 recent events.
+  package var operations: Int = 2_000
+  /// How many files of 1 MiB the full journal has.
+  package var files: Int = 16
+  package var fallbackService: [String]?
+
+  /// What the second round may add to the heap, and a report to the peak, in KiB.
+  private static let growthBudget: Int = 256
+  private static let reportBudget: Int = 4_096
+
+  package init(agent: Baton) { self.agent = agent }
+
+  /// The resident memory of a process, in KiB.
+  private struct Memory {
+    let (heap, shared, code, peak): (Int, Int, Int, Int)
+
+    init(of pid: Int) {
+      let lines: [Substring] = (Files.text(of: "/proc/\(pid)/status") ?? "").split(separator: "\n")
+      func value(_ key: String) -> Int { lines.first { $0.hasPrefix(key) }.flatMap { Int($0.filter(\.isNumber)) } ?? 0 }
+      (heap, shared, code, peak) = (value("RssAnon:"), value("RssShmem:"), value("RssFile:"), value("VmHWM:"))
+    }
+  }
+
+  /// Measures both rounds and the report.
+  package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var plan: ClusterPlan = ClusterPlan(interval: .milliseconds(100))
+    (plan.probes, plan.preempt) = (false, false)
+    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { bench.tearDown() }
+    try bench.settle()
+    let pids: [Int] = bench.lab.hosts.compactMap { try? agent.client(of: $0).status().lease?.agent }
+    guard pids.count == 2 else { throw DrillError("ask", "the agents", "no answer") }
+    var findings: [Finding] = []
+    for round in 1...2 {
+      narrate("memory: round \(round) of \(operations) handovers, reloads and reports")
+      let before: [Memory] = pids.map(Memory.init)
+      try operate(bench)
+      for host in bench.lab.hosts {
+        findings.append(growth(of: host, in: round, from: before[host.number], to: Memory(of: pids[host.number])))
+      }
+    }
+    narrate("memory: a report over \(files) MiB of journal")
+    return findings + [try reportOverFullJournal(on: bench.alpha, pid: pids[0])]
+  }
+
+  /// Of fifty operations one is a report and nine are reloads, on both hosts.
+  private func operate(_ bench: Bench) throws(DrillError) {
+    var (master, backup): (Host, Host) = (bench.alpha, bench.beta)
+    if (try? agent.client(of: backup).status().groups.first?.state) == .master { swap(&master, &backup) }
+    for number in 1...operations {
+      if number % 50 == 0 {
+        for host in bench.lab.hosts { _ = try agent.report(on: host) }
+      } else if number % 5 == 0 {
+        for process in bench.agents { process.signal(SIGHUP) }
+        MonotonicClock.sleep(for: .milliseconds(20))
+      } else {
+        try agent.handOver(from: master, to: backup)
+        swap(&master, &backup)
+      }
+    }
+    MonotonicClock.sleep(for: .seconds(1))
+  }
+
+  private func growth(of host: Host, in round: Int, from before: Memory, to after: Memory) -> Finding {
+    let (heap, shared, code) = (after.heap - before.heap, after.shared - before.shared, after.code - before.code)
+    return Finding(
+      subject: "\(host.name), round \(round)",
+      measured: "grew by \(heap) KiB of heap, \(shared) KiB of flight recorder, \(code) KiB of program pages",
+      budget: round == 1 ? "" : "≤ \(Self.growthBudget) KiB of heap",
+      passed: round == 1 ? nil : heap <= Self.growthBudget,
+      figures: ["heapKiB": Double(heap), "recorderKiB": Double(shared), "programKiB": Double(code)]
+    )
+  }
+
+  private func reportOverFullJournal(on host: Host, pid: Int) throws(DrillError) -> Finding {
+    let outages: Int = try fillJournal(of: host)
+    // Begins the peak anew (proc_pid_clear_refs(5)).
+    try Tool.run(["sh", "-c", "echo 5 > /proc/\(pid)/clear_refs"])
+    let (before, began) = (Memory(of: pid), MonotonicClock.now)
+    let reported: Int = try agent.report(on: host).split(separator: "\n").count { $0.hasSuffix(Self.cause) }
+    let (after, took) = (Memory(of: pid), MonotonicClock.now - began)
+    let (peak, kept) = (after.peak - before.peak, after.heap - before.heap)
+    return Finding(
+      subject: "report over \(files) MiB",
+      measured: "\(reported) of \(outages) outages in \(took.readable); peak \(peak) KiB higher, \(kept) KiB kept",
+      budget: "all outages, peak ≤ \(Self.reportBudget) KiB higher",
+      passed: reported == outages && peak <= Self.reportBudget,
+      figures: ["peakKiB": Double(peak), "keptKiB": Double(kept), "milliseconds": took.milliseconds]
+    )
+  }
+
+  private static let cause: String = "written by the drill"
+
+  /// Writes files that are older than the agent's own, in which the host lets go and takes over each second. How often it does.
+  private func fillJournal(of host: Host) throws(DrillError) -> Int {
+    let start: Timestamp = Timestamp.now + .seconds(-7 * 86_400)
+    var count: Int = 0
+    for _ in 0..<files {
+      let name: String = "\((start + .seconds(count)).milliseconds).jsonl"
+      var bytes: [UInt8] = []
+      while bytes.count < (1 << 20) - 1_024 {
+        for (step, (from, to)) in [("master", "backup"), ("backup", "master")].enumerated() {
+          let record: EventRecord = EventRecord(
+            sequence: UInt64(2 * count + step + 1),
+            time: start + .milliseconds(1_000 * count + 10 * step),
+            level: .notice,
+            group: ClusterPlan.groupName(0),
+            kind: "transition",
+            message: "\(ClusterPlan.groupName(0)): \(from) -> \(to) (term \(count)): \(Self.cause)",
+            fields: [
+              "from": from, "to": to, "term": "\(count)", "reason": Self.cause, "origin": "people", "planned": "true",
+            ]
+          )
+          do throws(ProtocolError) { bytes += try record.encoded() } catch {
+            throw DrillError("write", name, "\(error)")
+          }
+        }
+        count += 1
+      }
+      try Files.write(String(decoding: bytes, as: UTF8.self), to: "\(agent.runtimeDirectory(of: host))/journal/\(name)")
+    }
+    return count
+  }
+}
