@@ -37,6 +37,8 @@ enum BlockType: UInt8, CaseIterable {
   case failedHooks = 15
   /// Which probes the verdicts are of.
   case probeList = 16
+  /// An outage that the sender has measured. In a heartbeat, as often as needed.
+  case outage = 24
 }
 
 extension ByteWriter {
@@ -156,7 +158,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host: break
+    case .arbiter, .host, .outage: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)

@@ -77,6 +77,7 @@ package struct HeartbeatCodec: Sendable {
     writer.write(heartbeat.loss)
     for record in heartbeat.groups { writer.write(record) }
     if let host = heartbeat.host { writer.write(host) }
+    for notice in heartbeat.outages { writer.write(notice) }
     guard let arbiter = heartbeat.arbiter else { return }
     writer.writeBlock(BlockType.arbiter.rawValue) { value in
       value.write(arbiter.cluster)
@@ -165,6 +166,10 @@ package struct HeartbeatCodec: Sendable {
       if block.type == BlockType.host.rawValue {
         guard heartbeat.host == nil, let host = block.value.readHost() else { return nil }
         heartbeat.host = host
+      }
+      if block.type == BlockType.outage.rawValue {
+        // It is only for the journal, and must not void the heartbeat.
+        if let notice = block.value.readOutage() { heartbeat.outages.append(notice) }
       }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }

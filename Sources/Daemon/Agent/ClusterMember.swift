@@ -64,7 +64,13 @@ final class ClusterMember {
           services: services
         )
       }
-      let effects: NodeEffects = NodeEffects(transport, host: host, services, didLeave: didLeave)
+      let effects: NodeEffects = NodeEffects(
+        of: settings.node.name,
+        transport,
+        host: host,
+        services,
+        didLeave: didLeave
+      )
       let now: Instant = BootClock.now
       let node: LocalNode = LocalNode(
         Node(settings: effects.gated(settings), bootID: bootID, memory: memory.memory(at: now), at: now),

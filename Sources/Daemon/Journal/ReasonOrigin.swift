@@ -12,8 +12,9 @@ extension Reason {
       ineligibility.origin
     case .masterDied, .masterRestarted, .leaseExpired, .late: .software
     case .stoodStill, .noMajority: .environment
+    case .tookPrecedence: .people
     // A host that is silent may have lost its power, its kernel or its network.
-    case .masterDead, .masterSilent, .tookPrecedence, .started, .peersHeard, .listened, .noMaster, .masterReleased,
+    case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .masterReleased,
       .successorFailed, .yielded,
       .yieldedToIncumbent, .yieldedUnheard:
       .unknown
@@ -25,6 +26,7 @@ extension Reason {
     switch self {
     case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.isPlanned
     case .ineligible(let ineligibility): ineligibility.origin == .people
+    case .tookPrecedence: true
     default: false
     }
   }
@@ -33,10 +35,10 @@ extension Reason {
 extension HandoverCause {
   fileprivate var origin: OutageCause.Origin {
     switch self {
-    case .operator, .shutdown, .maintenance: .people
+    // A failback is what the configuration asks for.
+    case .operator, .shutdown, .maintenance, .preempted: .people
     case .probe, .degraded: .software
     case .coverage: .environment
-    case .preempted: .unknown
     }
   }
 

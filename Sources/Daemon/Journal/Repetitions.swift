@@ -48,6 +48,8 @@ struct Repetitions {
 
   /// Whether a record is to be kept and shown.
   mutating func admit(_ record: EventRecord) -> Bool {
+    // Availability is added up from these, and one that is missing would make an outage of the time until the next.
+    guard !record.saysWhoServes else { return true }
     var sort = Sort(record)
     if record.kind == "hook", counts[sort] == nil {
       hooks += 1
@@ -71,5 +73,15 @@ struct Repetitions {
     counts = counts.compactMapValues { $0.held == nil ? nil : Count(passed: Self.burst) }
     hooks = 0
     return held
+  }
+}
+
+extension EventRecord {
+  fileprivate var saysWhoServes: Bool {
+    switch kind {
+    case "transition": fields["from"] == "master" || fields["to"] == "master"
+    case "master": level == .info
+    default: kind == "outage"
+    }
   }
 }

@@ -72,6 +72,44 @@ struct AvailabilityReportTests {
     #expect(try report([alpha, wrong]).outages.map(\.seconds) == [0.2])
   }
 
+  private func outage(_ id: String, began: Double, lasted: Double?, notedAgo: Double) -> EventRecord {
+    var fields: [String: String] = ["id": id, "node": "alpha", "origin": "software", "cause": "probe app fails"]
+    fields["ageMicroseconds"] = "\(Int((began - notedAgo) * 1e6))"
+    fields["lengthMicroseconds"] = lasted.map { "\(Int($0 * 1e6))" }
+    return record("outage", fields, ago: .seconds(notedAgo))
+  }
+
+  @Test func `a measured outage counts once, in place of what each journal infers`() throws {
+    let (here, there) = (
+      alpha + [outage("1", began: 103, lasted: 3, notedAgo: 48)],
+      beta + [outage("1", began: 103, lasted: 3, notedAgo: 99)]
+    )
+    for journals in [[here], [there], [here, there]] { #expect(try report(journals).outages.map(\.seconds) == [3]) }
+    #expect(try report([here]).unknownSeconds == 52)
+  }
+
+  @Test func `a failing service is an outage until it is told to be over, or another node takes over`() throws {
+    let failing: [EventRecord] = [beta[0], outage("1", began: 203, lasted: nil, notedAgo: 200)]
+    #expect(try report([failing]).outages.map(\.until) == [nil])
+    let over: EventRecord = outage("2", began: 203, lasted: 50, notedAgo: 150)
+    #expect(try report([failing + [over]]).outages.map(\.seconds) == [50])
+    #expect(try report([failing + beta.dropFirst()]).outages.map(\.seconds) == [103])
+  }
+
+  @Test func `a backup that was cut off has seen no outage if the term is the same`() throws {
+    func again(_ term: String) -> [EventRecord] {
+      beta.prefix(2) + [record("master", ["node": "alpha", "term": term], ago: .seconds(10))]
+    }
+    #expect(try report([again("1")]).outages == [] && report([again("2")]).outages.count == 1)
+  }
+
+  @Test func `a failback in a journal of 0.1.0 is the operator's`() throws {
+    let fields: [String: String] = ["from": "master", "to": "backup", "origin": "unknown", "planned": "true"]
+    #expect(
+      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == ["people"]
+    )
+  }
+
   @Test func `the text says how much is left, and why`() throws {
     let text = availabilityText(try report([beta], target: 99.99), on: Canvas())
     #expect(text.contains("web: 99.98 % available over"), "\(text)")

@@ -139,6 +139,7 @@ private let hostEvents: [HostEvent] = [
   .service(service(.quorumRegained(weight: 1, of: 1))),
   .service(service(.drainBegan(server, for: nil))),
   .shortage("EMFILE"),
+  outage(until: nil, isPlanned: false), outage(until: moment, isPlanned: false), outage(until: moment, isPlanned: true),
   .reset(group: "web", ResetCount(aborted: 1)),
   .started(version: "0.1.0", after: nil),
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .inOrder)),
@@ -150,6 +151,13 @@ private let hostEvents: [HostEvent] = [
   .clockSet(by: .seconds(1)),
   .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
 ]
+
+private let moment: Instant = Instant(nanoseconds: 0)
+
+private func outage(until: Instant?, isPlanned: Bool) -> HostEvent {
+  let cause: OutageCause = OutageCause(.people, isPlanned: isPlanned, "handed over")
+  return .outage(MeasuredOutage(groups: ["web"], from: moment, until: until, cause: cause), by: "alpha", at: moment)
+}
 
 private let server = RealServer(endpoint, port: 80, forwarding: .nat, weight: 1)
 

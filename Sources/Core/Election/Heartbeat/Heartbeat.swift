@@ -45,6 +45,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var arbiter: StoreIdentity?
   /// What the sender says of its host; nil from 0.1.0, and in a death notice.
   package var host: HostRecord?
+  /// Outages for the receiver's journal, which the daemon adds where there is room.
+  package var outages: [OutageNotice] = []
 
   package init(
     cluster: UInt64,

@@ -19,6 +19,7 @@ extension Heartbeat {
   package var encodedSize: Int {
     let own: Int = (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0)
     return groups.reduce(Self.emptySize + own) { $0 + $1.encodedSize }
+      + outages.reduce(0) { $0 + $1.encodedSize }
   }
 
   /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of nothing. A record

@@ -54,6 +54,8 @@ package enum Input: Hashable, Codable, Sendable {
   case neighboursOutdated(group: WireID)
   /// The arbiter outside of the cluster has said something.
   case arbiter([ArbiterNews])
+  /// A peer, by its position, is to get a heartbeat without groups, which has room for `Heartbeat.outages`.
+  case sendEmpty(to: Int)
   /// The operator asks for a handover; to the best successor when no node is named.
   case handover(request: UInt64, group: WireID, to: String?)
   /// The operator turns maintenance on, up to some time or without end, or off.

@@ -84,6 +84,12 @@ extension Node {
     }
   }
 
+  /// Says nothing of any group to a peer, over every path.
+  mutating func sendEmpty(to node: Int, _ turn: inout Turn) {
+    guard let index = sessions.firstIndex(where: { $0.node == node }), schedule.next != nil else { return }
+    for path in sessions[index].paths.indices { send([], to: index, path: path, &turn) }
+  }
+
   /// Asks whether a peer's paths carry large datagrams, where that is worth knowing: with as many reports as one takes.
   private mutating func askForSizes(
     of index: Int,

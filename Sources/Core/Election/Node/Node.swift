@@ -216,6 +216,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .vipAnswered(let id, let answer): update(id, &turn) { $0.hear(answer, $1, &$2) }
     case .neighboursOutdated(let id): update(id, &turn) { group, context, _ in group.announceAnew(context) }
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
+    case .sendEmpty(let node): sendEmpty(to: node, &turn)
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)

@@ -24,6 +24,7 @@ final class LocalNode {
   init(_ node: Node, _ effects: NodeEffects, on eventLoop: any EventLoop) {
     driver = NodeDriver(node, on: eventLoop, host: effects)
     self.effects = effects
+    driver.hearOutages = effects.outages.hear
   }
 
   /// This node, for other threads.
@@ -55,6 +56,7 @@ final class LocalNode {
 
   /// Takes what probes have found.
   func probed(_ results: [ProbeRunner.Finished]) {
+    effects.outages.note(results)
     driver.handle(
       results.lazy.map { key, result in
         .probe(group: WireID(name: key.group), name: key.probe, of: key.node, result: result)

@@ -8,6 +8,7 @@
 import Base
 import Control
 import Election
+import Health
 import Journal
 import NIOCore
 import Recording
@@ -35,6 +36,8 @@ final class NodeDriver: HeartbeatReceiver {
   private var generator = NotedRandomness()
   /// Writes down what goes into the node; nil where there is no memory for that.
   var recorder: FlightRecorder?
+  /// Gets the heartbeats that tell of outages, after the node.
+  var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
   private var timer: (at: Instant, task: NIOScheduledCallback)?
   private var requests = OperatorRequests()
   /// How late the timer fired.
@@ -88,6 +91,8 @@ final class NodeDriver: HeartbeatReceiver {
   func settings(of group: WireID) -> GroupSettings? {
     ask { node in node.index(of: group).map { node.settings.groups[$0] } }
   }
+  /// What the probes of a group say; nil when it is not configured (any more).
+  func health(of group: WireID) -> GroupHealth? { ask { node in node.index(of: group).map { node.groups[$0].health } } }
   /// When a peer's agent last spoke; nil for never.
   func lastHeard(_ peer: String) -> Instant? {
     node.sessions.first { node.settings.nodes[$0.node].name == peer }?.lastHeard
@@ -104,7 +109,10 @@ final class NodeDriver: HeartbeatReceiver {
   func refuses(_ header: HeartbeatHeader) -> Bool { node.refuse(header, at: clock()) }
 
   /// Takes an authentic heartbeat.
-  func receive(_ heartbeat: Heartbeat) { handle(.heartbeat(heartbeat)) }
+  func receive(_ heartbeat: Heartbeat) {
+    handle(.heartbeat(heartbeat))
+    if !heartbeat.outages.isEmpty { hearOutages?(heartbeat, self) }
+  }
 
   /// Lets the node handle one input, and carries out what it wants.
   func handle(_ input: Input) { handle(CollectionOfOne(input)) }

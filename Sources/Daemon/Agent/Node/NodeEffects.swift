@@ -16,6 +16,7 @@ final class NodeEffects: EffectHandler {
   let host: HostEffects?
   /// Heartbeats that this host does not let go.
   private(set) var sending: SendingFaults = SendingFaults()
+  let outages: OutageExchange
   private let services: Services
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
@@ -24,12 +25,14 @@ final class NodeEffects: EffectHandler {
 
   /// - Parameter didLeave: Called when the node has left its cluster.
   init(
+    of node: String,
     _ transport: HeartbeatTransport,
     host: HostEffects?,
     _ services: Services,
     didLeave: @escaping @Sendable () -> Void
   ) {
     (self.transport, self.host, self.services, self.didLeave) = (transport, host, services, didLeave)
+    outages = OutageExchange(node: node, services.journal)
     events = EventBatch { services.journal.note($0) }
   }
 
@@ -45,7 +48,8 @@ final class NodeEffects: EffectHandler {
     case .send(let heartbeat, let peer):
       // A challenge goes to a suspect, of whom nothing is known just now.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
-      let cause = transport.send(heartbeat, to: peer, among: driver.sessions, isConfirmed: isConfirmed)
+      let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
+      let cause = transport.send(loaded, to: peer, among: driver.sessions, isConfirmed: isConfirmed)
       noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)
@@ -54,6 +58,7 @@ final class NodeEffects: EffectHandler {
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
     case .journal(let event):
       events.add(event, on: driver.eventLoop)
+      outages.note(event, for: driver)
       return host?.carryOut(effect, for: driver)
     case .removeAddresses(let group, let operation, _) where host == nil:
       // There are none. The node asks for that once, when it starts.
@@ -61,6 +66,7 @@ final class NodeEffects: EffectHandler {
       if removals.add(answer) { driver.bound.execute { [removals] in $0.handleTogether(removals.takeAll()) } }
     case .left:
       events.flush()
+      outages.publish(for: driver)
       _ = host?.carryOut(effect, for: driver)
       didLeave()
     default: return host?.carryOut(effect, for: driver)

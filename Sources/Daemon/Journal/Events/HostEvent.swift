@@ -37,6 +37,8 @@ package enum HostEvent: Sendable {
   case shortage(String)
   /// Connections were reset after a move: of one group, or of many.
   case reset(group: String?, ResetCount)
+  /// An outage that this node or another one has measured, as it is known at some time of this node's clock.
+  case outage(MeasuredOutage, by: String, at: Instant)
 
   /// This agent began; with what its predecessor left.
   case started(version: String, after: FormerRun?)
@@ -53,7 +55,7 @@ package enum HostEvent: Sendable {
 
   /// The event as a journal record.
   package func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
-    EventRecord(
+    var record: EventRecord = EventRecord(
       sequence: sequence,
       time: self.time ?? time,
       level: level,
@@ -62,6 +64,8 @@ package enum HostEvent: Sendable {
       message: message,
       fields: fields
     )
+    if case .outage(let outage, _, _) = self, outage.groups.count > 1 { record.groups = outage.groups }
+    return record
   }
 
   private var level: EventRecord.Level {
@@ -73,6 +77,7 @@ package enum HostEvent: Sendable {
     case .strayEndpoints(nil): .info
     case .recorded, .routing(.accepted), .reset: .info
     case .service(let event): event.level
+    case .outage(let outage, _, _): outage.level
     default: .warning
     }
   }
@@ -82,6 +87,7 @@ package enum HostEvent: Sendable {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
     case .service(let event): event.name.group
     case .reset(let group, _): group
+    case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
     case .strayEndpoints: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
@@ -106,6 +112,7 @@ package enum HostEvent: Sendable {
     case .arbiter, .strayEndpoints: "arbiter"
     case .shortage: "shortage"
     case .reset: "reset"
+    case .outage: "outage"
     case .started: "start"
     case .clockSet: "clock"
     case .recorded: "recording"
@@ -131,6 +138,7 @@ package enum HostEvent: Sendable {
       "add \(entry): \(cause); serving the VIPs without it, and retrying"
     case .routing(let news): "\(news)"
     case .service(let event): event.message
+    case .outage(let outage, _, _): outage.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
     case .strayEndpoints(let text): text ?? "the etcd endpoints belong to one cluster again"
@@ -168,6 +176,7 @@ package enum HostEvent: Sendable {
       ["entry": "\(entry)", "cause": "\(cause)"]
     case .routing(.accepted(let entry)), .routing(.restored(let entry)): ["entry": "\(entry)"]
     case .service(let event): event.fields
+    case .outage(let outage, let node, let now): outage.fields(by: node, at: now)
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }
     case .strayEndpoints(let text): text.map { ["cause": $0] } ?? [:]

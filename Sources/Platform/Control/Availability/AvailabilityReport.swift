@@ -77,13 +77,17 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     guard let first = journals.first else { return [] }
     let aligned = [first] + journals.dropFirst().map { $0.aligned(to: first) }
     let histories = aligned.map { ServiceHistory.all(of: groups.map(\.name), in: $0) }
+    let noted = NotedOutages.all(of: groups.map(\.name), in: aligned, until: until.instant)
     return groups.map { group in
-      let availability = Availability(
+      var availability = Availability(
         histories.compactMap { $0[group.name] },
         isComplete: journals.count >= group.nodes.count,
         from: from.instant,
         until: until.instant
       )
+      if let outages = noted[group.name]?.replacing(availability.outages, until: until.instant) {
+        availability.adopt(outages, from: from.instant, until: until.instant)
+      }
       return AvailabilityReport(availability, of: group, from: from, until: until)
     }
   }

@@ -4,7 +4,10 @@ import Base
 
 extension EventFilter {
   /// The records that availability is made of: all that there are, since what happened before a time says how it began.
-  package static let ofService = EventFilter(kind: "transition,master,peer,agent,start", until: .distantFuture)
+  package static let ofService = EventFilter(
+    kind: "transition,master,peer,blocked,outage,agent,start",
+    until: .distantFuture
+  )
 }
 
 extension Timestamp {
@@ -45,7 +48,7 @@ extension EventRecord {
     case "master":
       if let span = microseconds("vacantMicroseconds") { return [(.vacant(for: span), time)] }
       // A rival is no successor.
-      return level == .info ? fields["node"].map { [(.held(by: $0), time)] } ?? [] : []
+      return level == .info ? fields["node"].map { [(.held(by: $0, term: fields["term"]), time)] } ?? [] : []
     case "blocked":
       guard let node = fields["node"] else { return [] }
       guard let silence = microseconds("silenceMicroseconds") else { return [(.held(by: node), time)] }
@@ -54,8 +57,7 @@ extension EventRecord {
       guard let node = fields["node"] else { return [] }
       switch fields["became"] {
       case "dead":
-        let cause = OutageCause(.unknown, "\(node) fell silent: its power, its kernel or its network")
-        return [(.lost(node, silence: microseconds("silenceMicroseconds") ?? .zero, cause), time)]
+        return [(.lost(node, silence: microseconds("silenceMicroseconds") ?? .zero, .silence(of: node)), time)]
       case "left": return [(.lost(node, silence: .zero, OutageCause(.people, isPlanned: true, message)), time)]
       case "released": return [(.lost(node, silence: .zero, OutageCause(.software, message)), time)]
       default: return []
@@ -69,8 +71,15 @@ extension EventRecord {
   }
 
   private var cause: OutageCause {
-    let origin = fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown
-    return OutageCause(origin, isPlanned: fields["planned"] == "true", fields["reason"] ?? message)
+    let (origin, isPlanned) = (
+      fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown, fields["planned"] == "true"
+    )
+    // 0.1.0 noted no origin for a failback.
+    return OutageCause(
+      origin == .unknown && isPlanned ? .people : origin,
+      isPlanned: isPlanned,
+      fields["reason"] ?? message
+    )
   }
 
   /// How and when the agent before the one that began now ended; nil when there was none.
@@ -83,5 +92,8 @@ extension EventRecord {
     }
   }
 
-  private func microseconds(_ key: String) -> Duration? { fields[key].flatMap { Int64($0) }.map { .microseconds($0) } }
+  /// A span in a field; nil also for one of more than 35 years, which a file from elsewhere may have.
+  func microseconds(_ key: String) -> Duration? {
+    fields[key].flatMap { Int64($0) }.flatMap { (0..<1 << 50).contains($0) ? .microseconds($0) : nil }
+  }
 }

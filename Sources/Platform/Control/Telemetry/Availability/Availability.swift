@@ -46,6 +46,29 @@ package struct Availability: Hashable, Sendable {
     if let last = outages.indices.last, outages[last].until == end { outages[last].isOpen = true }
   }
 
+  /// Takes outages in place of those that the histories have shown.
+  ///
+  /// - Parameter all: In the order of time, without overlaps.
+  mutating func adopt(_ all: [Outage], from start: Instant, until end: Instant) {
+    outages = all.filter { $0.until > start && $0.from < end }.map { outage in
+      Outage(
+        from: max(outage.from, start),
+        until: min(outage.until, end),
+        cause: outage.cause,
+        isOpen: outage.until >= end
+      )
+    }
+    gaps = gaps.flatMap { (gap: Range<Instant>) -> [Range<Instant>] in
+      let within: [Outage] = outages.filter { $0.until > gap.lowerBound && $0.from < gap.upperBound }
+      return zip([gap.lowerBound] + within.map(\.until), within.map(\.from) + [gap.upperBound])
+        .compactMap { $0 < $1 ? $0..<$1 : nil }
+    }
+    let whole: Duration = served + unserved + unknown
+    unserved = outages.reduce(.zero) { $0 + $1.length }
+    unknown = gaps.reduce(.zero) { $0 + ($1.upperBound - $1.lowerBound) }
+    served = whole - unserved - unknown
+  }
+
   /// The share of the known time in which somebody answered, 0 to 1; nil when nothing is known.
   package var ratio: Double? {
     let known = served + unserved

@@ -26,3 +26,10 @@ package struct OutageCause: Hashable, Sendable {
     (self.origin, self.isPlanned, self.text) = (origin, isPlanned, text)
   }
 }
+
+extension OutageCause {
+  /// A master is not heard any more.
+  package static func silence(of node: String) -> OutageCause {
+    OutageCause(.unknown, "\(node) fell silent: its power, its kernel or its network")
+  }
+}

@@ -16,7 +16,7 @@ package enum Sighting: Hashable, Sendable {
   /// This node has let go of the group.
   case released(OutageCause)
   /// Another node answers for the group.
-  case held(by: String)
+  case held(by: String, term: String? = nil)
   /// Nobody has answered for so long.
   case vacant(for: Duration)
   /// Another node is gone. It was last heard so long before.
@@ -24,7 +24,7 @@ package enum Sighting: Hashable, Sendable {
 }
 
 /// How a group stood at each moment, as far as one node knows. Times are of the wall clock.
-package struct ServiceHistory: Hashable, Sendable {
+package struct ServiceHistory: Sendable {
   package enum Standing: Hashable, Sendable {
     case served
     case unserved(OutageCause)
@@ -51,6 +51,8 @@ package struct ServiceHistory: Hashable, Sendable {
   private var holder = Holder.unknown
   /// When the agent began, as long as it has not found out how things stand.
   private var beganAt: Instant?
+  /// The last other node that was seen to be master, and since when it has not been heard.
+  private var lastMaster: (node: String, term: String, lostAt: Instant?)?
 
   package init() {}
 
@@ -67,12 +69,17 @@ package struct ServiceHistory: Hashable, Sendable {
       // It had listened for a master, and there was none.
       settle(served: false)
       set(.served, since: time)
-      holder = .here
+      (holder, lastMaster) = (.here, nil)
     case .released(let cause):
       set(.unserved(cause), since: time)
       holder = .nobody
-    case .held(let node):
+    case .held(let node, let term):
       settle(served: true)
+      // Still in the same term, so it has served all the time: this node was the one that was cut off.
+      if let last = lastMaster, last.node == node, last.term == term, let lostAt = last.lostAt {
+        set(.served, since: lostAt)
+      }
+      lastMaster = term.map { (node, $0, nil) }
       if holder == .unknown || holder == .nobody || spans.isEmpty { set(.served, since: time) }
       holder = .node(node)
     case .vacant(let span):
@@ -83,6 +90,7 @@ package struct ServiceHistory: Hashable, Sendable {
     case .lost(let node, let silence, let cause):
       guard holder == .node(node) else { return }
       set(.unserved(cause), since: time - silence)
+      lastMaster?.lostAt = time - silence
       holder = .nobody
     }
   }

@@ -1,0 +1,145 @@
+// Has every outage in the journals of all nodes, with the same figures: those measured here ride on heartbeats, and those that
+// arrive are noted. Nothing is acknowledged. Each is sent several times to a peer that hears us, and waits for one that does not.
+
+import Base
+import Election
+import Journal
+import NIOCore
+import Probes
+import Settings
+import System
+
+/// Measures outages, and exchanges them with the peers. Used on the heartbeat loop only.
+final class OutageExchange {
+  private struct Outbox {
+    var waiting: [(outage: MeasuredOutage, sent: Int)] = []
+    /// Whether the last heartbeat had no room for the first of them.
+    var isStuck: Bool = false
+  }
+
+  private let journal: JournalService
+  private var ledger: OutageLedger
+  /// By the names of the peers; only those for which something waits.
+  private var outboxes: [String: Outbox] = [:]
+  /// The ids of the last outages that have arrived.
+  private var heard: [UInt64] = []
+  private var hasTimer: Bool = false
+
+  /// How often each is sent, and how many wait for a peer at most.
+  private static let repeats: Int = 8
+  private static let capacity: Int = 512
+  /// For how long the outages of many groups are collected, and a failing service may be followed by a handover unmentioned.
+  private static let pause: TimeAmount = .milliseconds(100)
+
+  init(node: String, _ journal: JournalService) {
+    (ledger, self.journal) = (OutageLedger(node: node, at: BootClock.now), journal)
+  }
+
+  // MARK: Measuring
+
+  /// Takes attempts of probes, before the node does.
+  func note(_ results: [ProbeRunner.Finished]) {
+    let now: Instant = BootClock.now
+    for (key, result) in results where key.node == nil {
+      ledger.note(result.outcome, of: ProbeName(group: key.group, probe: key.probe), at: now)
+    }
+  }
+
+  /// Takes what has happened to the node.
+  func note(_ event: Event, for driver: NodeDriver) {
+    if case .reconfigured = event { forgetRemoved(driver) }
+    ledger.note(event, at: BootClock.now) { driver.health(of: WireID(name: $0)) }
+    if !ledger.found.isEmpty { setTimer(for: driver) }
+  }
+
+  private func forgetRemoved(_ driver: NodeDriver) {
+    ledger.keep(groups: Set(driver.settings.groups.map(\.name))) { name in
+      driver.health(of: WireID(name: name.group))?.index(of: name.probe) != nil
+    }
+    outboxes = outboxes.filter { outbox in driver.settings.nodes.contains { $0.name == outbox.key } }
+  }
+
+  /// Notes what was measured, and has it sent.
+  func publish(for driver: NodeDriver) {
+    let settings: ClusterSettings = driver.settings
+    let outages: [MeasuredOutage] = MeasuredOutage.digest(ledger.found.filter(isCurrent))
+    ledger.found = []
+    guard !outages.isEmpty else { return }
+    for outage in outages { journal.note(.outage(outage, by: settings.node.name, at: BootClock.now)) }
+    for peer in settings.peers.map({ settings.nodes[$0].name }) {
+      var outbox: Outbox = outboxes[peer] ?? Outbox()
+      outbox.waiting = (outbox.waiting + outages.map { ($0, 0) }).suffix(Self.capacity)
+      outboxes[peer] = outbox
+    }
+  }
+
+  /// That an outage has begun is no news once it is over.
+  private func isCurrent(_ outage: MeasuredOutage) -> Bool {
+    outage.length != nil || outage.groups.contains(where: ledger.isFailing)
+  }
+
+  private func setTimer(for driver: NodeDriver) {
+    guard !hasTimer else { return }
+    hasTimer = true
+    let bound = NIOLoopBound((exchange: self, driver: driver), eventLoop: driver.eventLoop)
+    driver.eventLoop.scheduleTask(in: Self.pause) { bound.value.exchange.wake(bound.value.driver) }
+  }
+
+  private func wake(_ driver: NodeDriver) {
+    hasTimer = false
+    publish(for: driver)
+    for peer in driver.settings.peers {
+      // Heartbeats that are full of groups would never have room.
+      for _ in 0..<Self.repeats where outboxes[driver.settings.nodes[peer].name]?.isStuck == true {
+        if driver.isTwoWay(with: peer) { driver.handle(.sendEmpty(to: peer)) }
+      }
+    }
+  }
+
+  // MARK: Heartbeats
+
+  /// A heartbeat with as many of the outages that wait for its receiver as every path has room for.
+  func loaded(_ heartbeat: Heartbeat, to peer: Int, for driver: NodeDriver) -> Heartbeat {
+    // An agent that stops has only a few heartbeats left.
+    if ledger.found.last?.length != nil, driver.settings.groups.count <= 8 || heartbeat.flags.contains(.leaving) {
+      publish(for: driver)
+    }
+    guard !outboxes.isEmpty, driver.isTwoWay(with: peer),
+      var outbox = outboxes.removeValue(forKey: driver.settings.nodes[peer].name)
+    else { return heartbeat }
+    var heartbeat: Heartbeat = heartbeat
+    var (room, index): (Int, Int) = (Heartbeat.safeSize - heartbeat.encodedSize, 0)
+    while index < outbox.waiting.count {
+      let isWanted: Bool = isCurrent(outbox.waiting[index].outage)
+      if isWanted {
+        let notice: OutageNotice = outbox.waiting[index].outage.notice(at: BootClock.now)
+        room -= notice.encodedSize
+        guard room >= 0 else { break }
+        heartbeat.outages.append(notice)
+        outbox.waiting[index].sent += 1
+      }
+      if isWanted, outbox.waiting[index].sent < Self.repeats { index += 1 } else { outbox.waiting.remove(at: index) }
+    }
+    guard !outbox.waiting.isEmpty else { return heartbeat }
+    outbox.isStuck = heartbeat.outages.isEmpty || outbox.isStuck && heartbeat.groups.isEmpty
+    outboxes[driver.settings.nodes[peer].name] = outbox
+    if outbox.isStuck { setTimer(for: driver) }
+    return heartbeat
+  }
+
+  /// Notes the outages in a heartbeat that the node has taken.
+  func hear(_ heartbeat: Heartbeat, for driver: NodeDriver) {
+    // That of an incarnation which was not admitted may be a recording.
+    guard let session = driver.sessions.first(where: { $0.id == heartbeat.sender }), session.bootID == heartbeat.bootID
+    else { return }
+    let peer: String = driver.settings.nodes[session.node].name
+    for notice in heartbeat.outages where !heard.contains(notice.id) {
+      heard = (heard + [notice.id]).suffix(128)
+      let groups: [String] = notice.groups.compactMap { driver.settings(of: $0)?.name }
+        .filter { notice.length != nil || ledger.mayHold($0, peer) }
+      guard !groups.isEmpty else { continue }
+      let now: Instant = BootClock.now
+      journal.note(.outage(MeasuredOutage(notice, groups: groups, at: now), by: peer, at: now))
+    }
+  }
+}

@@ -1,0 +1,90 @@
+// An outage as one node has measured it, in the forms that heartbeats and the journal have for it.
+
+import Base
+import Control
+import Election
+
+/// A time in which the clients of some groups were not served. Times are of this node's clock.
+package struct MeasuredOutage: Hashable, Sendable {
+  package let id: UInt64
+  package var groups: [String]
+  package let from: Instant
+  /// In whole microseconds; nil while it goes on.
+  package let length: Duration?
+  package let cause: OutageCause
+
+  /// By their numbers on the wire.
+  private static let origins: [OutageCause.Origin] = [.unknown, .hardware, .software, .people, .environment]
+
+  /// One that was measured here.
+  package init(groups: [String], from: Instant, until: Instant?, cause: OutageCause) {
+    (id, self.groups, self.from) = (.random(in: .min ... .max), groups, from)
+    length = until.map { .microseconds(max(($0 - from).nanoseconds, 0) / 1_000) }
+    self.cause = OutageCause(cause.origin, isPlanned: cause.isPlanned, OutageNotice.sendable(cause.text))
+  }
+
+  /// One that another node tells of now.
+  package init(_ notice: OutageNotice, groups: [String], at now: Instant) {
+    (id, self.groups, from) = (notice.id, groups, now - .microseconds(notice.age))
+    length = notice.length.map { .microseconds($0) }
+    let origin: OutageCause.Origin = Self.origins.dropFirst(Int(notice.origin)).first ?? .unknown
+    cause = OutageCause(origin, isPlanned: notice.isPlanned, notice.cause)
+  }
+
+  /// What the other nodes are told now.
+  package func notice(at now: Instant) -> OutageNotice {
+    OutageNotice(
+      id: id,
+      groups: groups.map(WireID.init(name:)),
+      age: (now - from).nanoseconds / 1_000,
+      length: length.map { $0.nanoseconds / 1_000 },
+      origin: UInt8(Self.origins.firstIndex(of: cause.origin) ?? 0),
+      isPlanned: cause.isPlanned,
+      cause: cause.text
+    )
+  }
+
+  /// Makes few of many that have one cause, each as long as all that it stands for.
+  package static func digest(_ outages: [MeasuredOutage]) -> [MeasuredOutage] {
+    let sorts: [Sort: [MeasuredOutage]] = Dictionary(grouping: outages) {
+      Sort(cause: $0.cause, isOver: $0.length != nil)
+    }
+    return sorts.values.flatMap { (all: [MeasuredOutage]) -> [MeasuredOutage] in
+      let groups: Int = Set(all.flatMap(\.groups)).count
+      guard groups > EventDigest.most, groups == all.count else { return all }
+      return stride(from: 0, to: all.count, by: OutageNotice.mostGroups).map { start in
+        let some: ArraySlice<MeasuredOutage> = all[start...].prefix(OutageNotice.mostGroups)
+        return MeasuredOutage(
+          groups: some.flatMap(\.groups),
+          from: some.map(\.from).min() ?? all[start].from,
+          until: some.compactMap { outage in outage.length.map { outage.from + $0 } }.max(),
+          cause: all[start].cause
+        )
+      }
+    }.sorted { $0.from < $1.from }
+  }
+
+  private struct Sort: Hashable {
+    let cause: OutageCause
+    let isOver: Bool
+  }
+
+  // MARK: The journal
+
+  var level: EventRecord.Level { cause.isPlanned ? .info : .warning }
+
+  var message: String {
+    let subject: String = groups.count == 1 ? groups[0] : "\(groups.count) groups"
+    return "\(subject): \(length.map { "outage of \($0.readable)" } ?? "outage began"): \(cause.text)"
+  }
+
+  /// - Parameter node: Who has measured it.
+  func fields(by node: String, at now: Instant) -> [String: String] {
+    var fields: [String: String] = [
+      "id": String(id, radix: 16), "node": node, "ageMicroseconds": "\((now - from).nanoseconds / 1_000)",
+      "origin": cause.origin.rawValue, "planned": "\(cause.isPlanned)", "cause": cause.text,
+    ]
+    fields["lengthMicroseconds"] = length.map { "\($0.nanoseconds / 1_000)" }
+    return fields
+  }
+}

@@ -1,0 +1,108 @@
+// The outages that a node has measured and told all others. They are the same in every journal, so they take the place of what a
+// journal merely infers. Journals of 0.1.0 have none, and neither does one that a notice has missed.
+
+import Base
+
+/// The `outage` records on one group.
+struct NotedOutages {
+  private typealias Outage = Availability.Outage
+
+  /// Those that are over, by their ids.
+  private var measured: [String: Outage] = [:]
+  /// Those whose end nobody has told, up to when something else happened to the master.
+  private var unfinished: [Outage] = []
+  private var ongoing: (outage: Outage, master: String)?
+
+  /// By how much the times of one outage may differ between the node that measured it and another.
+  private static let tolerance: Duration = .milliseconds(100)
+
+  /// Takes a journal's next record that concerns the group, or the node.
+  mutating func take(_ record: EventRecord) {
+    guard record.kind == "outage" else { return interrupt(by: record) }
+    guard let id = record.fields["id"], let age = record.microseconds("ageMicroseconds") else { return }
+    let origin: OutageCause.Origin = record.fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown
+    let cause = OutageCause(origin, isPlanned: record.fields["planned"] == "true", record.fields["cause"] ?? "")
+    let from: Instant = record.time.instant - age
+    guard let length = record.microseconds("lengthMicroseconds") else {
+      ongoing = (Outage(from: from, until: from, cause: cause), record.fields["node"] ?? "")
+      return
+    }
+    if let start = ongoing?.outage.from, start < from + length + Self.tolerance {
+      if from < start + Self.tolerance { ongoing = nil } else { finish(at: from + length) }
+    }
+    if measured[id] == nil { measured[id] = Outage(from: from, until: from + length, cause: cause) }
+  }
+
+  /// Ends a journal, and with it what still goes on.
+  mutating func finish(at time: Instant) {
+    guard var outage = ongoing?.outage else { return }
+    outage.until = max(time, outage.from)
+    unfinished.append(outage)
+    ongoing = nil
+  }
+
+  /// From here on the journal knows by itself whether the group is served.
+  private mutating func interrupt(by record: EventRecord) {
+    guard let master = ongoing?.master else { return }
+    let isOfMaster: Bool = record.fields["node"] == master
+    switch record.kind {
+    case "transition" where record.fields["to"] == "master" || record.fields["from"] == "master",
+      "master" where !isOfMaster, "peer" where isOfMaster && record.fields["became"] != "alive":
+      finish(at: record.time.instant)
+    case "start": finish(at: (record.fields["aliveUntil"].flatMap { Timestamp($0) } ?? record.time).instant)
+    default: break
+    }
+  }
+
+  /// These outages, and those of the inferred ones that none of them stands for, in the order of time.
+  ///
+  /// - Parameter end: An inferred outage that lasts until then is not over.
+  func replacing(_ inferred: [Availability.Outage], until end: Instant) -> [Availability.Outage] {
+    var noted: [Outage] = Self.union(Array(measured.values))
+    var others: [Outage] = []
+    var first: Int = 0
+    for outage in Self.union(inferred + unfinished) {
+      while first < noted.count, noted[first].until + Self.tolerance <= outage.from { first += 1 }
+      let isLong: Bool = outage.until >= end || outage.length > Self.tolerance
+      // A long one that begins after a noted one has ended is another outage.
+      let match: Int? = noted[first...].indices.prefix { noted[$0].from < outage.until + Self.tolerance }
+        .first { !isLong || outage.from < noted[$0].until }
+      guard let match else {
+        others.append(outage)
+        continue
+      }
+      // The node that measured may have come late, and a host's own journal knows why it fell silent.
+      if outage.from + Self.tolerance < noted[match].from { noted[match].from = outage.from }
+      if noted[match].cause.origin == .unknown, outage.cause.origin != .unknown { noted[match].cause = outage.cause }
+    }
+    return Self.union(noted + others)
+  }
+
+  /// Makes one of those that overlap or touch, with the cause of the first.
+  private static func union(_ outages: [Outage]) -> [Outage] {
+    var union: [Outage] = []
+    for outage in outages.sorted(by: { $0.from < $1.from }) {
+      guard let last = union.indices.last, outage.from <= union[last].until else {
+        union.append(outage)
+        continue
+      }
+      union[last].until = max(union[last].until, outage.until)
+      if union[last].cause.origin == .unknown, outage.cause.origin != .unknown { union[last].cause = outage.cause }
+    }
+    return union
+  }
+
+  /// What some journals have on groups, by their names.
+  static func all(of groups: [String], in journals: [[EventRecord]], until end: Instant) -> [String: NotedOutages] {
+    var all: [String: NotedOutages] = Dictionary(groups.map { ($0, NotedOutages()) }) { first, _ in first }
+    for records in journals where records.contains(where: { $0.kind == "outage" }) {
+      for record in records {
+        for group in record.groups ?? record.group.map({ [$0] }) ?? groups { all[group]?.take(record) }
+      }
+      // Another node's journal was exported some time ago.
+      let last: Instant = records == journals[0] ? end : records.last?.time.instant ?? end
+      for group in groups { all[group]?.finish(at: last) }
+    }
+    return all
+  }
+}

@@ -1,0 +1,123 @@
+// Which node measures an outage, and from when.
+
+import Base
+import Control
+import Election
+import Health
+import Testing
+
+@testable import Journal
+
+@Suite("Outage ledger")
+struct OutageLedgerTests {
+  /// Alpha, with one probe that takes three failures.
+  private struct Stage {
+    var ledger: OutageLedger = OutageLedger(node: "alpha", at: Instant(nanoseconds: 0))
+    var health: GroupHealth = GroupHealth([
+      ProbeSpecification(
+        name: "app",
+        kind: .exec(ExecProbe(arguments: ["/bin/true"], user: "root")),
+        interval: .seconds(1),
+        timeout: .seconds(1),
+        rise: 1,
+        fall: 3,
+        consequence: .ineligible
+      )
+    ])
+
+    init() {
+      attempt(.passed(.zero), at: 0)
+      note(.peerAlive(node: "beta"), at: 0)
+    }
+
+    /// From when, and for how long, in milliseconds; -1 while it goes on.
+    var found: [[Int64]] {
+      ledger.found.map { [$0.from.nanoseconds / 1_000_000, $0.length.map { $0.nanoseconds / 1_000_000 } ?? -1] }
+    }
+
+    mutating func note(_ event: Event, at time: Int64) {
+      ledger.note(event, at: Instant(nanoseconds: time * 1_000_000)) { [health] _ in health }
+    }
+
+    mutating func attempt(_ outcome: ProbeOutcome, at time: Int64) {
+      ledger.note(outcome, of: ProbeName(group: "web", probe: "app"), at: Instant(nanoseconds: time * 1_000_000))
+      guard health.record(ProbeResult(outcome: outcome), at: 0, now: .milliseconds(time)) != nil else { return }
+      note(.probeChanged(group: "web", probe: "app", of: nil, isPassing: outcome.isSuccess, detail: ""), at: time)
+    }
+
+    mutating func take(_ reason: Reason = .noMaster, at time: Int64) {
+      note(.transition(group: "web", from: .backup, to: .master, term: 1, reason: reason), at: time)
+    }
+
+    mutating func release(_ reason: Reason, at time: Int64) {
+      note(.transition(group: "web", from: .master, to: .backup, term: 2, reason: reason), at: time)
+    }
+
+    mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
+  }
+
+  @Test(arguments: [(ProbeOutcome.refused, Int64(5_000)), (.timeout(.answer), 4_000)])
+  func `a failed service counts from its first failed attempt`(outcome: ProbeOutcome, start: Int64) {
+    var stage: Stage = Stage()
+    stage.take(at: 10)
+    // One failure between two successes is none.
+    stage.attempt(outcome, at: 2_000)
+    stage.attempt(.passed(.zero), at: 3_000)
+    for time: Int64 in [5_000, 6_000, 7_000] { stage.attempt(outcome, at: time) }
+    stage.release(.handedOverTo(node: "beta", cause: .probe), at: 7_002)
+    stage.seeBeta(at: 7_003)
+    #expect(stage.found == [[start, -1], [start, 7_003 - start]])
+    #expect(stage.ledger.found.last?.cause.text == "probe app fails on alpha: \(outcome)")
+  }
+
+  @Test func `a master that stays though its service fails has an outage until it recovers`() {
+    var stage: Stage = Stage()
+    stage.take(at: 10)
+    for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
+    #expect(stage.ledger.isFailing("web"))
+    stage.attempt(.passed(.zero), at: 9_000)
+    #expect(stage.found == [[1_000, -1], [1_000, 8_000]] && !stage.ledger.isFailing("web"))
+  }
+
+  @Test func `the successor measures a death, and leaves a handover to the old master`() {
+    var stage: Stage = Stage()
+    stage.seeBeta(at: 10)
+    for time: Int64 in [100, 200, 300] { stage.attempt(.refused, at: time) }
+    stage.attempt(.passed(.zero), at: 400)
+    stage.note(.peerDead(node: "beta", silence: .milliseconds(180), challenges: 5), at: 1_000)
+    stage.take(at: 1_001)
+    #expect(stage.found == [[820, 181]])
+    stage.ledger.found = []
+    stage.seeBeta(at: 2_000)
+    stage.take(.handedOverBy(node: "beta", cause: .operator), at: 3_000)
+    #expect(stage.found == [])
+  }
+
+  @Test func `a node that was cut off measures nothing`() {
+    var stage: Stage = Stage()
+    stage.take(at: 10)
+    stage.release(.ineligible(.linkDown(interface: "eth0")), at: 1_000)
+    stage.note(.peerDead(node: "beta", silence: .milliseconds(180), challenges: 5), at: 1_180)
+    stage.note(.peerAlive(node: "beta"), at: 60_000)
+    stage.seeBeta(at: 60_000)
+    #expect(stage.found == [])
+  }
+
+  @Test func `the outages of many groups become few notices, which say the same at the receiver`() throws {
+    let cause: OutageCause = OutageCause(.people, isPlanned: true, "asked\u{1b}")
+    let all: [MeasuredOutage] = (0..<100).map {
+      MeasuredOutage(
+        groups: ["g\($0)"],
+        from: Instant(nanoseconds: 0),
+        until: Instant(nanoseconds: 2_000_000),
+        cause: cause
+      )
+    }
+    let few: [MeasuredOutage] = MeasuredOutage.digest(all)
+    #expect(few.count == 4 && few.flatMap(\.groups).count == 100)
+    let (first, now) = (try #require(few.first), Instant(nanoseconds: 9_000_000))
+    #expect(
+      MeasuredOutage(first.notice(at: now), groups: first.groups, at: now) == first && first.cause.text == "asked?"
+    )
+  }
+}

@@ -1,0 +1,92 @@
+// Both hosts of a real pair report the same outages, each from its own journal.
+
+import Control
+import FoundationEssentials
+import Glibc
+import Testbed
+import Testing
+
+@Suite("Outages on both hosts")
+struct SameOutagesTests {
+  /// Waits until both hosts report so many outages that are over, with the same lengths and causes.
+  private func outages(_ count: Int, of pair: DaemonPair) throws -> [AvailabilityReport.Outage] {
+    func reported(on host: Host) -> [AvailabilityReport.Outage] {
+      let text: String = (try? pair.baton(host, "report", "--json").output) ?? ""
+      return ((try? JSONDecoder().decode([AvailabilityReport].self, from: Data(text.utf8))) ?? []).flatMap(\.outages)
+    }
+    var both: [[AvailabilityReport.Outage]] = []
+    try pair.wait(for: "\(count) equal outages") {
+      both = pair.lab.hosts.map(reported)
+      return both.allSatisfy { $0.count == count && $0.last?.until != nil }
+        && both[0].map(\.seconds) == both[1].map(\.seconds) && both[0].map(\.cause) == both[1].map(\.cause)
+    }
+    return both[0]
+  }
+
+  @Test("A failed service, a failback, a crash and a stop")
+  func mixed() throws {
+    try DaemonPair.inLab { pair in
+      let (alpha, beta) = (pair.alpha, pair.beta)
+      for host in pair.lab.hosts {
+        var plan: DaemonPlan = DaemonPlan()
+        plan.probes =
+          "{ app: { exec: [/usr/bin/test, '!', -e, \(host.directory)/broken], user: root, interval: 300ms, "
+          + "fast-interval: 300ms, timeout: 300ms, fall: 3, rise: 1 } }"
+        try pair.write(plan, on: host)
+        try pair.start(on: host)
+      }
+      try pair.waitUntilSettled(master: alpha)
+      try Files.write("", to: alpha.directory + "/broken")
+      let failed: AvailabilityReport.Outage = try outages(1, of: pair)[0]
+      #expect(failed.seconds > 0.5 && failed.origin == "software" && failed.cause.hasPrefix("probe app fails on alpha"))
+
+      unlink(alpha.directory + "/broken")
+      let failback: AvailabilityReport.Outage = try outages(2, of: pair)[1]
+      #expect(failback.planned && failback.origin == "people")
+
+      try pair.waitUntilSettled(master: alpha)
+      try pair.end(alpha, by: SIGKILL)
+      try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master }
+      try pair.start(on: alpha)
+      #expect(try outages(4, of: pair)[2].cause.hasPrefix("alpha fell silent"))
+
+      try pair.waitUntilSettled(master: alpha)
+      try pair.end(alpha, by: SIGTERM)
+      try pair.start(on: alpha)
+      #expect(try outages(6, of: pair)[4].cause.hasSuffix("the agent is shutting down"))
+    }
+  }
+
+  @Test("Handovers in quick succession are all there")
+  func burst() throws {
+    try DaemonPair.settled { pair in
+      for number in 0..<24 {
+        _ = try pair.client(of: pair.alpha).handover(group: "web", to: pair.lab.hosts[1 - number % 2].name)
+        MonotonicClock.sleep(for: .milliseconds(50))
+      }
+      #expect(try outages(24, of: pair).allSatisfy { $0.planned && $0.seconds < 2 })
+    }
+  }
+
+  @Test("Diagnose tells a host that is off from a firewall, and fails without a standby")
+  func diagnosis() throws {
+    try DaemonPair.settled { pair in
+      let (alpha, beta) = (pair.alpha, pair.beta)
+      _ = try pair.baton(beta, "maintenance", "on")
+      try pair.wait(for: "alpha to know") { pair.group(on: alpha)?.standbys.isEmpty == true }
+      let alone: (status: Int, output: String) = try pair.diagnose(on: alpha)
+      #expect(alone.status == 1 && alone.output.contains("FAIL  web: if alpha fails now, the VIPs go down"), "\(alone)")
+
+      try pair.end(beta, by: SIGKILL)
+      try pair.wait(for: "beta to be missed") { pair.peer(of: alpha)?.state == .dead }
+      try pair.nft(
+        beta,
+        "add table inet wall; add chain inet wall in { type filter hook input priority 0; policy drop; }"
+      )
+      #expect(try pair.diagnose(on: alpha).output.contains("the host is up, but a firewall"))
+      try pair.ip(beta.namespace, "link", "set", "eth0", "down")
+      let off: String = try pair.diagnose(on: alpha).output
+      #expect(off.contains("check its power") && !off.contains("firewall"), "\(off)")
+    }
+  }
+}
