@@ -79,7 +79,7 @@ package final class RequestRouter: ControlHandler {
     from peer: ControlPeer,
     send: @escaping @Sendable (EncodedResponse) -> Void
   ) -> @Sendable () -> Void {
-    watchers.add(request.command, send)
+    watchers.add(request.command, withArguments: peer.seesArguments, send)
   }
 
   // MARK: Answers

@@ -15,7 +15,7 @@ package final class Watchers: Sendable {
     case nothing
     case events(EventFilter)
     /// One group, or all when it is nil.
-    case status(group: String?)
+    case status(group: String?, withArguments: Bool)
 
     var isStatus: Bool { if case .status = self { true } else { false } }
   }
@@ -58,8 +58,9 @@ package final class Watchers: Sendable {
 
   /// Adds a client, and shows it how things stand now.
   ///
+  /// - Parameter withArguments: Whether it may see the arguments of `exec` probes and hooks.
   /// - Returns: What takes it away again.
-  func add(_ command: Command, _ send: @escaping Send) -> @Sendable () -> Void {
+  func add(_ command: Command, withArguments: Bool, _ send: @escaping Send) -> @Sendable () -> Void {
     state.value.lastNumber += 1
     let number = state.value.lastNumber
     switch command {
@@ -71,7 +72,7 @@ package final class Watchers: Sendable {
         send(encode(.events(past)))
       }
     case .status(let group, _):
-      state.value.watchers[number] = Watcher(scope: .status(group: group), send: send)
+      state.value.watchers[number] = Watcher(scope: .status(group: group, withArguments: withArguments), send: send)
       status.look { [self] in show($0, to: state.value.watchers[number].map { [$0] } ?? []) }
     case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain: break
     }
@@ -100,8 +101,9 @@ package final class Watchers: Sendable {
   private func show(_ look: Result<Snapshot, Failure>, to watchers: [Watcher]) {
     refresh.schedule { [self] in showStatus() }
     for (scope, watchers) in Dictionary(grouping: watchers, by: \.scope) {
-      guard case .status(let group) = scope else { continue }
-      let line = encode(response(look, only: group))
+      guard case .status(let group, let withArguments) = scope else { continue }
+      let whole: Response = response(look, only: group)
+      let line = encode(withArguments ? whole : whole.withoutArguments)
       for watcher in watchers { watcher.send(line) }
     }
   }

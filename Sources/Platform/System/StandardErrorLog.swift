@@ -32,11 +32,12 @@ package struct StandardErrorLog: LogHandler {
 
   package func log(event: LogEvent) {
     let fields: [(key: String, value: String)] = metadata.merging(event.metadata ?? [:]) { _, new in new }
-      .mapValues { "\($0)" }.sorted { $0.key < $1.key }
+      .mapValues { printable("\($0)", keepingLines: true) }.sorted { $0.key < $1.key }
+    let message: String = printable("\(event.message)", keepingLines: true)
     // A message without fields stays on standard error, where journald knows its unit even if the process exits at once.
     if isJournal, !fields.isEmpty {
       let entry = JournaldEntry(
-        message: "\(event.message)",
+        message: message,
         priority: event.level.syslogPriority,
         identifier: Self.identifier,
         fields: fields
@@ -44,7 +45,7 @@ package struct StandardErrorLog: LogHandler {
       if entry.send(to: JournaldEntry.socketPath) { return }
     }
     var line = isJournal ? "<\(event.level.syslogPriority)>" : "\(Self.time) \(event.level.word) "
-    line += "\(event.message)"
+    line += message
     for (key, value) in fields { line += " \(key)=\(Self.quoted(value))" }
     line += "\n"
     // One write a line, so that lines of several threads never mix. A reader that is gone is nobody's problem here.

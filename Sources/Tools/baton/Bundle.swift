@@ -18,14 +18,19 @@ enum Bundle {
 
   static func text(_ diagnosis: Diagnosis, _ client: ControlClient, configuration: String) -> String {
     var parts = [part("baton diagnose", diagnosisText(diagnosis, on: Canvas()))]
-    parts.append(part("baton status --json", answer { () throws(ControlError) in try client.status() }))
+    parts.append(
+      part("baton status --json", answer { () throws(ControlError) in try client.status().withoutArguments })
+    )
     let events = (try? client.events(limit: 500)) ?? []
     parts.append(part("baton events", events.map { eventText($0, on: Canvas()) }.joined()))
     parts.append(part("baton metrics", (try? client.stats()).map(Metrics.text) ?? "no response"))
     let file = try? FileContent(path: configuration, limit: ConfigurationText.maximumSize)
-    parts.append(part(configuration, file.map { DecodedText($0.bytes).text } ?? "cannot be read"))
+    let text: String? = file.map { file in
+      ProgramArguments.hidden(inFile: file.bytes, mark: Redaction.mark) ?? "not YAML, so it cannot be redacted"
+    }
+    parts.append(part(configuration, text ?? "cannot be read"))
     for command in commands { parts.append(part(command, output(of: command))) }
-    return Redaction.clean(parts.joined(separator: "\n"))
+    return printable(Redaction.clean(parts.joined(separator: "\n")), keepingLines: true)
   }
 
   private static func part(_ title: String, _ text: String) -> String { "==== \(title)\n\(text)\n" }
@@ -54,7 +59,7 @@ enum Redaction {
   private static let words = [
     "password", "passwd", "secret", "token", "authorization", "cookie", "credential", "api-key", "apikey",
   ]
-  private static let mark = "(left out)"
+  static let mark = "(left out)"
 
   static func clean(_ text: String) -> String {
     let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)

@@ -57,7 +57,7 @@ struct Diagnose: ParsableCommand {
       if let status { diagnosis.tryPaths(status, port: own.settings.port) }
       for path in compare {
         let other = try Check.examine(path, node: own.settings.node.name, withoutKey: true)
-        diagnosis.compare(own, with: other, at: path)
+        diagnosis.compare(own, with: other, at: path, showsArguments: geteuid() == 0 && bundle == nil)
       }
     } catch {
       diagnosis.take(error)

@@ -83,9 +83,18 @@ struct Diagnosis {
   }
 
   /// Compares what follows from this host's file with what follows from another's.
-  mutating func compare(_ own: NodeConfiguration, with other: NodeConfiguration, at path: String) {
+  mutating func compare(
+    _ own: NodeConfiguration,
+    with other: NodeConfiguration,
+    at path: String,
+    showsArguments: Bool = false
+  ) {
     guard own.fingerprint != other.fingerprint else { return add(.good, "\(path) is equivalent") }
-    let (here, there) = (ConfigurationReport(own).lines, ConfigurationReport(other).lines)
+    let lines = { (configuration: NodeConfiguration) -> [String] in
+      let lines: [String] = ConfigurationReport(configuration).lines
+      return showsArguments ? lines : ProgramArguments.hidden(in: lines, of: configuration)
+    }
+    let (here, there) = (lines(own), lines(other))
     let changes = there.difference(from: here).map { change in
       switch change {
       case .remove(_, let line, _): "local  \(line)"
@@ -94,7 +103,8 @@ struct Diagnosis {
     }
     let text =
       changes.isEmpty
-      ? "the difference is in settings that `baton check` does not print" : changes.joined(separator: "\n")
+      ? "the difference is in arguments of programs, or in settings that `baton check` does not print"
+      : changes.joined(separator: "\n")
     add(.warning, "\(path) differs:\n\(text)", "copy the same file to all nodes, and reload")
   }
 }

@@ -85,7 +85,7 @@ struct ServicesStage {
   /// Has a client watch; what it is sent.
   func watch(_ command: Command) -> (lines: Collector<EncodedResponse>, leave: @Sendable () -> Void) {
     let lines = Collector<EncodedResponse>()
-    let leave = watchers.add(command, lines.take)
+    let leave = watchers.add(command, withArguments: true, lines.take)
     loop.run()
     return (lines, leave)
   }

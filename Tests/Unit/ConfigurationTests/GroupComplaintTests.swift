@@ -87,8 +87,8 @@ private let badProbes: [BadFile] = [
     "tcp: 127.0.0.1:5432",
     "exec: /usr/lib/check -x",
     """
-    18:21: error: `exec`: expected a program and its arguments, found `/usr/lib/check -x`; no shell reads it: write \
-    `[/usr/lib/check, -x]`
+    18:21: error: `exec`: expected a list of a program and its arguments, found a command line; no shell reads it: \
+    write `[/usr/lib/check, ARGUMENT, …]`
     """
   ),
   BadFile(

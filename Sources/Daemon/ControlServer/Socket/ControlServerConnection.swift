@@ -179,7 +179,7 @@ final class ControlServerConnection: ChannelInboundHandler {
   private func reply(_ response: Response, to peer: ControlPeer, _ context: ChannelHandlerContext) {
     state = .replying(peer)
     setTimer(limits.reading, context)
-    write(EncodedResponse(response), context) { connection, context in
+    write(EncodedResponse(peer.seesArguments ? response : response.withoutArguments), context) { connection, context in
       // Not at once: an answer may be taken while it is being written, and a thousand short requests in one portion
       // would then nest a thousand calls.
       let bound = NIOLoopBound((connection, context), eventLoop: context.eventLoop)

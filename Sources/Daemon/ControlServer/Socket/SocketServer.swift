@@ -47,6 +47,8 @@ package struct ControlPeer: Hashable, Sendable {
 
   /// Whether it may change how the cluster stands.
   package var mayChange: Bool { user == 0 }
+  /// Whether it is shown the arguments of `exec` probes and hooks.
+  package var seesArguments: Bool { user == 0 }
 }
 
 /// What clients may cost.

@@ -25,9 +25,12 @@ extension Reader where Value == [String] {
     let words = oneOrMore(of: word, "argument", plural: "arguments", count: 1...64)
     return Reader { node, subject in
       if case .scalar(let text) = node.content, text.contains(" ") {
-        // A line of shell is what people write first.
-        let list = text.split(separator: " ").joined(separator: ", ")
-        subject.expected("a program and its arguments", found: node, "no shell reads it: write \(quoted("[\(list)]"))")
+        // A line of shell is what people write first. Its arguments are not quoted: the message reaches log and status.
+        subject.diagnostics.error(
+          at: node.position,
+          "\(subject.name): expected a list of a program and its arguments, found a command line",
+          "no shell reads it: write \(quoted("[\(text.prefix { $0 != " " }), ARGUMENT, …]"))"
+        )
         return nil
       }
       guard let words = words.read(node, subject), let path = words.first else { return nil }

@@ -65,7 +65,7 @@ extension HelperRequest: CustomStringConvertible {
     switch self {
     case .open(let path), .look(let path): "open \(path)"
     case .connect(let path): "connect to \(path)"
-    case .run(let arguments, let user, _): "run \(arguments.joined(separator: " ")) as \(user)"
+    case .run(let arguments, let user, _): "run \(arguments.first ?? "") as \(user)"
     case .prober: "start a prober"
     case .raise: "run in real time"
     case .leave: "end"

@@ -79,7 +79,9 @@ func sparkline(_ history: ProbeHistoryReport) -> String {
 
 /// The text of one attempt.
 func trialText(_ report: ProbeTrialReport, on canvas: Canvas) -> String {
-  var lines = ["\(canvas.paint("\(report.group)/\(report.probe)", .title)) (\(report.kind)): \(report.target)"]
+  var lines = [
+    "\(canvas.paint("\(report.group)/\(report.probe)", .title)) (\(report.kind)): \(printable(report.target))"
+  ]
   var table = Table(">AFTER", "STEP")
   for step in report.steps { table.add(Cell(Duration.microseconds(step.afterMicroseconds).readable), Cell(step.name)) }
   let took = Duration.microseconds(report.tookMicroseconds).readable

@@ -3,7 +3,7 @@
 import Base
 
 /// What a piece of text says by its colour. Colour only repeats what the words say.
-enum Style {
+enum Style: CaseIterable {
   case plain
   case title
   case faint
@@ -33,8 +33,22 @@ struct Canvas: Equatable {
 
   /// `text` in a style.
   func paint(_ text: String, _ style: Style) -> String {
+    let text: String = Base.printable(text, keepingLines: true)
     guard isColoured, let parameters = style.parameters, !text.isEmpty else { return text }
     return "\u{1b}[\(parameters)m\(text)\u{1b}[0m"
+  }
+
+  /// The text with every control character escaped that `paint` cannot have put there.
+  func printable(painted text: String) -> String {
+    guard isColoured else { return Base.printable(text, keepingLines: true) }
+    let styles: [String] = (Style.allCases.compactMap(\.parameters) + ["0"]).map { "[\($0)m" }
+    return text.unicodeScalars.split(separator: "\u{1b}", omittingEmptySubsequences: false).enumerated().map {
+      index,
+      piece in
+      let isStyle: Bool = styles.contains { piece.starts(with: $0.unicodeScalars) }
+      let escape: String = index == 0 ? "" : isStyle ? "\u{1b}" : Base.printable("\u{1b}")
+      return escape + Base.printable(String(piece), keepingLines: true)
+    }.joined()
   }
 }
 
@@ -71,7 +85,7 @@ struct Cell {
   var style = Style.plain
 
   init(_ text: String, _ style: Style = .plain) {
-    self.text = text
+    self.text = printable(text)
     self.style = style
   }
 

@@ -1,5 +1,6 @@
 // Standard output as it is: a terminal with a width and colours, or a pipe that wants plain text.
 
+import Base
 import Glibc
 import System
 
@@ -23,21 +24,22 @@ enum Terminal {
   }
 
   /// Writes all of `text` to standard output at once, unbuffered, so that a follower sees each line as it happens.
+  /// Control characters are escaped, but for line ends and the styles of `canvas`.
   static func write(_ text: String) {
-    write(text, to: STDOUT_FILENO)
+    write(canvas.printable(painted: text), to: STDOUT_FILENO)
   }
 
   /// Writes a complaint and what to do about it to standard error.
   static func complain(_ message: String, hint: String? = nil) {
-    write("baton: \(message)\n" + (hint.map { "hint: \($0)\n" } ?? ""), to: STDERR_FILENO)
+    complain(["baton: \(message)"] + (hint.map { ["hint: \($0)"] } ?? []))
   }
 
   /// Writes lines that say themselves what they are about to standard error.
   static func complain(_ lines: [String]) {
-    write(lines.map { $0 + "\n" }.joined(), to: STDERR_FILENO)
+    write(printable(lines.map { $0 + "\n" }.joined(), keepingLines: true), to: STDERR_FILENO)
   }
 
-  private static func write(_ text: String, to descriptor: Int32) {
+  fileprivate static func write(_ text: String, to descriptor: Int32) {
     var rest = Array(text.utf8)[...]
     while !rest.isEmpty {
       let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
@@ -65,7 +67,7 @@ enum Screen {
       Screen.end()
       _exit(0)
     }
-    Terminal.write("\u{1b}[?1049h\u{1b}[?25l")
+    Terminal.write("\u{1b}[?1049h\u{1b}[?25l", to: STDOUT_FILENO)
   }
 
   /// Puts the former screen back. A signal handler calls it: only what is safe there (signal-safety(7)), no allocation.
@@ -77,7 +79,7 @@ enum Screen {
 
   /// Shows `text` from the top, as much of it as fits.
   static func show(_ text: String) {
-    var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+    var lines = Terminal.canvas.printable(painted: text).split(separator: "\n", omittingEmptySubsequences: false)
     if let rows = Terminal.size?.rows, lines.count > rows {
       let hidden = lines.count - rows + 1
       lines = lines.prefix(rows - 1) + ["… \(hidden) more lines"]
@@ -85,7 +87,7 @@ enum Screen {
     // A line that is too long would go on in the next one, and push the first ones out.
     let width = Terminal.size?.columns ?? .max
     let shown = lines.map { Canvas.cut(painted: $0, to: width) }
-    Terminal.write("\u{1b}[H" + shown.joined(separator: "\u{1b}[K\r\n") + "\u{1b}[J")
+    Terminal.write("\u{1b}[H" + shown.joined(separator: "\u{1b}[K\r\n") + "\u{1b}[J", to: STDOUT_FILENO)
   }
 }
 

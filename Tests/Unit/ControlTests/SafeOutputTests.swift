@@ -1,0 +1,56 @@
+// What must not reach a reader: arguments of programs unless the reader is root, and control characters.
+
+import Base
+import Configuration
+import Control
+import Testing
+
+@testable import baton
+
+@Suite("Safe output")
+struct SafeOutputTests {
+  @Test func `every report keeps the program and loses its arguments`() throws {
+    var status: StatusReport = Samples.status
+    (status.groups[0].probes[0].kind, status.groups[0].probes[0].target) = ("exec", "/bin/check -p hunter2")
+    status.groups[0].hooks = [
+      HookReport(
+        name: "master",
+        command: ["/bin/hook", "hunter2"],
+        user: "root",
+        last: nil,
+        runningSince: nil,
+        waiting: 0
+      )
+    ]
+    var (why, stats, probes) = (Samples.why, Samples.stats, Samples.probes)
+    (why.group, stats.status, probes.groups[0].probes) = (status.groups[0], status, status.groups[0].probes)
+    for response: Response in [.status(status), .why(why), .stats(stats), .probes(probes)] {
+      let text: String = String(decoding: try response.withoutArguments.encoded(), as: UTF8.self)
+      #expect(!text.contains("hunter2") && text.contains("check\""))
+    }
+    #expect(status.withoutArguments.groups[0].hooks?.first?.command == ["/bin/hook"])
+  }
+
+  @Test(arguments: [
+    "a: { exec: [/bin/x, -p, hunter2], rise: 2 }", "hooks:\n  master:\n    - /bin/x\n    - hunter2\nrise: 2\n",
+    "command: [/bin/x, \"ü\n  hunter2\"]\nrise: 2", "x-a: &a hunter2\nexec: [/bin/x, *a]\nrise: 2",
+    "x-a: &a [/bin/x, hunter2]\r\nexec: *a\r\nrise: 2", "a: /bin/x\nexec: /bin/y hunter2\nrise: 2",
+    "\u{feff}exec: [/bin/x,hunter2]\nrise: 2",
+  ])
+  func `a file in a bundle loses arguments however they are written`(file: String) throws {
+    let text: String = try #require(ProgramArguments.hidden(inFile: Array(file.utf8), mark: "(out)"))
+    #expect(!text.contains("hunter") && text.contains("/bin/x") && text.contains("rise: 2"), "\(text)")
+  }
+
+  @Test func `control characters become escapes that JSON understands`() {
+    #expect(printable("ä\u{1b}[2J\r\n\u{7f}\u{9b}\u{202e}") == #"ä\u001b[2J\u000d\u000a\u007f\u009b\u202e"#)
+    #expect(printable("a\n\tb\r", keepingLines: true) == "a\n\tb\\u000d")
+  }
+
+  @Test func `a terminal gets Baton's styles and no other escape`() {
+    let canvas: Canvas = Canvas(isColoured: true)
+    let text: String = canvas.paint("a\u{1b}[32m", .bad) + "\u{1b}]0;title\u{7}\n"
+    #expect(canvas.printable(painted: text) == "\u{1b}[1;31ma\\u001b[32m\u{1b}[0m\\u001b]0;title\\u0007\n")
+    #expect(Canvas().printable(painted: "\u{1b}[32m") == "\\u001b[32m")
+  }
+}
