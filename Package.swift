@@ -266,7 +266,7 @@ let package = Package(
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(
       "StatusServerTests",
-      ["Base", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
+      ["Base", "Configuration", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),

@@ -16,6 +16,11 @@ enum WebRequests {
       authorization: String(decoding: given, as: UTF8.self),
       token: token
     )
+    // The second line serves as `Host` too.
+    let host: String = String(decoding: given, as: UTF8.self)
+    let isLocal: Bool =
+      host.lowercased().hasPrefix("localhost") || host.allSatisfy { $0.isHexDigit || ".:[]".contains($0) }
+    try promise(isLocal || !RequestReading.admits(host: host), "a foreign host is admitted")
     if let limit = reading.eventLimit {
       try promise((0...RequestReading.mostEvents).contains(limit), "\(limit) events are asked for")
     }

@@ -13,6 +13,8 @@ package struct WebConfiguration: Hashable, Sendable {
   package var tls: TLSFiles?
   /// What whoever asks must know; nil to answer everybody.
   package var token: String?
+  /// The names that a request may have as its `Host`, besides localhost and IP literals.
+  package var hostNames: [String] = []
 
   /// The certificate of the server with those that lead to its root, and its key: both PEM.
   package struct TLSFiles: Hashable, Sendable {
@@ -39,6 +41,7 @@ package struct WebConfiguration: Hashable, Sendable {
     guard let draft, !diagnostics.hasErrors else { throw diagnostics.errors }
     var configuration = WebConfiguration()
     if let listen = draft.listen { configuration.listen = listen.value }
+    configuration.hostNames = draft.hostNames
     configuration.tls = draft.tls.map {
       TLSFiles(
         certificate: ConfigurationText.resolve($0.certificate, besides: fileName),
@@ -91,6 +94,7 @@ private struct WebDraft {
   var listen: Located<Endpoint>?
   var tls: WebConfiguration.TLSFiles?
   var tokenFile: Located<String>?
+  var hostNames: [String]
 
   /// Reports what is missing where other hosts can ask.
   func checkReach(_ diagnostics: DiagnosticCollector) {
@@ -109,15 +113,34 @@ private struct WebDraft {
 
 extension Reader where Value == WebDraft {
   fileprivate static var web: Reader {
-    section("a mapping with `listen`, `tls` and `token-file`", example: "listen: 127.0.0.1:7113") { map in
+    section("a mapping with `listen`, `tls`, `token-file` and `host-names`", example: "listen: 127.0.0.1:7113") { map in
       let tls = map.has("tls")
       let draft = WebDraft(
         listen: map.located("listen", .listen),
         tls: map.optional("tls", .tlsFiles),
-        tokenFile: map.located("token-file", .text("the path of the token's file", example: "/etc/baton/web.token"))
+        tokenFile: map.located("token-file", .text("the path of the token's file", example: "/etc/baton/web.token")),
+        hostNames: map.optional("host-names", .oneOrMore(of: .webHostName, "name", plural: "names", count: 1...64))
+          ?? []
       )
       // What is there and wrong has been reported; it is not missing.
       return tls && draft.tls == nil ? nil : draft
+    }
+  }
+}
+
+extension Reader where Value == String {
+  /// `status.example.org`
+  fileprivate static var webHostName: Reader {
+    scalar("a host name", example: "status.example.org") { (text) throws(UnreadableText) in
+      let labels: [Substring] = text.split(separator: ".", omittingEmptySubsequences: false)
+      let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+      guard isPlain, text.count <= 253, !labels.contains(where: \.isEmpty) else {
+        throw UnreadableText(
+          "\(quoted(text)) is not a host name",
+          "write it without scheme, port, wildcard or final dot"
+        )
+      }
+      return text
     }
   }
 }

@@ -20,6 +20,10 @@ struct AgentView: Sendable {
   var heard = ContinuousClock.now
   /// What the agent's journal remembers, oldest first.
   var events: [EventRecord] = []
+  /// The last events of this agent and of those before it, oldest first.
+  var history: [EventRecord] = []
+  /// The last failover, and the last change of master after it.
+  var changes: [MasterChange] = []
   /// For how much of the last 30 days each group was answered for.
   var availability: [AvailabilityReport] = []
   /// How the virtual services stand; nil before that is known.
@@ -53,7 +57,10 @@ struct AgentView: Sendable {
 final class AgentWatch: Sendable {
   /// How many events are kept.
   static let eventLimit = 1000
-  /// What is looked at for availability, and how often that is made anew.
+  static let historyLimit: Int = 100
+  /// The most groups whose availability is shown. Thousands of them would say nothing, and weigh much.
+  private static let availabilityLimit: Int = 50
+  /// What is looked at for availability, and how often that is made anew while nothing happens.
   static let availabilitySpan = Duration.seconds(30 * 86_400)
   private static let availabilityPace = Duration.seconds(60)
   /// How often the agent is asked for virtual services, in seconds.
@@ -78,7 +85,8 @@ final class AgentWatch: Sendable {
   /// Begins to follow the agent, on threads of its own. They end some time after the last reference to this object.
   func begin() {
     keepFollowing(.status(group: nil, watch: true)) { (view, response, _) throws(ControlError) in
-      view.status = try response.statusReport()
+      // Whoever reads here is not root, even where this program is.
+      view.status = try response.statusReport().withoutArguments
       view.heard = .now
       view.obstacle = nil
     }
@@ -88,18 +96,25 @@ final class AgentWatch: Sendable {
       if isFirst { view.events = [] }
       view.events = (view.events + (try response.eventRecords())).suffix(Self.eventLimit)
     }
+    // A filter with a time reaches into the journal on disk.
+    keepFollowing(
+      .events(since: nil, limit: Self.historyLimit, follow: true, matching: EventFilter(until: .distantFuture))
+    ) {
+      (view, response, isFirst) throws(ControlError) in
+      view.history = ((isFirst ? [] : view.history) + (try response.eventRecords())).suffix(Self.historyLimit)
+    }
     keepFollowing(.events(since: nil, limit: ControlProtocol.maximumEventLimit, follow: true, matching: .ofService)) {
       [weak self] (_, response, isFirst) throws(ControlError) in
       let news = try response.eventRecords()
       self?.serviceRecords.withLock { $0 = ((isFirst ? [] : $0) + news).suffix(ControlProtocol.maximumEventLimit) }
     }
     SideThread.start { [weak self] in
-      // The first answers take a moment.
-      var pause: UInt32 = 1
+      var reviewed: (last: EventRecord?, at: ContinuousClock.Instant)?
       while self != nil {
-        sleep(pause)
-        self?.reviewAvailability()
-        pause = UInt32(Self.availabilityPace.components.seconds)
+        sleep(1)
+        let last: EventRecord? = self?.serviceRecords.withLock { $0.last }
+        if let reviewed, reviewed.last == last, .now - reviewed.at < Self.availabilityPace { continue }
+        if self?.reviewAvailability() == true { reviewed = (last, .now) }
       }
     }
     SideThread.start { [weak self] in
@@ -120,13 +135,20 @@ final class AgentWatch: Sendable {
     change { $0.services = report }
   }
 
-  /// Adds up for how much of the time groups were answered for.
-  private func reviewAvailability() {
+  /// Adds up for how much of the time groups were answered for, and finds the last failover.
+  ///
+  /// - Returns: Whether enough is known for it.
+  private func reviewAvailability() -> Bool {
     let records = serviceRecords.withLock { $0 }
-    guard let status = view.status, !records.isEmpty else { return }
+    guard let status = view.status, let last = records.last else { return false }
     let from = status.time + (.zero - Self.availabilitySpan)
-    let reports = AvailabilityReport.all(status.groups, [records], from: from, until: status.time)
-    change { $0.availability = reports }
+    let groups: [GroupReport] = status.groups.count <= Self.availabilityLimit ? status.groups : []
+    // The status may be older than the last record.
+    let until: Timestamp = max(status.time, last.time + .milliseconds(1))
+    let reports = AvailabilityReport.all(groups, [records], from: from, until: until)
+    let changes: [MasterChange] = MasterChange.latest(in: records, of: status, reports)
+    change { ($0.availability, $0.changes) = (reports, changes) }
+    return true
   }
 
   private func keepFollowing(

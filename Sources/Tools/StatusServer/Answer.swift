@@ -1,5 +1,6 @@
 // How answers are made: JSON in the schema of the command line, and errors that say what is wrong and what to do.
 
+import Base
 import Control
 import HTTPTypes
 import HummingbirdCore
@@ -22,7 +23,7 @@ extension Response {
   /// A value as the command line prints it with `--json`.
   init(json value: some Encodable) throws(Refusal) {
     do throws(ProtocolError) {
-      self.init(.ok, "application/json", Array((try JSONText.line(value) + "\n").utf8))
+      self.init(.ok, "application/json", Array((printable(try JSONText.line(value)) + "\n").utf8))
     } catch {
       throw Refusal(.internalServerError, error.failure)
     }
@@ -48,7 +49,7 @@ struct Refusal: Error {
   }
 
   var response: Response {
-    let text = (try? JSONText.line(failure)) ?? ""
+    let text = printable((try? JSONText.line(failure)) ?? "")
     return Response(status, "application/json", Array((text + "\n").utf8), also: headers)
   }
 }

@@ -15,6 +15,9 @@ package struct RequestReading {
   /// The most events that a query may ask for.
   package static var mostEvents: Int { AgentWatch.eventLimit }
 
+  /// Whether a server without configured names answers for this `Host`.
+  package static func admits(host: String) -> Bool { (try? HostHeaderCheck(names: []).check(host)) != nil }
+
   package init(target: String, authorization: String, token: String) {
     let uri = URI(target)
     hasRoute = Route(path: uri.path) != nil

@@ -13,6 +13,8 @@ struct Responder: Sendable {
   let metrics: MetricsSource
   /// What whoever asks must know; nil to answer everybody.
   let token: TokenCheck?
+  /// Nil to answer under any name.
+  var hosts: HostHeaderCheck?
 
   /// - Parameter view: What is known now.
   func respond(to request: Request, seeing view: AgentView) async -> Response {
@@ -28,6 +30,7 @@ struct Responder: Sendable {
   }
 
   private func answer(_ request: Request, _ view: AgentView) async throws(Refusal) -> Response {
+    try hosts?.check(request.head.authority)
     guard request.method == .get || request.method == .head else {
       let failure = Failure(.badRequest, "\(request.method) is not allowed: the API is read-only")
       throw Refusal(.methodNotAllowed, failure, [.allow: "GET, HEAD"])

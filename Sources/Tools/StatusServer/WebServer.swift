@@ -42,7 +42,8 @@ package struct WebServer: Sendable {
     let responder = Responder(
       live: live,
       metrics: MetricsSource(path: socket),
-      token: configuration.token.map(TokenCheck.init)
+      token: configuration.token.map(TokenCheck.init),
+      hosts: HostHeaderCheck(configuration)
     )
     let channel = HTTP1Channel(
       responder: { [agent] request, writer, _ in

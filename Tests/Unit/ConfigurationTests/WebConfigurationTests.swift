@@ -30,6 +30,7 @@ struct WebConfigurationTests {
     ("listen: 7200\n", "1:9", "`7200` is a port without an address"),
     ("listen: \":7200\"\n", "1:9", "`:7200` is a port without an address"),
     ("listen: alpha:80\n", "1:9", "found the name `alpha`"),
+    ("host-names: [a.example, \"b:80\"]\n", "1:25", "`b:80` is not a host name"),
     ("port: 80\n", "1:1", "unknown key `port`"),
     ("tls: { certificate: web.crt }\n", "1:6", "`key` is missing"),
     ("token-file: nothing\n", "1:13", "cannot open it"),

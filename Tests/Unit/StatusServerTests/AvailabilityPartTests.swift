@@ -1,4 +1,4 @@
-// The month and the day of a group, as the page shows them.
+// The month of a group, as the page shows them.
 
 import Base
 import Control
@@ -8,10 +8,11 @@ import Testing
 
 @Suite("Page: availability")
 struct AvailabilityPartTests {
-  private func part(outageAgo span: Duration, target: Double? = nil) -> String {
+  private func part(outageAgo span: Duration, since: Duration = .seconds(86_400 * 30), target: Double? = nil) -> String
+  {
     var history = ServiceHistory()
     let now = Sample.time
-    history.take(.taken, at: (now + .seconds(-86_400 * 30)).instant)
+    history.take(.taken, at: (now + (.zero - since)).instant)
     history.take(.released(OutageCause(.software, "<b>sick</b>")), at: (now + (.zero - span)).instant)
     history.take(.taken, at: (now + (.seconds(10) - span)).instant)
     var group = Sample.group()
@@ -24,15 +25,23 @@ struct AvailabilityPartTests {
   @Test func `an outage of today can be seen, however short`() {
     let text = part(outageAgo: .seconds(3600), target: 99.9)
     #expect(
-      text.contains("99.9996 % available over the last month; target 99.9 %: 43 min 2 s of error budget left"),
+      text.contains("99.9996 %</b> available over the last month; target 99.9 %: 43 min 2 s of error budget left"),
       "\(text)"
     )
-    #expect(text.contains("aria-label=\"The last 24 hours: one outage\"") && text.contains("x=\"82800\" width=\"200\""))
+    #expect(text.contains("aria-label=\"The last 30 d: 1 outage\"") && text.contains("x=\"99.5%\" width=\"0.5%\""))
     #expect(text.contains("10 s: &lt;b&gt;sick&lt;/b&gt;"))
   }
 
-  @Test func `one of last week is in the number alone`() {
-    let text = part(outageAgo: .seconds(86_400 * 7))
-    #expect(text.contains("99.9996 %") && text.contains("no outage") && !text.contains("unserved"))
+  @Test func `an outage stands where the scale says`() {
+    let text = part(outageAgo: .seconds(86_400 * 10))
+    #expect(
+      text.contains("class=\"unserved\" x=\"66.67%\"")
+        && text.contains("x=\"66.7%\" y=\"32\" text-anchor=\"middle\">10 d ago")
+    )
+  }
+
+  @Test func `the scale of a new cluster is an hour`() {
+    let text = part(outageAgo: .seconds(600), since: .seconds(1800))
+    #expect(text.contains(">1 h ago<") && text.contains("class=\"unknown\" x=\"0.0%\" width=\"50.0%\""), "\(text)")
   }
 }

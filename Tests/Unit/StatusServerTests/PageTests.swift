@@ -65,7 +65,8 @@ struct PageTests {
     status.groups[0].nodes[1].node = attack
     status.groups[0].nodes[1].probes = [PeerProbeReport(name: attack, outcome: attack)]
     var view = Sample.view(status)
-    view.events = [Sample.event(1, attack)]
+    view.history = [Sample.event(1, attack)]
+    view.changes = [MasterChange(group: attack, from: attack, to: attack, time: Sample.time, cause: attack)]
     view.services?.groups[0].name = attack
     view.services?.groups[0].services[0].problem = attack
     view.services?.groups[0].services[0].servers[0].failure = attack

@@ -157,6 +157,7 @@ enum Sample {
     view.heard = .now - age
     view.services = services()
     view.events = [event(7, "web: init -> backup"), event(8, "web: backup -> master")]
+    view.history = view.events
     return view
   }
 }

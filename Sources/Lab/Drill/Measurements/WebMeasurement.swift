@@ -25,7 +25,7 @@ package struct WebMeasurement: Sendable {
 
     async def ask(path, lines=b""):
         reader, writer = await asyncio.open_connection("127.0.0.1", 7113)
-        writer.write(b"GET " + path + b" HTTP/1.1\r\nHost: a\r\n" + lines + b"\r\n")
+        writer.write(b"GET " + path + b" HTTP/1.1\r\nHost: localhost\r\n" + lines + b"\r\n")
         return reader, writer
 
     async def scrape():
@@ -55,7 +55,7 @@ package struct WebMeasurement: Sendable {
                 pass
 
     async def main():
-        bad = [b"GET /nowhere HTTP/1.1\r\nHost: a\r\n\r\n", b"POST / HTTP/1.1\r\nHost: a\r\n\r\n", b"\x16\x03\x01" + bytes(300),
+        bad = [b"GET /nowhere HTTP/1.1\r\nHost: localhost\r\n\r\n", b"POST / HTTP/1.1\r\nHost: localhost\r\n\r\n", b"\x16\x03\x01" + bytes(300),
                b"GET / HTTP/1.1\r\n" + b"A: b\r\n" * 5000]
         await asyncio.gather(scrape(), *(view() for _ in range(100)), *(pester(text) for text in bad * 4))
 

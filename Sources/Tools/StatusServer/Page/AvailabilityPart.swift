@@ -1,4 +1,5 @@
-// For how much of the time a group was answered for: a number for the last month, and a strip for the last day.
+// For how much of the time a group was answered for: a number for the last month, a strip with its scale, and the
+// last outages in words.
 
 import Base
 import Control
@@ -7,15 +8,30 @@ import Control
 struct AvailabilityPart {
   private let report: AvailabilityReport
 
-  /// What the strip shows, in seconds, and the least that can be seen on it.
-  private static let day = 86_400.0
-  private static let least = 200.0
+  /// How many outages are listed.
+  private static let listed: Int = 3
+  /// The least width of a bar, in percent of the strip.
+  private static let least: Double = 0.5
 
-  init(_ report: AvailabilityReport) { self.report = report }
+  /// What the strip shows: the shortest of these that has all that is known, so that a new cluster's is not all grey.
+  private static let scales: [(seconds: Double, labels: [String])] = [
+    (3_600, ["1 h", "40 min", "20 min"]), (86_400, ["24 h", "16 h", "8 h"]), (30 * 86_400, ["30 d", "20 d", "10 d"]),
+  ]
+  private let scale: (seconds: Double, labels: [String])
+
+  init(_ report: AvailabilityReport) {
+    self.report = report
+    let start: Timestamp = report.gaps.reduce(report.from) { $1.from <= $0 ? max($0, $1.until) : $0 }
+    scale = Self.scales.first { (report.until - start).inSeconds <= $0.seconds } ?? Self.scales[2]
+  }
 
   var html: HTML {
     guard let share = report.availability else { return "" }
-    return "<div class=\"share\"><p>\(percentText(share)) available over \(span)\(budget)</p>\(strip)</div>"
+    return """
+      <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(budget)</p>\(strip)\
+      <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \
+      <span class="unknown">no data</span></p>\(outages)</div>
+      """
   }
 
   /// The month, or what is known of it where much is missing.
@@ -33,30 +49,38 @@ struct AvailabilityPart {
   }
 
   private var strip: HTML {
-    let start = report.until + .seconds(-Self.day)
-    let gaps = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, "no data") }
-    let outages = report.outages.filter { $0.until ?? report.until > start }
-    let bars = outages.map { outage in
-      bar(
-        "unserved",
-        outage.from,
-        outage.until ?? report.until,
-        "\(Duration.seconds(outage.seconds).readable): \(outage.cause)"
-      )
+    let start: Timestamp = report.until + .seconds(-scale.seconds)
+    let gaps: [HTML] = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, least: 0) }
+    let bars: [HTML] = report.outages.suffix(500).map {
+      bar("unserved", $0.from, $0.until ?? report.until, least: Self.least)
     }
-    let count = outages.isEmpty ? "no outage" : outages.count == 1 ? "one outage" : "\(outages.count) outages"
+    let ticks: [HTML] = zip(["0", "33.3", "66.7", "100"], scale.labels.map { "\($0) ago" } + ["now"]).map { x, label in
+      let anchor: String = x == "0" ? "start" : x == "100" ? "end" : "middle"
+      return """
+        <line x1="\(x)%" x2="\(x)%" y1="14" y2="19"/><text x="\(x)%" y="32" text-anchor="\(anchor)">\(label)</text>
+        """
+    }
     return """
-      <svg role="img" aria-label="The last 24 hours: \(count)" viewBox="0 0 \(Int(Self.day)) 10" preserveAspectRatio="none">\
-      <rect class="served" width="\(Int(Self.day))" height="10"/>\(gaps)\(bars)</svg>
+      <svg role="img" aria-label="The last \(scale.labels[0]): \(counted(report.outages.count, "outage"))">\
+      <rect class="served" width="100%" height="14"/>\(gaps)\(bars)\(ticks)</svg>
       """
   }
 
-  private func bar(_ kind: String, _ from: Timestamp, _ until: Timestamp, _ title: String) -> HTML {
-    let start = max(0, Self.day - (report.until - from).inSeconds)
-    let width = max(Self.least, Self.day - (report.until - until).inSeconds - start)
-    return """
-      <rect class="\(kind)" x="\(Int(min(start, Self.day - Self.least)))" width="\(Int(width))" height="10">\
-      <title>\(from): \(title)</title></rect>
-      """
+  private func bar(_ kind: String, _ from: Timestamp, _ until: Timestamp, least: Double) -> HTML {
+    let place = { (time: Timestamp) -> Double in max(0, 100 - (report.until - time).inSeconds / scale.seconds * 100) }
+    let percent = { (value: Double) -> String in "\((value * 100).rounded() / 100)%" }
+    let (x, width): (Double, Double) = (min(place(from), 100 - least), max(least, place(until) - place(from)))
+    return "<rect class=\"\(kind)\" x=\"\(percent(x))\" width=\"\(percent(width))\" height=\"14\"/>"
+  }
+
+  /// In words, because a finger cannot hover over a bar.
+  private var outages: HTML {
+    var items: [HTML] = report.outages.suffix(Self.listed).reversed().map { outage in
+      let length: String = Duration.seconds(outage.seconds).readable + (outage.until == nil ? " and ongoing" : "")
+      return "<li>\(timeElement(outage.from)) outage of \(length): \(outage.cause)</li>"
+    }
+    let more: Int = report.outages.count - items.count
+    if more > 0 { items.append("<li>and \(more) earlier; <code>baton report</code> lists them</li>") }
+    return items.isEmpty ? "" : "<ul class=\"outages\">\(items)</ul>"
   }
 }

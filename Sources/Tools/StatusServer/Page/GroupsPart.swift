@@ -9,13 +9,12 @@ struct GroupsPart {
   private static let unfolded = 20
 
   private let status: StatusReport
-  /// By the group's name. Thousands of them would say nothing, and weigh much.
+  /// By the group's name.
   private let availability: [String: AvailabilityReport]
 
   init(_ status: StatusReport, _ availability: [AvailabilityReport]) {
     self.status = status
-    let shown = availability.count <= 50 ? availability : []
-    self.availability = Dictionary(shown.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
+    self.availability = Dictionary(availability.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
   }
 
   var html: HTML {
@@ -43,7 +42,7 @@ struct GroupsPart {
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
       <p class="holder">\(group.master.map { "master <b>\($0)</b>" as HTML } ?? "<b>no master</b>")\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
-      <p class="reason">\(status.localState(in: group, for: Self.coarse(status.time - group.since)))</p>\
+      <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
       \((group.drainingNotes + group.failbackNotes).map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
@@ -67,16 +66,5 @@ struct GroupsPart {
       <th scope="col">node</th><th scope="col">state</th><th scope="col">priority</th><th scope="col">probes</th></tr></thead>\
       <tbody>\(nodes)</tbody></table></details>
       """
-  }
-
-  /// A span that changes seldom, so that the page stays quiet: `40 s`, `3 min`, `5 h`, `12 d`.
-  private static func coarse(_ span: Duration) -> String {
-    let seconds = max(span.components.seconds, 0)
-    return switch seconds {
-    case ..<120: "\(seconds) s"
-    case ..<7_200: "\(seconds / 60) min"
-    case ..<172_800: "\(seconds / 3_600) h"
-    default: "\(seconds / 86_400) d"
-    }
   }
 }

@@ -1,6 +1,8 @@
 // Text for a page that cannot be anything else than text: what is interpolated is escaped, so that no name, reason or message
 // of another host can bring markup into it.
 
+import Base
+
 /// A piece of HTML.
 struct HTML: Hashable, Sendable {
   var text: String
@@ -28,7 +30,8 @@ extension HTML: ExpressibleByStringInterpolation {
 
     /// Anything else as the text that it is, in an element or in a quoted attribute.
     mutating func appendInterpolation(_ value: some CustomStringConvertible) {
-      for scalar in value.description.unicodeScalars {
+      // A carriage return would also end a line of the event stream.
+      for scalar in printable(value.description, keepingLines: true).unicodeScalars {
         switch scalar {
         case "&": text += "&amp;"
         case "<": text += "&lt;"

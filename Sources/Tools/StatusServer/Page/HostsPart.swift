@@ -6,17 +6,8 @@ import Control
 /// Draws hosts and paths.
 struct HostsPart {
   private let status: StatusReport
-  /// The names of the groups that each node holds, and of those that it would take next.
-  private var held: [String: [String]] = [:]
-  private var next: [String: [String]] = [:]
 
-  init(_ status: StatusReport) {
-    self.status = status
-    for group in status.groups {
-      if let master = group.master { held[master, default: []].append(group.name) }
-      if let standby = group.standbys.first { next[standby.node, default: []].append(group.name) }
-    }
-  }
+  init(_ status: StatusReport) { self.status = status }
 
   var html: HTML {
     let here = status.nodes.filter(\.isHere).map(host)
@@ -31,21 +22,7 @@ struct HostsPart {
       """
   }
 
-  private func host(_ node: NodeReport) -> HTML {
-    let state = node.isHere ? "this host" : node.state == .unknown ? "never seen" : node.state.rawValue
-    let isWell = node.state == .alive && !node.maintenance
-    return """
-      <div class="host \(isWell ? "good" : node.state == .dead ? "bad" : "warning")"><h3>\(node.name)</h3>\
-      <p class="state">\(state)\(node.maintenance ? ", in maintenance" : "")</p>\
-      \(list("master of", held[node.name]))\(list("standby for", next[node.name]))</div>
-      """
-  }
-
-  private func list(_ word: String, _ groups: [String]?) -> HTML {
-    guard let groups else { return "" }
-    guard groups.count <= 6 else { return "<p>\(word) <b>\(groups.count) groups</b></p>" }
-    return "<p>\(word)\(groups.map { " <a href=\"#group-\($0)\">\($0)</a>" as HTML })</p>"
-  }
+  private func host(_ node: NodeReport) -> HTML { HostCard(node, in: status).html }
 
   private func path(_ path: PathReport) -> HTML {
     let loss = max(path.lossInPercent ?? 0, path.lossOutPercent ?? 0)
@@ -61,7 +38,7 @@ struct HostsPart {
     let isWell = path.state == .up && loss < 5 && path.problem == nil
     return """
       <li class="\(isWell ? "good" : path.state == .down ? "bad" : "warning")"><b>\(facts.joined(separator: ", "))</b> \
-      <span>\(path.local) – \(path.remote)</span></li>
+      <span>\(path.local)&nbsp;– \(path.remote)</span></li>
       """
   }
 }

@@ -37,13 +37,13 @@ struct Page: Sendable {
     parts = [
       Part(
         name: "verdict",
-        html: stale.map { Self.verdict(status, $0, title) } ?? Self.verdict(status, tone, verdict, title)
+        html: stale.map { Self.verdict(status, $0, title) } ?? Self.verdict(status, view.changes, tone, verdict, title)
       ),
       Part(name: "findings", html: Self.list(findings, isStale: stale != nil)),
       Part(name: "hosts", html: HostsPart(status).html),
       Part(name: "groups", html: GroupsPart(status, view.availability).html),
       Part(name: "services", html: ServicesPart(view.services).html),
-      Part(name: "events", html: Self.timeline(view.events)),
+      Part(name: "events", html: EventsPart(view.history).html),
     ]
   }
 
@@ -72,10 +72,17 @@ struct Page: Sendable {
     }
   }
 
-  private static func verdict(_ status: StatusReport, _ tone: String, _ verdict: String, _ title: String) -> HTML {
+  private static func verdict(
+    _ status: StatusReport,
+    _ changes: [MasterChange],
+    _ tone: String,
+    _ verdict: String,
+    _ title: String
+  ) -> HTML {
     """
     <header id="verdict" class="\(tone)" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
     <div role="status"><h1>\(verdict)</h1>\(tone == "good" ? "<p>\(summary(status.groups))</p>" : "" as HTML)</div>\
+    \(changes.map { line($0, at: status.time) })\
     <p class="faint">as seen from \(status.node) at <time datetime="\(status.time)">\(clock(status)) UTC</time></p></header>
     """
   }
@@ -87,6 +94,17 @@ struct Page: Sendable {
       <h1>No response from \(status.node) for \(age)</h1>\
       <p role="status">The data below is from \(clock(status)) UTC and may be out of date.</p>\
       <p>\(stale.problem.description). \(stale.problem.hint ?? "")</p></header>
+      """
+  }
+
+  private static func line(_ change: MasterChange, at now: Timestamp) -> HTML {
+    let kind: String = change.isPlanned.map { $0 ? "handover" : "failover" } ?? "change of master"
+    let age: String = coarse(now - change.time)
+    let time: String = change.wasMissed ? "before the agent started \(age) ago" : "\(age) ago"
+    let outage: String = change.outage.map { ", outage \($0.readable)" } ?? ""
+    return """
+      <p class="change"><b>Last \(kind) \(time):</b> \(change.group) from \(change.from) to \(change.to)\(outage)\
+      \(change.cause.map { " (\($0))" } ?? "")</p>
       """
   }
 
@@ -111,24 +129,5 @@ struct Page: Sendable {
     }
     guard !items.isEmpty else { return "<ul id=\"findings\" hidden></ul>" }
     return "<ul id=\"findings\" aria-label=\"Problems\">\(items)</ul>"
-  }
-
-  /// How many events are shown.
-  private static let eventCount = 60
-
-  private static func timeline(_ events: [EventRecord]) -> HTML {
-    let shown = events.filter { $0.level != .debug }.suffix(eventCount).reversed()
-    let items = shown.map { event -> HTML in
-      let time = "\(event.time)"
-      return """
-        <li class="\(event.level.rawValue)"><time datetime="\(time)">\(time.prefix(10)) <b>\(time.dropFirst(11).prefix(8))</b></time> \
-        <span>\(event.message)</span></li>
-        """
-    }
-    return """
-      <section id="events" aria-labelledby="events-title"><h2 id="events-title">Events</h2>\
-      \(items.isEmpty ? "<p class=\"faint\">No events since the agent started.</p>" : "<ol>\(Array(items))</ol>" as HTML)\
-      <p class="faint">Newest first, in UTC. <code>baton events</code> shows more.</p></section>
-      """
   }
 }

@@ -1,0 +1,110 @@
+// When a group last changed its master, and why: read from the journal, so that it is known after a restart too.
+
+import Base
+import Control
+
+/// A group went from one node to another.
+struct MasterChange: Hashable, Sendable {
+  var group: String
+  var from: String
+  var to: String
+  /// When the reporting node learnt of it.
+  var time: Timestamp
+  /// Whether an operator or a preemption caused it; nil when the journal does not say.
+  var isPlanned: Bool?
+  var cause: String?
+  /// For how long nobody served the group.
+  var outage: Duration?
+  /// Whether it happened at some time before `time`, while the agent was not running.
+  var wasMissed: Bool = false
+
+  /// The last failover, and the last change if that came later: a failback must not hide the failure before it.
+  ///
+  /// - Parameters:
+  ///   - records: What `EventFilter.ofService` admits, oldest first.
+  ///   - availability: Its outages name the cause as `baton report` does.
+  static func latest(in records: [EventRecord], of status: StatusReport, _ availability: [AvailabilityReport])
+    -> [MasterChange]
+  {
+    var reader: Reader = Reader(node: status.node, groups: Set(status.groups.map(\.name)))
+    for record in records { reader.take(record) }
+    let outages: [String: [AvailabilityReport.Outage]] = Dictionary(availability.map { ($0.group, $0.outages) }) { $1 }
+    var latest: [MasterChange] = []
+    for var change in reader.changes.reversed() {
+      change.explain(by: outages[change.group] ?? [])
+      if latest.isEmpty || change.isPlanned == false { latest.insert(change, at: 0) }
+      if change.isPlanned == false { break }
+    }
+    return latest
+  }
+
+  /// Takes over the facts of the outage that this change ended.
+  private mutating func explain(by outages: [AvailabilityReport.Outage]) {
+    let end: AvailabilityReport.Outage? = outages.last { outage in
+      outage.until.map { ($0.milliseconds - time.milliseconds).magnitude <= 100 } ?? false
+    }
+    guard let end, !wasMissed else { return }
+    outage = .milliseconds(Int64((end.seconds * 1000).rounded(.up)))
+    guard isPlanned == nil || end.origin != "unknown" else { return }
+    (isPlanned, cause) = (end.planned, end.cause)
+  }
+
+  /// Follows each group's master through the records.
+  private struct Reader {
+    private struct Tenure {
+      var master: String
+      /// Why it ended, where that was noted before the successor was known.
+      var end: (isPlanned: Bool, cause: String?)?
+      var spansRestart: Bool = false
+    }
+
+    let node: String
+    let groups: Set<String>
+    private var tenures: [String: Tenure] = [:]
+    private(set) var changes: [MasterChange] = []
+
+    init(node: String, groups: Set<String>) { (self.node, self.groups) = (node, groups) }
+
+    mutating func take(_ record: EventRecord) {
+      let concerned: [String] = (record.groups ?? record.group.map { [$0] } ?? []).filter(groups.contains)
+      let reason: (Bool, String?) = (record.fields["planned"] == "true", record.fields["reason"])
+      switch record.kind {
+      case "start": for group in tenures.keys { tenures[group]?.spansRestart = true }
+      case "transition" where record.fields["to"] == "master":
+        for group in concerned {
+          if tenures[group]?.end == nil, tenures[group]?.spansRestart == false { tenures[group]?.end = reason }
+          begin(node, in: group, at: record.time)
+        }
+      case "transition" where record.fields["from"] == "master":
+        for group in concerned where tenures[group]?.master == node { tenures[group]?.end = reason }
+      // A warning of this kind names a rival, who is no successor.
+      case "master" where record.level == .info:
+        guard let master = record.fields["node"] else { return }
+        for group in concerned { begin(master, in: group, at: record.time) }
+      case "peer":
+        for (group, tenure) in tenures where tenure.master == record.fields["node"] {
+          switch record.fields["became"] {
+          case "dead", "released": tenures[group]?.end = (false, record.message)
+          case "left": tenures[group]?.end = (true, record.message)
+          case "alive": tenures[group]?.end = nil
+          default: break
+          }
+        }
+      default: break
+      }
+    }
+
+    private mutating func begin(_ master: String, in group: String, at time: Timestamp) {
+      guard let former = tenures.updateValue(Tenure(master: master), forKey: group), former.master != master else {
+        return
+      }
+      var change: MasterChange = MasterChange(group: group, from: former.master, to: master, time: time)
+      (change.isPlanned, change.cause, change.wasMissed) = (
+        former.end?.isPlanned, former.end?.cause, former.spansRestart
+      )
+      // A master whose agent ends without a word has failed.
+      if former.spansRestart, former.master == node, former.end == nil { change.isPlanned = false }
+      changes.append(change)
+    }
+  }
+}

@@ -1,0 +1,107 @@
+// One node at a glance: its role, what its probes find, and what keeps it from serving.
+
+import Base
+import Control
+
+/// Draws a node.
+struct HostCard {
+  /// The most groups, probes and notes that are named one by one.
+  private static let limit: Int = 6
+
+  private let node: NodeReport
+  private let status: StatusReport
+  /// The groups in which it takes part, each with what it says of itself there.
+  private let parts: [(group: GroupReport, member: GroupNodeReport)]
+
+  init(_ node: NodeReport, in status: StatusReport) {
+    (self.node, self.status) = (node, status)
+    parts = status.groups.compactMap { group in group.nodes.first { $0.node == node.name }.map { (group, $0) } }
+  }
+
+  var html: HTML {
+    let notes: [String] = self.notes
+    let faulted: [String] = parts.filter { $0.member.state == .fault && !node.maintenance }.map(\.group.name)
+    let isWell: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
+    let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isWell ? "good" : "warning"
+    let held: [String] = status.groups.filter { $0.master == node.name }.map(\.name)
+    let next: [String] = status.groups.filter { $0.standbys.contains { $0.node == node.name } }.map(\.name)
+    let items: [HTML] = Self.shortened(notes).map { "<li>\($0)</li>" }
+    let keys: String = (node.keyIDs ?? []).map { "\($0)" }.joined(separator: ", ")
+    // One key on each node is the rule, and says nothing.
+    let showsKeys: Bool = !keys.isEmpty && status.nodes.contains { $0.keyIDs ?? node.keyIDs != node.keyIDs?.suffix(1) }
+    return """
+      <div id="host-\(node.name)" class="host \(tone)\(node.role == .witness ? " witness" : "")">\
+      <h3>\(node.name) <span class="state">\(state)</span></h3>\
+      \(node.role == .witness ? "<p><b>witness</b>: votes, holds no VIPs</p>" : "" as HTML)\
+      \(list("master", "of", held))\(list("standby", "for", next))\(list("fault", "in", faulted))\(probeList)\
+      \(items.isEmpty ? "" : "<ul class=\"notes\">\(items)</ul>" as HTML)\
+      \(showsKeys ? "<p class=\"faint\">key ids \(keys)</p>" : "" as HTML)</div>
+      """
+  }
+
+  private var state: String { node.isHere ? "this host" : node.state == .unknown ? "never seen" : node.state.rawValue }
+
+  private func list(_ role: String, _ word: String, _ groups: [String]) -> HTML {
+    guard !groups.isEmpty else { return "" }
+    guard groups.count <= Self.limit else { return "<p><b>\(role)</b> \(word) \(groups.count) groups</p>" }
+    return "<p><b>\(role)</b> \(word)\(groups.map { " <a href=\"#group-\($0)\">\($0)</a>" as HTML })</p>"
+  }
+
+  private static func shortened(_ texts: [String]) -> [String] {
+    texts.count > limit ? texts.prefix(limit) + ["and \(texts.count - limit) more"] : texts
+  }
+
+  // MARK: Probes
+
+  /// Nothing is known of a node that is not heard.
+  private var probes: [(text: String, tone: String)] {
+    parts.filter { $0.member.state != nil }.flatMap { group, member in
+      member.probes.map { probe -> (text: String, tone: String) in
+        let name: String = parts.count > 1 ? "\(group.name)/\(probe.name)" : probe.name
+        guard probe.outcome != "passed" else { return (name, "good") }
+        guard probe.outcome != "unknown" else { return ("\(name): no result", "stale") }
+        let own: String? = node.isHere ? group.probes.first { $0.name == probe.name }?.lastOutcome : nil
+        return ("\(name): \(own ?? probe.outcome)", "bad")
+      }
+    }
+  }
+
+  private var probeList: HTML {
+    var shown: [(text: String, tone: String)] = probes
+    if shown.count > Self.limit {
+      let (failing, passing) = (shown.filter { $0.tone == "bad" }, shown.count { $0.tone == "good" })
+      let unknown: Int = shown.count - failing.count - passing
+      shown = Self.shortened(failing.map(\.text)).map { ($0, "bad") }
+      if unknown > 0 { shown.append(("\(counted(unknown, "probe")) without a result", "stale")) }
+      if passing > 0 { shown.append((counted(passing, "probe"), "good")) }
+    }
+    guard !shown.isEmpty else { return "" }
+    // The mark says what the colour says.
+    let items: [HTML] = shown.map { text, tone in
+      "<li class=\"\(tone)\">\(tone == "good" ? "✓" : tone == "bad" ? "✗" : "?") \(text)</li>"
+    }
+    return "<ul class=\"probes\" aria-label=\"Probes of \(node.name)\">\(items)</ul>"
+  }
+
+  // MARK: Notes
+
+  private var notes: [String] {
+    var notes: [String] = []
+    if node.maintenance {
+      let end: Timestamp? = node.isHere ? status.maintenance.until : node.maintenanceUntil
+      notes.append("in maintenance" + (end.map { " for \(coarse($0 - status.time)) more" } ?? ""))
+    }
+    if node.hearsUs == false { notes.append("does not hear \(status.node)") }
+    if node.fileRefused == true {
+      notes.append("refused its file on disk")
+    }
+    if node.configurationMatches == false { notes.append("runs another configuration") }
+    if node.conflictingKeyIDs?.isEmpty == false { notes.append("has another key under the same id") }
+    for (group, member) in parts where member.state != nil {
+      let place: String = parts.count > 1 ? " (\(group.name))" : ""
+      notes += (member.failedHooks ?? []).map { "hook \($0) failed\(place)" }
+      if let reason = member.noStandbyReason, !node.maintenance { notes.append("no standby\(place): \(reason)") }
+    }
+    return notes
+  }
+}
