@@ -2,6 +2,7 @@
 
 import Base
 import Configuration
+import Control
 import ControlServer
 import Election
 import Journal
@@ -12,7 +13,9 @@ import System
 /// A node that runs, with its services. Used on the main thread.
 final class ClusterMember {
   let services: Services
-  private var configuration: NodeConfiguration
+  private var loaded: LoadedConfiguration
+  /// The file on disk that is not in force.
+  private(set) var unapplied: UnappliedFile?
   private let lock: InstanceLock
   private let server: SocketServer
   private let node: NIOLoopBound<LocalNode>
@@ -21,11 +24,18 @@ final class ClusterMember {
 
   /// Joins the cluster.
   ///
-  /// - Parameter didLeave: Called on some thread when the node has left.
+  /// - Parameters:
+  ///   - reloader: Takes the request `reload`.
+  ///   - didLeave: Called on some thread when the node has left.
   /// - Throws: Why it could not start.
-  init(_ loaded: LoadedConfiguration, _ process: ProcessContext, didLeave: @escaping @Sendable () -> Void) throws {
+  init(
+    _ loaded: LoadedConfiguration,
+    _ process: ProcessContext,
+    reloader: @escaping Reloader,
+    didLeave: @escaping @Sendable () -> Void
+  ) throws {
     let (configuration, settings, options) = (loaded.configuration, loaded.configuration.settings, process.options)
-    self.configuration = configuration
+    self.loaded = loaded
     // A witness has a subdirectory for each of its clusters.
     let parents: [String] = [options.runtimeDirectory, options.stateDirectory]
     let own: [String] = options.isWitness ? parents.map { "\($0)/\(settings.cluster)" } : parents
@@ -42,6 +52,8 @@ final class ClusterMember {
       signOfLife: signOfLife
     )
     self.services = services
+    services.show(loaded: loaded.path, unapplied: nil)
+    services.router.connect(reloader: reloader)
     server = try Self.serve(runtime, to: configuration.controlGroup, services)
     let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
     services.configure(settings)
@@ -113,14 +125,50 @@ final class ClusterMember {
   /// Whether the heartbeat loop got real-time scheduling.
   var isRealtime: Bool { host?.isRealtime ?? false }
 
-  /// Applies all of a new configuration, or logs why the old one stays.
-  func reload(_ new: LoadedConfiguration) {
-    let (journal, settings) = (services.journal, new.configuration.settings)
-    if let obstacle = new.obstacle(inPlaceOf: configuration, node.heardNodes) {
-      return journal.warn("reload refused, keeping the old configuration: \(obstacle)")
+  /// The file and the fingerprint of the configuration in force.
+  var path: String { loaded.path }
+  var fingerprint: String { loaded.configuration.fingerprint }
+
+  /// Judges what the files hold now, and shows the verdict in the status.
+  ///
+  /// - Parameter applies: Whether to apply all of it, or else to log why the old configuration stays.
+  /// - Returns: What is not in force afterwards, and the errors in it or the warnings about what was applied.
+  func review(_ successor: ConfigurationSet.Successor, applies: Bool) -> (UnappliedFile?, [Diagnostic]) {
+    var file: UnappliedFile?
+    var diagnostics: [Diagnostic] = []
+    switch successor {
+    case .invalid(let mistakes): (file, diagnostics) = (UnappliedFile(path: path, mistakes: mistakes), mistakes)
+    case .missing:
+      // It may be in the middle of being replaced.
+      let reason: String =
+        "it is gone, or no longer makes this host a witness; restart the witness to leave the cluster"
+      file = UnappliedFile(path: path, cause: .needsRestart, reason: reason)
+    case .loaded(let new):
+      let changed: String? = new.changedFile(from: loaded)
+      if changed != nil { file = new.obstacle(inPlaceOf: loaded.configuration, node.heardNodes) }
+      if file == nil, applies {
+        apply(new)
+        diagnostics = new.configuration.warnings
+      } else {
+        file = file ?? changed.map(UnappliedFile.init(changed:))
+      }
     }
-    for warning in new.configuration.warnings { journal.warn("\(warning)") }
-    configuration = new.configuration
+    if applies {
+      for diagnostic in diagnostics { services.journal.warn("\(diagnostic)") }
+      if let file { services.journal.warn("reload refused, keeping the old configuration: \(file.reason)") }
+    }
+    show(file)
+    return (file, diagnostics)
+  }
+
+  private func show(_ file: UnappliedFile?) {
+    unapplied = file
+    services.show(loaded: path, unapplied: file)
+  }
+
+  private func apply(_ new: LoadedConfiguration) {
+    let (configuration, settings) = (new.configuration, new.configuration.settings)
+    loaded = new
     services.configure(settings)
     if let host {
       services.arbiter.configure(configuration)

@@ -2,6 +2,7 @@
 
 import Base
 import Configuration
+import Control
 import Election
 import Settings
 import System
@@ -11,24 +12,42 @@ import Wire
 struct LoadedConfiguration: Sendable {
   var configuration: NodeConfiguration
   let keys: KeyRing
+  /// The file that it was read from.
+  var path: String = ""
+  /// What `keys` was made of, to tell whether the key file has changed.
+  var secrets: [SharedKey] = []
+
+  var cluster: String { configuration.settings.cluster }
 
   /// Reads the configuration and its key file, and looks at the other files that it names.
   ///
-  /// - Parameter findKey: Where the file is that the configuration means by the path of its key.
+  /// - Parameters:
+  ///   - isLenient: Whether wrong owners and modes are only warned of. Release 0.1.0 never saw those of a witness's files under systemd.
+  ///   - findKey: Where the file is that the configuration means by the path of its key.
   /// - Throws: Every mistake in either.
   static func load(
     path: String,
     hostName: String,
+    isLenient: Bool = false,
     findKey: (String) -> String = { $0 }
   ) throws(ConfigurationErrors) -> LoadedConfiguration {
     var configuration = try NodeConfiguration.load(path: path, hostName: hostName)
     configuration.keyFile = findKey(configuration.keyFile)
     try ProbeFiles.check(configuration)
     // Who could change a file is asked first: a helper does not open one that it may not trust, and cannot say why.
-    let diagnostics = HostFiles.check(configuration, at: path)
+    let diagnostics = HostFiles.check(configuration, at: path).map { isLenient ? $0.asWarning : $0 }
     guard diagnostics.allSatisfy({ $0.severity == .warning }) else { throw ConfigurationErrors(diagnostics) }
     configuration.warnings += diagnostics
-    let keys = try KeyFile.load(path: configuration.keyFile)
+    let keys: [SharedKey]
+    do throws(ConfigurationErrors) {
+      keys = try KeyFile.load(path: configuration.keyFile)
+    } catch {
+      guard isLenient, let file = try? FileContent(path: configuration.keyFile, limit: KeyFile.maximumSize) else {
+        throw error
+      }
+      keys = try KeyFile.parse(bytes: file.bytes, fileName: configuration.keyFile)
+      configuration.warnings += error.diagnostics.map(\.asWarning)
+    }
     guard let ring = KeyRing(keys) else {
       throw ConfigurationErrors([
         Diagnostic(
@@ -51,7 +70,15 @@ struct LoadedConfiguration: Sendable {
         )
       )
     }
-    return LoadedConfiguration(configuration: configuration, keys: ring)
+    return LoadedConfiguration(configuration: configuration, keys: ring, path: path, secrets: keys)
+  }
+
+  /// The file that means something else than a running one; nil if neither does. Comments and layout mean nothing.
+  func changedFile(from running: LoadedConfiguration) -> String? {
+    var own: NodeConfiguration = configuration
+    (own.warnings, own.places) = (running.configuration.warnings, running.configuration.places)
+    if own != running.configuration { return path }
+    return secrets == running.secrets ? nil : configuration.keyFile
   }
 
   /// What differs from a running configuration and cannot be changed while running; empty when all can.
@@ -148,15 +175,33 @@ struct LoadedConfiguration: Sendable {
   /// So many add little to a reload.
   private static let mostRegrouped = 100
 
-  /// Why it cannot take the place of a running configuration; nil when it can.
-  func obstacle(
-    inPlaceOf running: NodeConfiguration,
-    _ heard: () -> [String: HeardNode]
-  ) -> String? {
-    let changes = changesThatNeedRestart(from: running)
-    if !changes.isEmpty {
-      return "\(changes.joined(separator: ", ")) cannot change while batond runs; restart it"
+  /// Why it cannot take the place of a running configuration; nil when it can. A risk is named before the need for a restart,
+  /// because whoever is told to restart does so.
+  func obstacle(inPlaceOf running: NodeConfiguration, _ heard: () -> [String: HeardNode]) -> UnappliedFile? {
+    let heard: [String: HeardNode] = heard()
+    let changes: [String] = changesThatNeedRestart(from: running)
+    let risk: String? = partition(from: running, heard) ?? riskToMajority(of: running, heard)
+    if let reason = risk ?? (changes.isEmpty ? riskOnHost(of: running) : nil) {
+      return UnappliedFile(path: path, cause: .unsafe, reason: reason)
     }
+    guard !changes.isEmpty else { return nil }
+    let reason: String = "\(changes.joined(separator: ", ")) cannot change while batond runs; restart it"
+    return UnappliedFile(path: path, cause: .needsRestart, reason: reason)
+  }
+
+  /// That the nodes which are alive would not hear this one after a restart.
+  private func partition(from running: NodeConfiguration, _ heard: [String: HeardNode]) -> String? {
+    let changes: [String] = changesThatNeedRestart(from: running).filter(
+      ["cluster", "node", "heartbeat port"].contains
+    )
+    let alive: [String] = heard.filter(\.value.isAlive).keys.sorted()
+    guard !changes.isEmpty, !alive.isEmpty else { return nil }
+    return
+      "\(changes.joined(separator: ", ")) cannot change while batond runs, and a restart would cut this node off from "
+      + "\(alive.joined(separator: " and ")), which risks split brain; correct a typo, or stop batond on all nodes first"
+  }
+
+  private func riskToMajority(of running: NodeConfiguration, _ heard: [String: HeardNode]) -> String? {
     let voters = votersChangedAtOnce(from: running)
     if !voters.isEmpty {
       return
@@ -168,12 +213,6 @@ struct LoadedConfiguration: Sendable {
         "\(change), which risks split brain until all hosts have reloaded; write `safety: available` in place "
         + "of `arbiter` and reload every host, then make the change and reload every host, and then write `arbiter` again"
     }
-    if let (count, interval) = tooManyRegrouped(from: running) {
-      return
-        "\(count) groups are renamed or exchange addresses in one reload, which may cost the master its lease; change "
-        + "\(Self.mostRegrouped) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
-    }
-    let heard = heard()
     let alive = aliveAndLeftOut(heard)
     if !alive.isEmpty {
       let names = alive.joined(separator: " and ")
@@ -192,6 +231,15 @@ struct LoadedConfiguration: Sendable {
       return
         "a node is added or removed, and \(behind.joined(separator: " and ")) may not have loaded the previous change, "
         + "which risks split brain; reload batond there first, or remove a host that is gone for good"
+    }
+    return nil
+  }
+
+  private func riskOnHost(of running: NodeConfiguration) -> String? {
+    if let (count, interval) = tooManyRegrouped(from: running) {
+      return
+        "\(count) groups are renamed or exchange addresses in one reload, which may cost the master its lease; change "
+        + "\(Self.mostRegrouped) at a time and reload every host after each step, or first set the interval to \(interval.readable) or more on every host"
     }
     do throws(InstanceLockError) { try InstanceLock.checkAddresses(of: configuration.settings) } catch {
       return "\(error)"

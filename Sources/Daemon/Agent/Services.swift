@@ -108,6 +108,9 @@ final class Services: Sendable {
     }
   }
 
+  /// Has the status show which file was loaded, and which one is not in force.
+  func show(loaded: String, unapplied: UnappliedFile?) { status.show(loaded: loaded, unapplied: unapplied) }
+
   /// Lets hooks end, and has everything written that is still to be written. Waits for both.
   func close() throws {
     for close in [hooks.close, store.close, journal.close, writer.drain] {

@@ -17,6 +17,11 @@ package protocol NodeAccess: Sendable {
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void)
 }
 
+/// Has the daemon read its files again, and answers on some thread. The flags are those of `Command.reload`.
+package typealias Reloader =
+  @Sendable (_ check: Bool, _ all: Bool, _ reply: @escaping @Sendable (Response) -> Void) ->
+  Void
+
 /// The virtual services. Used on the control loop only.
 package protocol BalancerAccess: Sendable {
   /// Reports on the services of the groups in `status`.

@@ -18,6 +18,7 @@ package final class RequestRouter: ControlHandler {
   private let balancing: any BalancerAccess
   private let eventLoop: any EventLoop
   private let probes: NIOLoopBoundBox<ProbeRunner?>
+  private let reloader: NIOLoopBoundBox<Reloader?>
   /// How long an operator waits for a disk.
   private static let diskTimeout: TimeAmount = .milliseconds(500)
   /// How many records `why` shows.
@@ -38,11 +39,17 @@ package final class RequestRouter: ControlHandler {
     self.watchers = watchers
     self.eventLoop = eventLoop
     probes = .makeBoxSendingValue(nil, eventLoop: eventLoop)
+    reloader = .makeBoxSendingValue(nil, eventLoop: eventLoop)
   }
 
   /// Gets to know the probes. Any thread may call this.
   package func connect(_ runner: ProbeRunner) {
     eventLoop.execute { [probes] in probes.value = runner }
+  }
+
+  /// Gets to know who reloads. Any thread may call this.
+  package func connect(reloader reload: @escaping Reloader) {
+    eventLoop.execute { [reloader] in reloader.value = reload }
   }
 
   package func handle(_ request: Request, from peer: ControlPeer, reply: @escaping @Sendable (Response) -> Void) {
@@ -59,6 +66,11 @@ package final class RequestRouter: ControlHandler {
     case .probe(let name, let group): attempt(name, of: group, reply)
     case .handover(let group, let target): ask(reply) { $0.handover(of: group, to: target, answer: reply) }
     case .record: record(reply)
+    case .reload(let check, let all):
+      guard let reload = reloader.value else {
+        return reply(.failure(Failure(.busy, "the agent is starting", hint: "ask again in a moment")))
+      }
+      reload(check, all, reply)
     case .services(let group):
       look(at: group, reply) { [balancing] report, refusals in
         balancing.report(report, refusals: refusals) { reply(.services($0)) }

@@ -11,7 +11,10 @@ import System
 
 /// A helper at work.
 package final class HelperProcess: Sendable {
-  private let allowlist: Allowlist
+  /// Says why a request is refused.
+  private typealias Check = @Sendable (HelperRequest, _ isProber: Bool) throws(Errno) -> Void
+
+  private let check: Check
   private let program: Program
   private let say: @Sendable (String) -> Void
   private let end: @Sendable () -> Void
@@ -28,14 +31,14 @@ package final class HelperProcess: Sendable {
   private static let idleTimeout: UInt32 = 5
 
   private init(
-    _ configuration: String,
+    _ check: @escaping Check,
     _ clients: Set<uid_t>,
     _ program: Program,
     _ hasLifeline: Bool,
     _ say: @escaping @Sendable (String) -> Void,
     _ end: @escaping @Sendable () -> Void
   ) {
-    allowlist = Allowlist(configuration: configuration)
+    self.check = check
     self.hasLifeline = hasLifeline
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }
@@ -46,6 +49,7 @@ package final class HelperProcess: Sendable {
   ///   - listener: A listening socket.
   ///   - lifeline: A socket that hangs up when agent and guardian are both gone.
   ///   - configuration: The path of the configuration file.
+  ///   - isWitness: Whether it serves a witness, whose configuration may be a directory.
   ///   - user: Who may ask, besides root.
   ///   - program: The executable, to start probers with.
   ///   - say: Logs a line.
@@ -54,6 +58,7 @@ package final class HelperProcess: Sendable {
     listener: Int32,
     lifeline: Int32? = nil,
     configuration: String,
+    isWitness: Bool = false,
     user: String?,
     program: Program,
     say: @escaping @Sendable (String) -> Void,
@@ -67,7 +72,13 @@ package final class HelperProcess: Sendable {
     sigemptyset(&none)
     sigprocmask(SIG_SETMASK, &none, nil)
     let own = user.flatMap { try? Identity(of: $0).user.id }
-    let helper = HelperProcess(configuration, [0, geteuid(), own ?? 0], program, lifeline != nil, say, end)
+    let (ofNode, ofWitness) = (
+      Allowlist(configuration: configuration), WitnessAllowlist(path: configuration, user: own)
+    )
+    let check: Check = { (request, isProber) throws(Errno) in
+      if isWitness { try ofWitness.check(request) } else { try ofNode.check(request, isProber: isProber) }
+    }
+    let helper = HelperProcess(check, [0, geteuid(), own ?? 0], program, lifeline != nil, say, end)
     if let lifeline { helper.follow(lifeline) }
     SideThread.start {
       sleep(1)
@@ -133,7 +144,7 @@ package final class HelperProcess: Sendable {
         continue
       }
       do throws(Errno) {
-        try allowlist.check(request, isProber: isProber)
+        try check(request, isProber)
         try perform(request, for: connection, descriptors)
       } catch {
         if error.code == EPERM { say("refused to \(request): \(error.detail ?? "\(error)")") }

@@ -11,13 +11,28 @@ import Logging
 import Probes
 import System
 
-/// A witness is one process without any rights.
-func vote(_ options: AgentOptions) throws -> Int32 {
-  try Daemon.run(options, guardian: nil) {
-    guard geteuid() == 0, let user = options.user else { return }
+/// Starts a helper that keeps root's rights, and asks it from now on.
+///
+/// - Returns: The arguments that lead other processes to it, and what keeps it alive.
+func startHelper(_ given: [String]) throws -> (arguments: [String], lifeline: Int32) {
+  let socket: String = Separation.socketName
+  let arguments: [String] = given + ["--helper", socket]
+  let program: Program = Program(name: CommandLine.arguments[0], arguments: arguments)
+  let lifeline: Int32 = try Separation.startHelper(socket, program)
+  HelperLink.use(socket: socket)
+  return (arguments, lifeline)
+}
+
+/// A witness is an agent without guardian and capabilities. Its helper only opens files.
+func vote(_ options: AgentOptions, _ given: [String]) throws -> Int32 {
+  if let socket = options.helper {
+    HelperLink.use(socket: socket)
+  } else if geteuid() == 0, let user = options.user {
+    _ = try startHelper(given)
     try Separation.become(user, owning: [options.runtimeDirectory, options.stateDirectory], keeping: [])
     hide_memory()
   }
+  try Daemon.run(options, guardian: nil)
   return 0
 }
 
@@ -35,6 +50,7 @@ func runHelper(_ options: AgentOptions, _ program: Program, _ logger: Logger) {
     listener: Program.first,
     lifeline: lifeline,
     configuration: options.configuration,
+    isWitness: options.isWitness,
     user: options.user,
     program: program,
     say: { logger.warning("\($0)") },
@@ -49,7 +65,7 @@ func begin(
 ) throws -> Int32 {
   // The key is in it, or what leads there.
   hide_memory()
-  if options.isWitness { return try vote(options) }
+  if options.isWitness, role?.role != .helper { return try vote(options, given) }
   // What was recorded of the last agent is in it.
   let memory = role.map { _ in Program.given(1) } ?? memfd_create("baton-flight", UInt32(MFD_CLOEXEC))
   let name: String = CommandLine.arguments[0]
@@ -67,11 +83,8 @@ func begin(
   if let socket = options.helper {
     HelperLink.use(socket: socket)
   } else if geteuid() == 0 {
-    let socket = Separation.socketName
-    let arguments: [String] = given + ["--helper", socket]
-    let lifeline: Int32 = try Separation.startHelper(socket, Program(name: name, arguments: arguments))
+    let (arguments, lifeline) = try startHelper(given)
     program = Program(name: name, arguments: arguments, memory: memory, lifeline: lifeline)
-    HelperLink.use(socket: socket)
     if let user = options.user {
       try Separation.become(user, owning: [options.runtimeDirectory, options.stateDirectory])
       hide_memory()

@@ -3,15 +3,16 @@
 
 /// Asks a daemon.
 package struct ControlClient: Sendable {
-  /// The socket's path.
-  package let path: String
+  private let expectedPath: String
+  /// The socket's path. It is looked up each time, because a witness may start after its client.
+  package var path: String { ControlSocket.locate(expectedPath) }
   /// How long to wait for an answer that the daemon has at hand.
   package var patience: Duration = .seconds(5)
   /// How long to wait for a handover or for maintenance to take hold.
   package var changePatience: Duration = .seconds(60)
 
   package init(path: String) {
-    self.path = path
+    expectedPath = path
   }
 
   /// Asks and returns the answer; a refusal is an answer here.
@@ -128,6 +129,17 @@ extension ControlClient {
     throw answer.asError
   }
 
+  /// Has configuration and key read again, and returns the verdict.
+  ///
+  /// - Parameters:
+  ///   - check: Changes nothing, and only asks whether the files are in force.
+  ///   - all: Concerns every cluster of a witness, and new ones.
+  package func reload(check: Bool = false, all: Bool = false) throws(ControlError) -> ReloadReport {
+    let answer: Response = try ask(.reload(check: check, all: all))
+    if case .reload(let report) = answer { return report }
+    throw answer.asError
+  }
+
   /// What has been counted and measured.
   package func stats() throws(ControlError) -> StatsReport {
     let answer = try ask(.stats)
@@ -164,6 +176,7 @@ extension Response {
     case .recording: .unexpected("a recording")
     case .services: .unexpected("virtual services")
     case .drain: .unexpected("a server")
+    case .reload: .unexpected("a reload")
     }
   }
 }

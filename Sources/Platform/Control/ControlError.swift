@@ -41,6 +41,8 @@ extension ControlError: CustomStringConvertible {
   /// What is wrong: one line.
   package var description: String {
     switch self {
+    case .notRunning(let path) where path.hasPrefix(ControlSocket.witnessDirectory):
+      "the witness is not running: nothing is listening on \(path)"
     case .notRunning(let path): "batond is not running: nothing is listening on \(path)"
     case .permissionDenied(let path, _): "permission denied on \(path)"
     case .pathTooLong(let path):
@@ -59,6 +61,8 @@ extension ControlError: CustomStringConvertible {
   /// What to do about it; nil where there is nothing to say.
   package var hint: String? {
     switch self {
+    case .notRunning(let path) where path.hasPrefix(ControlSocket.witnessDirectory):
+      "check `systemctl status baton-witness`, or start it with `systemctl start baton-witness`"
     case .notRunning:
       """
       check `systemctl status batond`, or start it with `systemctl start batond`; \

@@ -22,15 +22,36 @@ package enum ControlSocket {
     return defaultRuntimeDirectory
   }
 
-  /// Where a client looks for a daemon: where one would be, or else at the witness on this host, if it votes in one cluster only.
+  /// Where the command line looks for a daemon: where one would be, or else at the witness on this host, if it votes in one
+  /// cluster only.
   package static func clientDirectory(option: String?) -> String {
-    let usual = runtimeDirectory(option: option)
-    guard usual == defaultRuntimeDirectory, access(path(in: usual), F_OK) != 0 else { return usual }
-    let clusters = Directories.names(in: witnessDirectory).filter { cluster in
-      access(path(in: "\(witnessDirectory)/\(cluster)"), F_OK) == 0
-    }
-    return clusters.count == 1 ? "\(witnessDirectory)/\(clusters[0])" : usual
+    let usual: String = runtimeDirectory(option: option)
+    guard option == nil, usual == defaultRuntimeDirectory, !exists(path(in: usual)), !exists(usual + "/batond.pid")
+    else { return usual }
+    return clusterDirectories(in: witnessDirectory).count == 1 ? witnessDirectory : usual
   }
+
+  /// The socket that stands for an expected one. A witness has one for each cluster, and the first answers for the host. It
+  /// does not answer for a host that is configured to serve, whose silence must show.
+  package static func locate(_ socket: String) -> String {
+    let ofWitness: String = path(in: witnessDirectory)
+    if socket == ofWitness { return clusterDirectories(in: witnessDirectory).first.map { path(in: $0) } ?? socket }
+    guard socket == path(in: defaultRuntimeDirectory), !exists(socket), !exists(UsualPaths.configuration) else {
+      return socket
+    }
+    let isConfigured: Bool = !Directories.names(in: UsualPaths.witness).isEmpty
+    // Without its unit, a witness has the default directory.
+    let running: [String] =
+      clusterDirectories(in: witnessDirectory) + (isConfigured ? clusterDirectories(in: defaultRuntimeDirectory) : [])
+    return running.first.map { path(in: $0) } ?? (isConfigured ? ofWitness : socket)
+  }
+
+  /// The runtime directories of the clusters in which a witness votes, in alphabetical order.
+  package static func clusterDirectories(in parent: String) -> [String] {
+    Directories.names(in: parent).sorted().map { "\(parent)/\($0)" }.filter { exists(path(in: $0)) }
+  }
+
+  private static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
   /// Where a witness has a runtime directory for each of its clusters.
   package static let witnessDirectory = "/run/baton-witness"

@@ -59,7 +59,7 @@ extension StatusReport {
         }
       }
     }
-    findings += [maintenanceNote, disagreementNote, stateNote, journal?.note].compactMap(\.self)
+    findings += [unappliedFile?.note, maintenanceNote, disagreementNote, stateNote, journal?.note].compactMap(\.self)
       .map { Finding(gravity: .warning, text: $0) }
     findings += nodeNotes.map { Finding(gravity: .warning, text: $0) }
     // A witness answers for nothing.

@@ -70,6 +70,7 @@ extension StatusReport {
   package func localState(in group: GroupReport, for span: String) -> String {
     let reason: String = group.reason.isEmpty ? "" : ": \(group.reason)"
     return switch group.state {
+    case .witness: "\(node) is a witness: it votes, but holds no VIPs"
     case .backup where maintenance.on: "\(node) is backup: in maintenance"
     case .backup, .master: "\(node) has been \(group.state.rawValue) for \(span)\(reason)"
     case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
@@ -121,7 +122,8 @@ extension StatusReport {
   /// How long clients would have no answer if the node that holds a group died now, at most; nil when nobody would take it over.
   /// What the heartbeats from here to there are like, they are taken to be the other way.
   package func takeoverTime(of group: GroupReport) -> Duration? {
-    guard let master = group.master, let next = group.standbys.first?.node else { return nil }
+    // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
+    guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
     let other = nodes.first { $0.name == (master == node ? next : master) }
     // To the next 10 ms, so that it stays the same while the network is as it is.
     return other?.detectionMilliseconds.map { .milliseconds(Int64(($0 / 10).rounded(.up)) * 10) }

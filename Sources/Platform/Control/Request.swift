@@ -46,6 +46,8 @@ package enum Command: Hashable, Sendable {
   case services(group: String?)
   /// Give a server of a virtual service no new connections, or end that.
   case drain(DrainRequest)
+  /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
+  case reload(check: Bool, all: Bool)
 
   /// The word in `command`.
   package var name: String {
@@ -61,19 +63,20 @@ package enum Command: Hashable, Sendable {
     case .record: "record"
     case .services: "services"
     case .drain: "drain"
+    case .reload: "reload"
     }
   }
 
   /// All words that `command` may be.
   package static let names = [
     "status", "handover", "maintenance", "events", "why", "stats", "probes", "probe", "record", "services",
-    "drain",
+    "drain", "reload",
   ]
 
   /// Whether it changes how the cluster stands, or has something run, which only root may.
   package var isChange: Bool {
     switch self {
-    case .handover, .maintenance, .probe, .record, .drain: true
+    case .handover, .maintenance, .probe, .record, .drain, .reload: true
     case .status, .events, .why, .stats, .probes, .services: false
     }
   }
@@ -83,7 +86,7 @@ package enum Command: Hashable, Sendable {
     switch self {
     case .status(_, let watch): watch
     case .events(_, _, let follow, _): follow
-    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain: false
+    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload: false
     }
   }
 }
@@ -150,6 +153,8 @@ package struct Request: Hashable, Sendable {
     case .drain(let drain):
       (body.group, body.service, body.server) = (drain.group, drain.service, drain.server)
       (body.on, body.forSeconds) = (drain.isOn, drain.seconds)
+    case .reload(let check, let all):
+      (body.check, body.all) = (check ? true : nil, all ? true : nil)
     }
     return try JSONLine.encode(body)
   }
@@ -184,6 +189,7 @@ package struct Request: Hashable, Sendable {
       case "probes": .probes(group: body.group)
       case "probe": .probe(name: try Self.require(body.probe, "probe"), group: body.group)
       case "record": .record
+      case "reload": .reload(check: body.check ?? false, all: body.all ?? false)
       case "services": .services(group: body.group)
       case "drain":
         .drain(
@@ -242,6 +248,8 @@ package struct Request: Hashable, Sendable {
     var since: UInt64?
     var limit: Int?
     var follow: Bool?
+    var check: Bool?
+    var all: Bool?
     var kind: String?
     var node: String?
     var from: Timestamp?

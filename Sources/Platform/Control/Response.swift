@@ -28,6 +28,8 @@ package enum Response: Hashable, Sendable {
   case services(ServicesReport)
   /// To `drain`.
   case drain(DrainReport)
+  /// To `reload`, also when it is refused.
+  case reload(ReloadReport)
   /// To anything that was refused or failed.
   case failure(Failure)
 
@@ -46,6 +48,7 @@ package enum Response: Hashable, Sendable {
     case .recording(let report): body.recording = report
     case .services(let report): body.services = report
     case .drain(let report): body.drain = report
+    case .reload(let report): body.reload = report
     case .failure(let failure): body.failure = failure
     }
     return try JSONLine.encode(body)
@@ -77,6 +80,8 @@ package enum Response: Hashable, Sendable {
       self = .services(report)
     } else if let report = body.drain {
       self = .drain(report)
+    } else if let report = body.reload {
+      self = .reload(report)
     } else if let failure = body.failure {
       self = .failure(failure)
     } else {
@@ -97,6 +102,7 @@ package enum Response: Hashable, Sendable {
     var recording: RecordingReport?
     var services: ServicesReport?
     var drain: DrainReport?
+    var reload: ReloadReport?
     var failure: Failure?
   }
 }

@@ -24,7 +24,21 @@ package enum Directories {
   ///
   /// - Parameter areAll: With what begins with a dot.
   package static func names(in path: String, areAll: Bool = false) -> [String] {
-    guard let directory = opendir(path) else { return [] }
+    opendir(path).map { names(closing: $0, areAll: areAll) } ?? []
+  }
+
+  /// The same for a directory that may be open only to this process's helper.
+  package static func namesThroughHelper(in path: String) -> [String] {
+    let descriptor: Int32 = openFile(path, O_RDONLY | O_DIRECTORY)
+    guard descriptor >= 0 else { return [] }
+    guard let directory = fdopendir(descriptor) else {
+      close(descriptor)
+      return []
+    }
+    return names(closing: directory, areAll: false)
+  }
+
+  private static func names(closing directory: OpaquePointer, areAll: Bool) -> [String] {
     defer { closedir(directory) }
     var names: [String] = []
     while let entry = readdir(directory) {

@@ -18,20 +18,13 @@ package struct Platform: Sendable {
   let pidfdFailure: Errno?
   /// Nil where systemd does not run, or its version cannot be told.
   let systemd: Int?
-  /// Whether the operator has amended baton-witness.service.
-  let hasWitnessDropIn: Bool
 
   /// Tries this host.
   package static var current: Platform {
     let process: Int32 = open_process(getpid())
     let failure: Errno? = process < 0 ? Errno.current : nil
     if process >= 0 { close(process) }
-    return Platform(
-      kernel: kernelRelease,
-      pidfdFailure: failure,
-      systemd: runningSystemd,
-      hasWitnessDropIn: !Directories.names(in: witnessDropIns).isEmpty
-    )
+    return Platform(kernel: kernelRelease, pidfdFailure: failure, systemd: runningSystemd)
   }
 
   /// What is missing for a node that serves, or for a witness.
@@ -55,18 +48,9 @@ package struct Platform: Sendable {
           suggestion: "use systemd 247 or newer, or run batond under another supervisor"
         )
       )
-    } else if isWitness, systemd < 251, !hasWitnessDropIn {
-      found.append(
-        Shortfall(
-          message: "systemd \(systemd) cannot pass a directory of credentials to baton-witness.service",
-          suggestion: "name each file in a drop-in in \(Self.witnessDropIns), as Guide/Quorum.md shows"
-        )
-      )
     }
     return found
   }
-
-  private static let witnessDropIns: String = "/etc/systemd/system/baton-witness.service.d"
 
   // MARK: Versions
 

@@ -10,9 +10,13 @@ package struct RunningProcess: Hashable, Sendable {
 
   /// All that can be seen from here.
   package static func all() -> [RunningProcess] {
-    Directories.names(in: "/proc").compactMap { entry in
-      guard let id = pid_t(entry), let name = try? SystemFile.text(of: "/proc/\(entry)/comm") else { return nil }
-      return RunningProcess(id: id, name: String(name.prefix { $0 != "\n" }))
+    Directories.names(in: "/proc").compactMap { pid_t($0).flatMap(with(id:)) }
+  }
+
+  /// The process with this id; nil if there is none.
+  package static func with(id: pid_t) -> RunningProcess? {
+    (try? SystemFile.text(of: "/proc/\(id)/comm")).map {
+      RunningProcess(id: id, name: String($0.prefix { $0 != "\n" }))
     }
   }
 

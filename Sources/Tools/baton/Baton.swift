@@ -25,7 +25,7 @@ struct Baton: ParsableCommand {
     subcommands: [
       Init.self, Apply.self, RotateKey.self, Status.self, Probes.self, Probe.self, Services.self, Drain.self,
       Handover.self, Maintenance.self,
-      Events.self, Why.self,
+      Reload.self, Events.self, Why.self,
       Report.self, Diagnose.self, Record.self, IsMaster.self, PrintMetrics.self, Check.self, Keygen.self,
       ImportFiles.self,
     ]
@@ -76,13 +76,29 @@ struct DaemonOptions: ParsableArguments {
   )
   var runtimeDirectory: String?
 
+  /// Where the daemon is looked for.
+  var directory: String { ControlSocket.clientDirectory(option: runtimeDirectory) }
+
   /// Speaks through the socket that the options name.
-  var client: ControlClient {
-    ControlClient(path: ControlSocket.path(in: ControlSocket.clientDirectory(option: runtimeDirectory)))
-  }
+  var client: ControlClient { ControlClient(path: ControlSocket.path(in: directory)) }
+
+  /// False where the options lead to a witness as a whole.
+  var selectsCluster: Bool { client.path == ControlSocket.path(in: directory) }
 
   /// Asks through the socket that the options name; what goes wrong is said on standard error and in the exit status.
   func ask<Answer>(_ body: (ControlClient) throws(ControlError) -> Answer) throws -> Answer {
+    let clusters: [String] = selectsCluster ? [] : ControlSocket.clusterDirectories(in: ControlSocket.witnessDirectory)
+    if clusters.count > 1 {
+      Terminal.complain(
+        "this witness votes in \(clusters.count) clusters, and answers for the first",
+        hint: "select another with --runtime-directory \(clusters[1])"
+      )
+    }
+    return try askProcess(body)
+  }
+
+  /// The same for what concerns all clusters of a witness.
+  func askProcess<Answer>(_ body: (ControlClient) throws(ControlError) -> Answer) throws -> Answer {
     do throws(ControlError) {
       return try body(client)
     } catch {

@@ -23,7 +23,7 @@ struct Check: ParsableCommand {
   )
 
   @Argument(help: "The configuration file.", completion: .file(extensions: ["yaml", "yml"]))
-  var file: String = FirstFiles.usualPath
+  var file: String = LocalConfiguration.usualPath
 
   @Option(help: ArgumentHelp("Check as this node, regardless of the host name.", valueName: "node"))
   var node: String?
@@ -59,6 +59,9 @@ struct Check: ParsableCommand {
   ) throws(ConfigurationErrors) -> NodeConfiguration {
     let network = node == nil ? LocalNetwork.current : nil
     var configuration = try NodeConfiguration.load(path: file, hostName: HostName.current, node: node, network: network)
+    if file.hasPrefix(UsualPaths.witness + "/") {
+      configuration.keyFile = WitnessDirectory().keyFile(configuration.keyFile, of: file)
+    }
     var diagnostics: [Diagnostic] = []
     if let network { diagnostics = HostCheck(configuration, at: file, network: network).diagnostics() }
     if !withoutKey {

@@ -23,8 +23,8 @@ struct Diagnose: ParsableCommand {
       """
   )
 
-  @Option(help: ArgumentHelp("The configuration file.", valueName: "file"), completion: .file())
-  var config = FirstFiles.usualPath
+  @Option(help: ArgumentHelp("The configuration file. (default: the daemon's)", valueName: "file"), completion: .file())
+  var config: String?
 
   @Option(help: ArgumentHelp("Another node's configuration. Repeatable.", valueName: "file"), completion: .file())
   var compare: [String] = []
@@ -50,10 +50,12 @@ struct Diagnose: ParsableCommand {
     } catch {
       diagnosis.add(.bad, error.description, error.hint)
     }
+    let config: String = config ?? LocalConfiguration.path(of: status)
     do throws(ConfigurationErrors) {
       // Only root may read the key.
       let own = try Check.examine(config, node: nil, withoutKey: geteuid() != 0)
-      diagnosis.take(own, at: config, running: status?.configuration)
+      // The daemon's own word on a file that is not in force is among the findings.
+      diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
       if let status { diagnosis.tryPaths(status, port: own.settings.port) }
       for path in compare {
         let other = try Check.examine(path, node: own.settings.node.name, withoutKey: true)
@@ -63,11 +65,11 @@ struct Diagnose: ParsableCommand {
       diagnosis.take(error)
     }
     Terminal.write(diagnosisText(diagnosis, on: Terminal.canvas))
-    if let bundle { try write(diagnosis, client, to: bundle) }
+    if let bundle { try write(diagnosis, client, of: config, to: bundle) }
     if diagnosis.isBad { throw Exit.failed }
   }
 
-  private func write(_ diagnosis: Diagnosis, _ client: ControlClient, to path: String) throws {
+  private func write(_ diagnosis: Diagnosis, _ client: ControlClient, of config: String, to path: String) throws {
     let text = Bundle.text(diagnosis, client, configuration: config)
     do throws(SystemError) {
       try WholeFile.create(path, with: Array(text.utf8), permissions: 0o600)

@@ -53,7 +53,7 @@ struct Diagnosis {
     case configuration.fingerprint?: add(.good, "\(path) is valid and loaded")
     case nil: add(.good, "\(path) is valid")
     case _?:
-      add(.warning, "\(path) is valid, but differs from the running configuration", "run `systemctl reload batond`")
+      add(.warning, "\(path) is valid, but differs from the running configuration", "run `baton reload`")
     }
     for warning in configuration.warnings { add(.warning, warning.message, warning.suggestion) }
   }

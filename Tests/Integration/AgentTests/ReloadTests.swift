@@ -101,9 +101,9 @@ struct ReloadTests {
   @Test func `a node that is alive cannot be left out, be it by mistake`() throws {
     let running = try clusterOf(["alpha", "beta", "gamma"], .available).configuration
     let misspelt = try clusterOf(["alpha", "betta", "gamma"], .available)
-    let refusal = misspelt.obstacle(inPlaceOf: running) { heard("beta", "gamma") }
+    let refusal = misspelt.obstacle(inPlaceOf: running) { heard("beta", "gamma") }?.reason
     #expect(refusal?.contains("beta is still running but no longer listed") == true)
-    #expect(misspelt.obstacle(inPlaceOf: running) { heard("gamma", dead: "beta") }?.contains("alive") != true)
+    #expect(misspelt.obstacle(inPlaceOf: running) { heard("gamma", dead: "beta") }?.reason.contains("alive") != true)
   }
 
   @Test func `a node that does not run yet cannot cost the others their majority`() throws {
@@ -130,7 +130,7 @@ struct ReloadTests {
       }
     }
     let running = try many(renamed: 0).configuration
-    let refusal = try #require(try many(renamed: 1_500).obstacle(inPlaceOf: running) { [:] })
+    let refusal = try #require(try many(renamed: 1_500).obstacle(inPlaceOf: running) { [:] }).reason
     #expect(refusal.hasPrefix("1500 groups are renamed") && refusal.contains("interval to 180 ms"))
     #expect(try many(renamed: 700).tooManyRegrouped(from: running) == nil)
     let quick = try many(renamed: 0, interval: .milliseconds(10)).configuration
@@ -169,7 +169,7 @@ struct ReloadTests {
     #expect(try decided { $0.settings.arbiter = nil }.changeOfArbiter(from: running) == "the arbiter changes")
     let moved = try decided { $0.settings.groups = [another] }
     #expect(moved.changeOfArbiter(from: running) == "192.0.2.10 moves from group `web` to `mail`")
-    #expect(moved.obstacle(inPlaceOf: running, { [:] })?.contains("write `safety: available`") == true)
+    #expect(moved.obstacle(inPlaceOf: running, { [:] })?.reason.contains("write `safety: available`") == true)
     #expect(try loaded { $0.settings.groups = [another] }.changeOfArbiter(from: loaded().configuration) == nil)
   }
 }

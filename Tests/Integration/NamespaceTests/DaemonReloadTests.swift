@@ -124,15 +124,15 @@ extension BatonTests {
       try DaemonPair.settled { pair in
         let mark = try pair.mark()
         var plan = DaemonPlan()
-        plan.cluster = "elsewhere"
+        plan.realtime = true
         plan.priorities = [10, 20]
         try refuse(
           pair,
           plan,
-          saying: "keeping the old configuration: cluster cannot change while batond runs; restart it"
+          saying: "keeping the old configuration: realtime cannot change while batond runs; restart it"
         )
         let status = try #require(pair.status(of: pair.alpha))
-        #expect(status.cluster == "lab")
+        #expect(status.unappliedFile?.cause == .needsRestart)
         #expect(status.groups.first?.priority == 200)
         pair.expectSameMaster(since: mark)
       }

@@ -11,11 +11,10 @@ struct PlatformTests {
     kernel: String = "6.1.0",
     pidfd: Int32? = nil,
     systemd: Int? = nil,
-    isWitness: Bool = false,
-    hasDropIn: Bool = false
+    isWitness: Bool = false
   ) -> String {
     let failure: Errno? = pidfd.map { Errno(code: $0) }
-    return Platform(kernel: kernel, pidfdFailure: failure, systemd: systemd, hasWitnessDropIn: hasDropIn)
+    return Platform(kernel: kernel, pidfdFailure: failure, systemd: systemd)
       .shortfalls(isWitness: isWitness).map(\.suggestion).joined(separator: "\n")
   }
 
@@ -30,9 +29,7 @@ struct PlatformTests {
   @Test func `an old systemd is named with the way out`() {
     #expect(advice(systemd: 245).contains("247 or newer"))
     #expect(advice(systemd: 247).isEmpty)
-    #expect(advice(systemd: 250, isWitness: true).contains("drop-in"))
-    #expect(advice(systemd: 250, isWitness: true, hasDropIn: true).isEmpty)
-    #expect(advice(systemd: 251, isWitness: true).isEmpty)
+    #expect(advice(systemd: 247, isWitness: true).isEmpty)
   }
 
   @Test func `versions are read as distributions write them`() {

@@ -16,6 +16,8 @@ struct JSONTableTests {
 
   @Test func recording() throws { try compare("json-record", RecordingReport.self) }
 
+  @Test func reload() throws { try compare("json-reload", ReloadReport.self) }
+
   @Test func report() throws { try compare("json-report", AvailabilityReport.self) }
 
   @Test func why() throws { try compare("json-why", WhyReport.self, describedElsewhere: ["group", "transitions"]) }
@@ -59,6 +61,7 @@ struct JSONTableTests {
       ), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .reload(check: true, all: true),
     ]
     #expect(commands.map(\.name) == Command.names)
     let coded = try commands.map { command in

@@ -10,12 +10,15 @@ struct Signals {
     case stop(sender: pid_t)
     /// SIGHUP: read the configuration again.
     case reload
+    /// SIGUSR2: another thread has left something for this one.
+    case wake
 
     /// Nil for a signal that is no order.
     fileprivate init?(_ signal: Int32, _ info: siginfo_t) {
       switch signal {
       case SIGTERM, SIGINT: self = .stop(sender: info._sifields._kill.si_pid)
       case SIGHUP: self = .reload
+      case SIGUSR2: self = .wake
       default: return nil
       }
     }
@@ -27,7 +30,7 @@ struct Signals {
   static func block() -> Signals {
     var set = sigset_t()
     sigemptyset(&set)
-    for signal in [SIGTERM, SIGINT, SIGHUP, SIGUSR1] { sigaddset(&set, signal) }
+    for signal in [SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2] { sigaddset(&set, signal) }
     pthread_sigmask(SIG_BLOCK, &set, nil)
     signal(SIGPIPE, SIG_IGN)
     return Signals(set: set)
@@ -53,6 +56,9 @@ struct Signals {
     let signal: Int32 = sigtimedwait(&set, &info, &timeout)
     return Order(signal, info)
   }
+
+  /// Has `obey` carry out `wake`. Any thread may call this.
+  static func wake() { kill(getpid(), SIGUSR2) }
 
   /// Ends `obey`.
   static func finish() {

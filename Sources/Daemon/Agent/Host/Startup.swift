@@ -83,7 +83,7 @@ struct Startup {
         manager.reloading()
         manager.ready()
         return true
-      case nil: break
+      case .wake, nil: break
       }
     }
     return true

@@ -22,7 +22,7 @@ extension Snapshot {
     let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
     return GroupReport(
       name: name,
-      state: GroupReport.State(group.state),
+      state: isWitness(in: group) ? .witness : GroupReport.State(group.state),
       master: master ?? unheard,
       term: group.term,
       priority: group.settings.priorities[settings.here] ?? 0,
@@ -57,6 +57,12 @@ extension Snapshot {
       heartbeatsBlocked: unheard != nil,
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
+  }
+
+  /// The election and the wire call it `fault` when a node has no priority.
+  private func isWitness(in group: GroupStatus) -> Bool {
+    group.state == .fault && group.settings.priorities[settings.here] == nil
+      && (settings.node.isWitness || group.votes != nil)
   }
 
   private func report(votes: VoteStatus) -> VoteReport {

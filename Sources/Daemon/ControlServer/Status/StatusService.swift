@@ -18,6 +18,7 @@ package final class StatusService: Sendable {
   private let eventLoop: any EventLoop
   private let started = Timestamp.now
   private let connected: NIOLoopBoundBox<(any NodeAccess)?>
+  private let files: NIOLoopBoundBox<(loaded: String?, unapplied: UnappliedFile?)>
 
   package init(
     _ journal: JournalService,
@@ -30,11 +31,17 @@ package final class StatusService: Sendable {
     self.arbiter = arbiter
     self.eventLoop = eventLoop
     connected = .makeBoxSendingValue(nil, eventLoop: eventLoop)
+    files = .makeBoxSendingValue((nil, nil), eventLoop: eventLoop)
   }
 
   /// Gets to know the node. Any thread may call this.
   package func connect(_ node: any NodeAccess) {
     eventLoop.execute { [connected] in connected.value = node }
+  }
+
+  /// Learns which file was loaded, and which one on disk is not in force. Any thread may call this.
+  package func show(loaded: String, unapplied: UnappliedFile?) {
+    eventLoop.execute { [files] in files.value = (loaded, unapplied) }
   }
 
   /// The node; throws while there is none.
@@ -77,6 +84,7 @@ package final class StatusService: Sendable {
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
+    (report.configurationFile, report.unappliedFile) = files.value
     return report
   }
 }

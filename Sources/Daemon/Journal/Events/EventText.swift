@@ -98,6 +98,8 @@ extension Event {
   /// What happened, in one line.
   var message: String {
     switch self {
+    case .transition(let group, .initial, _, _, .ineligible(.notParticipating)):
+      "\(group): this node has no priority in the group, and never holds it"
     case .transition(let group, let from, let to, let term, let reason):
       "\(group): \(from) -> \(to) (term \(term)): \(reason)"
     case .handoverBegan(let group, let to, let cause): "\(group): offered to \(to): \(cause)"

@@ -11,6 +11,16 @@ extension Metrics {
       "The fingerprint of the configuration, and the node's name in it.",
       labels: ["node", "fingerprint"]
     ) { [.init($0.status.node, $0.status.configuration, value: true)] },
+    Definition(
+      "baton_configuration_unapplied",
+      .gauge,
+      "Whether the configuration or key file on disk is not in force, for each cause.",
+      labels: ["cause"]
+    ) { stats in
+      UnappliedFile.Cause.allCases.filter { $0 != .unknown }.map {
+        .init($0.rawValue, value: stats.status.unappliedFile?.cause == $0)
+      }
+    },
     Definition("baton_start_timestamp_seconds", .gauge, "Start time of the agent, in seconds since the epoch.") {
       [.init(value: $0.status.time.inSeconds - Double($0.status.uptimeMilliseconds) / 1_000)]
     },
@@ -53,13 +63,18 @@ extension Metrics {
       "Time until the lease expires unless renewed. Absent while the node holds no VIP."
     ) { $0.status.lease?.remainingMilliseconds.map { [.init(value: $0 / 1_000)] } ?? [] },
     Definition("baton_gate_wanted", .gauge, "Whether the lease gate (self-fencing in nf_tables) is configured.") {
-      $0.status.lease.map { [.init(value: $0.gate != .off)] } ?? []
+      $0.fencing.map { [.init(value: $0.gate != .off)] } ?? []
     },
     Definition("baton_gate_present", .gauge, "Whether the lease gate is installed in the kernel.") {
-      $0.status.lease.map { [.init(value: $0.gate == .on)] } ?? []
+      $0.fencing.map { [.init(value: $0.gate == .on)] } ?? []
     },
     Definition("baton_guardian_present", .gauge, "Whether the guardian (the agent's watchdog process) is running.") {
-      $0.status.lease.map { [.init(value: $0.guardian != nil)] } ?? []
+      $0.fencing.map { [.init(value: $0.guardian != nil)] } ?? []
     },
   ]
+}
+
+extension StatsReport {
+  /// Nil on a witness, which has neither gate nor guardian, and misses neither.
+  fileprivate var fencing: LeaseReport? { status.isOfWitness ? nil : status.lease }
 }

@@ -5,7 +5,7 @@ extension Metrics {
     Definition(
       "baton_group_state",
       .gauge,
-      "This node's state: 0 init, 1 backup, 2 master, 3 fault.",
+      "This node's state: 0 init, 1 backup, 2 master, 3 fault, 4 witness.",
       labels: ["group"]
     ) { $0.groups { Double($0.state.number) } },
     Definition("baton_group_master", .gauge, "Whether this node is the group's master.", labels: ["group"]) {
@@ -185,6 +185,7 @@ extension GroupReport.State {
     case .backup: 1
     case .master: 2
     case .fault: 3
+    case .witness: 4
     }
   }
 }

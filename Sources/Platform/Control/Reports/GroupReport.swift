@@ -13,6 +13,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
     case master
     /// Own probes or links forbid to hold them.
     case fault
+    /// Voting, and never holding them.
+    case witness
   }
 
   /// The group's name.

@@ -38,6 +38,10 @@ package struct StatusReport: Codable, Hashable, Sendable {
   @Nullable package var journal: JournalReport?
   /// Why the next start may not know of terms and maintenance, since they cannot be written down; nil while they can.
   @Nullable package var stateProblem: String?
+  /// The file that the configuration was loaded from; nil from a version that did not say.
+  @Nullable package var configurationFile: String? = nil
+  /// The configuration or key file on disk, if it is not in force.
+  @Nullable package var unappliedFile: UnappliedFile? = nil
 
   package init(
     time: Timestamp,

@@ -110,7 +110,7 @@ extension VoteReport.Voter {
 
 extension GroupReport {
   /// Whether the reporting node has a vote, and no part in the group besides.
-  package var isOnlyVotedFor: Bool { votes != nil && priority == 0 }
+  package var isOnlyVotedFor: Bool { state == .witness || votes != nil && priority == 0 }
 }
 
 extension StatusReport {

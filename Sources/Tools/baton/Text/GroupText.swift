@@ -95,6 +95,7 @@ private func voteTable(_ votes: VoteReport, in report: StatusReport) -> Table {
     let vote =
       switch voter.answer {
       case .granted: Cell("for \(report.node)", .good)
+      case .withheld where report.isOfWitness: Cell("reachable")
       case .withheld: Cell("not for \(report.node)")
       case .unaware: Cell("not configured as a voter", .warning)
       case .silent: Cell("unreachable", .bad)

@@ -56,6 +56,7 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
   } else if let lease = report.lease {
     lines += leaseLines(lease, verbose: verbose, canvas)
   }
+  if let file = report.unappliedFile { lines.append(canvas.paint(file.note, file.isRefused ? .bad : .warning)) }
   if let note = report.disagreementNote { lines.append(canvas.paint(note, .warning)) }
   lines += peerNotes(report).map { canvas.paint($0, .warning) }
   if let versions = mixedVersions(of: report.nodes) { lines.append(canvas.paint(versions, .warning)) }
@@ -195,7 +196,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       standbyCell(group),
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
-      group.isOnlyVotedFor ? Cell("voter") : stateCell(group.state),
+      stateCell(group.isOnlyVotedFor ? .witness : group.state),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
       Cell(group.safety)
@@ -229,6 +230,7 @@ func stateCell(_ state: GroupReport.State) -> Cell {
   case .backup: Cell("backup")
   case .master: Cell("master", .good)
   case .fault: Cell("fault", .bad)
+  case .witness: Cell("witness")
   }
 }
 

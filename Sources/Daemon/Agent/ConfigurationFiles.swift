@@ -1,0 +1,110 @@
+// The daemon's files on disk. They are read at the start and at each reload, and watched in between, because the next start reads
+// whatever is there by then. A disk may hang, so neither happens on a thread that others wait for.
+
+import Base
+import CLinux
+import Configuration
+import Glibc
+import NIOCore
+import Synchronization
+import System
+
+/// Reads and watches configurations and keys. Any thread may use it.
+final class ConfigurationFiles: Sendable {
+  /// What changes when a file is written, replaced, or given another owner or mode; empty for a missing one.
+  private typealias Stamp = [Int]
+
+  private struct State {
+    /// The files as they were when they were last read, by their paths.
+    var stamps: [String: Stamp] = [:]
+    var keyFiles: Set<String> = []
+    var hasUnapplied: Bool = false
+  }
+
+  private let options: AgentOptions
+  private let state: Mutex<State> = Mutex(State())
+
+  /// The longest that reading may take.
+  private static let readTimeout: Duration = .seconds(10)
+  private static let secondsBetweenLooks: UInt32 = 2
+  /// The cause of a refusal may end without a change of these files, as when a peer stops. So they are read at every so many looks.
+  private static let looksBetweenRetries: Int = 15
+
+  init(_ options: AgentOptions) { self.options = options }
+
+  /// Reads all files on this thread.
+  func read(hostName: String) throws(ConfigurationErrors) -> ConfigurationSet {
+    // First, so that a change during the reading is noticed afterwards.
+    let before: [String: Stamp] = stamps()
+    state.withLock { $0.stamps = before }
+    let path: String = options.configuration
+    let found: ConfigurationSet =
+      options.isWitness
+      ? try WitnessFiles(path: path, isLenient: options.helper != nil).load(hostName: hostName)
+      : ConfigurationSet(clusters: [try LoadedConfiguration.load(path: path, hostName: hostName)])
+    for key in found.clusters.map(\.configuration.keyFile) {
+      let stamp: Stamp = before[key] ?? Self.stamp(of: key)
+      state.withLock { state in
+        state.keyFiles.insert(key)
+        state.stamps[key] = stamp
+      }
+    }
+    return found
+  }
+
+  /// Reads on a thread of its own: a disk that does not answer must not keep the daemon from being stopped.
+  ///
+  /// - Parameter loop: Keeps the time; not the caller's thread.
+  func readAgain(timedOn loop: any EventLoop) throws(ConfigurationErrors) -> ConfigurationSet {
+    typealias Outcome = Result<ConfigurationSet, ConfigurationErrors>
+    let timeout: Diagnostic = Diagnostic(
+      file: options.configuration,
+      position: .wholeFile,
+      severity: .error,
+      message: "it could not be read within \(Self.readTimeout.readable)",
+      suggestion: "check whether the disk hangs"
+    )
+    let overdue: Outcome = .failure(ConfigurationErrors([timeout]))
+    let outcome: EventLoopPromise<Outcome> = loop.makePromise()
+    let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(Self.readTimeout)) { outcome.succeed(overdue) }
+    defer { timer.cancel() }
+    SideThread.start { [self] in
+      // Of two outcomes the first one counts.
+      outcome.succeed(Outcome { () throws(ConfigurationErrors) in try read(hostName: HostName.current) })
+    }
+    return try ((try? outcome.futureResult.wait()) ?? overdue).get()
+  }
+
+  /// Learns whether one of the files is not in force.
+  func note(hasUnapplied: Bool) { state.withLock { $0.hasUnapplied = hasUnapplied } }
+
+  /// Calls back, on a thread of its own, whenever the files are worth reading again.
+  func watch(_ changed: @escaping @Sendable () -> Void) {
+    SideThread.start { [self] in
+      for look in 1... {
+        sleep(Self.secondsBetweenLooks)
+        let now: [String: Stamp] = stamps()
+        let isWorthIt: Bool = state.withLock { state in
+          defer { state.stamps = now }
+          return now != state.stamps || state.hasUnapplied && look % Self.looksBetweenRetries == 0
+        }
+        if isWorthIt { changed() }
+      }
+    }
+  }
+
+  private func stamps() -> [String: Stamp] {
+    let inside: [String] = options.isWitness ? WitnessDirectory(path: options.configuration).entries : []
+    let paths: Set<String> = state.withLock { $0.keyFiles }.union(inside + [options.configuration])
+    return Dictionary(uniqueKeysWithValues: paths.map { ($0, Self.stamp(of: $0)) })
+  }
+
+  private static func stamp(of path: String) -> Stamp {
+    let descriptor: Int32 = openFile(path, O_PATH)
+    guard descriptor >= 0 else { return [] }
+    defer { close(descriptor) }
+    var status: stat = stat()
+    fstat(descriptor, &status)
+    return [Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec]
+  }
+}

@@ -1,0 +1,49 @@
+// The helper of a witness opens its configurations and their keys for reading, and does nothing else.
+
+import Configuration
+import Glibc
+import System
+
+/// What a witness may ask of its helper.
+struct WitnessAllowlist: Sendable {
+  /// The witness's file or directory.
+  let path: String
+  /// The witness's user; nil for root.
+  let user: uid_t?
+
+  /// Says why a request is refused.
+  func check(_ request: HelperRequest) throws(Errno) {
+    switch request {
+    case .open(let file), .look(let file):
+      guard isInside(file) || isKey(file) else { throw Errno(code: EPERM, detail: "it is not a file of \(path)") }
+      try checkNoDetour(to: file)
+    case .leave: break
+    case .connect, .run, .prober, .raise, .share:
+      throw Errno(code: EPERM, detail: "a witness's helper only opens files")
+    }
+  }
+
+  private func isInside(_ file: String) -> Bool {
+    file == path || file.hasPrefix(path + "/") && !file.dropFirst(path.count).split(separator: "/").contains("..")
+  }
+
+  /// Whether a configuration that only root can change names it as its key.
+  private func isKey(_ file: String) -> Bool {
+    (WitnessDirectory(path: path).configurations + [path]).contains { (own: String) in
+      guard let configuration = try? NodeConfiguration.load(path: own, hostName: HostName.current) else { return false }
+      return configuration.keyFile == file
+        && HostFiles.check(configuration, at: own).allSatisfy { $0.severity == .warning }
+    }
+  }
+
+  /// With a directory that it can write, the witness could link to any file of root's.
+  private func checkNoDetour(to file: String) throws(Errno) {
+    let walk: PathWalk
+    do throws(SystemError) { walk = try PathWalk(to: file) } catch { throw error.cause }
+    for weakness in walk.weaknesses(trusting: [0]) where weakness.place.isDirectory {
+      let isOpen: Bool = weakness.place.mode & S_IWOTH != 0 && weakness.place.mode & S_ISVTX == 0
+      guard isOpen || weakness.place.owner == user else { continue }
+      throw Errno(code: EPERM, detail: "\(weakness); run `\(weakness.remedy(for: 0))`")
+    }
+  }
+}

@@ -1,0 +1,63 @@
+// `baton reload`: the daemon reads its files again, and its verdict is the exit status.
+
+import ArgumentParser
+import Control
+
+/// `baton reload [--check] [--json]`
+struct Reload: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    abstract: "Reload the configuration and the key, and wait for the daemon's verdict.",
+    discussion: """
+      The daemon applies all of the files or nothing. If it refuses them, the old configuration stays in force, and the \
+      exit status is 5 for an invalid file and 1 otherwise. `systemctl reload` runs this command.
+
+      On a witness it reloads every cluster, unless --runtime-directory selects one.
+      """
+  )
+
+  @Flag(help: "Change nothing. Exit with 0 if the files on disk are in force, or else say why they are not.")
+  var check: Bool = false
+
+  @Flag(help: "Print JSON.")
+  var json: Bool = false
+
+  @OptionGroup var daemon: DaemonOptions
+
+  func run() throws {
+    let report: ReloadReport = try daemon.askProcess { (client) throws(ControlError) in
+      let report: ReloadReport = try verdict(of: client)
+      if json { try printJSON(report, pretty: true) }
+      return report
+    }
+    if !json { print(report) }
+    guard !report.refusals.isEmpty else { return }
+    throw report.refusals.contains { $0.cause == .invalid } ? Exit.invalidConfiguration : Exit.failed
+  }
+
+  private func verdict(of client: ControlClient) throws(ControlError) -> ReloadReport {
+    do throws(ControlError) {
+      return try client.reload(check: check, all: !daemon.selectsCluster)
+    } catch {
+      switch error {
+      case .refused(let failure) where failure.code == .unknownCommand:
+        return try SignalledReload(client: client).ofFormerRelease(check: check)
+      case .notRunning where !check:
+        guard SignalledReload(client: client).wakeStartingDaemon(in: daemon.directory) else { throw error }
+        return try client.reload()
+      default: throw error
+      }
+    }
+  }
+
+  private func print(_ report: ReloadReport) {
+    Terminal.complain(report.diagnostics)
+    for file in report.refusals {
+      // Its errors stand above.
+      let isSaid: Bool = file.cause == .invalid && report.diagnostics.contains { $0.contains(": error: ") }
+      let text: String = isSaid ? "\(file.path) is not in force, because it is invalid" : file.note
+      Terminal.complain(check ? text : "reload refused: \(text)")
+    }
+    guard report.refusals.isEmpty else { return }
+    Terminal.write(check ? "the files on disk are in force\n" : "configuration reloaded\n")
+  }
+}

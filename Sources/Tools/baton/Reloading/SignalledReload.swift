@@ -1,0 +1,78 @@
+// A reload by SIGHUP, for the daemons that cannot be asked: one of release 0.1.0 that an upgrade has left running, and one that
+// waits for its host name and has no control socket yet.
+
+import Configuration
+import Control
+import Glibc
+import System
+
+/// Reloads a daemon that does not take the request.
+struct SignalledReload {
+  let client: ControlClient
+
+  /// Such a daemon does not answer, so a refusal is known only by this time passing. Success takes milliseconds.
+  private static let timeout: Duration = .seconds(5)
+
+  /// The verdict of a daemon of 0.1.0, as far as it shows. It is taken to have the usual file.
+  func ofFormerRelease(check: Bool) throws(ControlError) -> ReloadReport {
+    let status: StatusReport = try client.status()
+    let path: String = LocalConfiguration.path(of: status)
+    var report: ReloadReport = ReloadReport(configuration: status.configuration)
+    let fingerprint: String
+    do throws(ConfigurationErrors) {
+      fingerprint = try NodeConfiguration.load(path: path, hostName: HostName.current).fingerprint
+    } catch {
+      report.refusals = [UnappliedFile(path: path, cause: .invalid, reason: "it is invalid")]
+      report.diagnostics = error.diagnostics.map(\.description)
+      return report
+    }
+    if check, fingerprint == status.configuration { return report }
+    if status.isOfWitness {
+      let reason: String = "a witness of version \(status.version) cannot reload; run `systemctl restart baton-witness`"
+      report.refusals = [UnappliedFile(path: path, cause: .needsRestart, reason: reason)]
+    } else if check {
+      let reason: String = "it differs from what batond \(status.version) runs; try `baton reload`"
+      report.refusals = [UnappliedFile(path: path, cause: .unknown, reason: reason)]
+    } else if try reloads(status) {
+      report.configuration = try client.status().configuration
+    } else {
+      let reason: String = "batond \(status.version) has not loaded it; `journalctl -u batond` says why"
+      report.refusals = [UnappliedFile(path: path, cause: .unknown, reason: reason)]
+    }
+    return report
+  }
+
+  /// Has a daemon without a control socket read its file again. Whether it then starts.
+  func wakeStartingDaemon(in directory: String) -> Bool {
+    guard let file = try? FileContent(path: directory + "/batond.pid", limit: 16),
+      let process = pid_t(String(decoding: file.bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)),
+      hangUp(process, named: "baton-guardian")
+    else { return false }
+    return wait { (try? client.status()) != nil }
+  }
+
+  private func reloads(_ status: StatusReport) throws(ControlError) -> Bool {
+    let last: UInt64 = try client.events(limit: 1).last?.sequence ?? 0
+    guard let agent = status.lease.flatMap({ pid_t(exactly: $0.agent) }), hangUp(agent, named: "batond") else {
+      throw .refused(Failure(.notPermitted, "cannot signal batond \(status.version)", hint: "try it with sudo"))
+    }
+    return wait {
+      let events: [EventRecord] = (try? client.events(since: last, limit: ControlProtocol.maximumEventLimit)) ?? []
+      return events.contains { $0.kind == "configuration" && $0.level == .info }
+    }
+  }
+
+  /// The number may be stale, or from another PID namespace.
+  private func hangUp(_ process: pid_t, named name: String) -> Bool {
+    process > 0 && RunningProcess.with(id: process)?.name == name && kill(process, SIGHUP) == 0
+  }
+
+  private func wait(until condition: () -> Bool) -> Bool {
+    let end: ContinuousClock.Instant = .now + Self.timeout
+    while !condition() {
+      guard .now < end else { return false }
+      usleep(50_000)
+    }
+    return true
+  }
+}
