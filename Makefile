@@ -135,6 +135,7 @@ place:
 	install -D -m 755 $(PROGRAMS)/baton $(DESTDIR)$(PREFIX)/bin/baton
 	install -D -m 755 $(PROGRAMS)/baton-web $(DESTDIR)$(PREFIX)/sbin/baton-web
 	for unit in batond.service baton-helper.service baton-helper.socket baton-web.service baton-witness.service \
+	  baton-witness-helper.service baton-witness-helper.socket \
 	  baton-shutdown.service service.d/baton-shutdown.conf baton-shutdown.service.d/baton-shutdown.conf; do \
 	  install -D -m 644 etc/systemd/$$unit $(DESTDIR)/etc/systemd/system/$$unit || exit 1; \
 	  sed -i 's|@PREFIX@|$(PREFIX)|g' $(DESTDIR)/etc/systemd/system/$$unit; \

@@ -91,6 +91,14 @@ groups:
           summary: "{{ $labels.peer }} and {{ $labels.instance }} have different configurations"
           description: "Copy the correct file to both, and run on each: systemctl reload batond"
 
+      - alert: BatonConfigurationNotInForce
+        expr: baton_configuration_unapplied == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "the configuration or key file on {{ $labels.instance }} is not in force ({{ $labels.cause }})"
+          description: "The next restart would load it. Run there: baton reload --check"
+
       - alert: BatonGateMissing
         expr: baton_gate_wanted == 1 and baton_gate_present == 0
         for: 1m

@@ -217,3 +217,18 @@ tests:
             exp_annotations:
               summary: "group web of shop loses quorum if one more voter fails"
               description: "A master needs a majority. Find the missing voter: baton status web"
+
+  - name: a refused file stays on the disk, and one that is reloaded soon does not matter
+    interval: 1m
+    input_series:
+      - { series: 'baton_configuration_unapplied{cluster="shop",instance="alpha",cause="unsafe"}', values: "0x2 1x20" }
+      - { series: 'baton_configuration_unapplied{cluster="shop",instance="beta",cause="notReloaded"}', values: "1x5 0x17" }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: BatonConfigurationNotInForce }
+      - eval_time: 15m
+        alertname: BatonConfigurationNotInForce
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, instance: alpha, cause: unsafe }
+            exp_annotations:
+              summary: "the configuration or key file on alpha is not in force (unsafe)"
+              description: "The next restart would load it. Run there: baton reload --check"

@@ -162,6 +162,10 @@ final class ClusterMember {
   }
 
   private func show(_ file: UnappliedFile?) {
+    let isRefused: Bool = file?.isRefused ?? false
+    if isRefused != (unapplied?.isRefused ?? false) {
+      node.execute { $0.driver.handle(.host(.fileRefused(isRefused))) }
+    }
     unapplied = file
     services.show(loaded: path, unapplied: file)
   }

@@ -2,6 +2,7 @@
 
 import Base
 import Configuration
+import Control
 import Election
 import Etcd
 import Settings
@@ -104,6 +105,17 @@ struct ReloadTests {
     let refusal = misspelt.obstacle(inPlaceOf: running) { heard("beta", "gamma") }?.reason
     #expect(refusal?.contains("beta is still running but no longer listed") == true)
     #expect(misspelt.obstacle(inPlaceOf: running) { heard("gamma", dead: "beta") }?.reason.contains("alive") != true)
+  }
+
+  @Test func `a restart is advised only where it is safe`() throws {
+    let running: NodeConfiguration = try clusterOf(["alpha", "beta", "gamma"], .available).configuration
+    var renamed: LoadedConfiguration = try clusterOf(["alpha", "beta", "gamma"], .available)
+    renamed.configuration.settings.cluster = "typo"
+    #expect(renamed.obstacle(inPlaceOf: running) { heard("beta", "gamma") }?.cause == .unsafe)
+    #expect(renamed.obstacle(inPlaceOf: running) { [:] }?.cause == .needsRestart)
+    var both: LoadedConfiguration = try clusterOf(["alpha", "betta", "gamma"], .available)
+    both.configuration.realtime = true
+    #expect(both.obstacle(inPlaceOf: running) { heard("beta", "gamma") }?.cause == .unsafe)
   }
 
   @Test func `a node that does not run yet cannot cost the others their majority`() throws {

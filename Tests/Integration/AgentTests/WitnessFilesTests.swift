@@ -62,6 +62,14 @@ final class WitnessFilesTests {
     #expect(try clusters() == ["wiki", "shop"])
   }
 
+  @Test func `a key that others may read is only a warning where it used to be a credential`() throws {
+    try write(["baton.yaml": cluster("shop", key: "/nowhere/key"), "key": key])
+    try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: directory + "/key")
+    #expect(throws: ConfigurationErrors.self) { try clusters() }
+    let found: ConfigurationSet = try WitnessFiles(path: directory, isLenient: true).load(hostName: "gamma")
+    #expect(found.clusters.flatMap(\.configuration.warnings).contains { $0.file == directory + "/key" })
+  }
+
   @Test func `a mistake in one cluster's file costs no other cluster its vote`() throws {
     try write(["shop/baton.yaml": cluster("shop") + "\nnonsense: 1", "shop/key": key])
     #expect(throws: ConfigurationErrors.self) { try clusters() }
