@@ -12,6 +12,7 @@ try_all() {
   try "configuration: a restart is needed" restarts
   try_aside "wrong configuration, in check mode" refuses_configuration --check
   try_aside "wrong configuration" refuses_configuration
+  try_aside "configuration: refused for safety" refuses_for_safety
   try_aside "upgrade in check mode" checks_upgrade
   try "upgrade" installs_version "$next"
   try "rollback" installs_version "$package"
@@ -21,6 +22,9 @@ try_all() {
   try_aside "a foreign key" refuses_key
   try "another port while both run" refuses_to_part "$next"
   try "another port after both were stopped" changes_port
+  try "witness and baton-web" adds_witness
+  try "witness: a reload" reloads_witness
+  try "witness: removed again" removes_witness
   try "removal" removes
   try_aside "removal again" changes_nothing
   try "package from a repository" installs_from_repository "$package" "$next"
@@ -82,6 +86,34 @@ refuses_configuration() {
   echo "  control: { group: baton }" >>"$LAB/variables.yml"
   [ "$(agents; on_both cat /etc/baton/baton.yaml)" = "$before" ]
   fails has_moved
+}
+
+# With a witness that does not run, the pair is two of three voters. Two more at once could form a majority of their own.
+refuses_for_safety() {
+  local before
+  with_voters gamma
+  play
+  before=$(agents; on_both cat /etc/baton/baton.yaml)
+  with_voters gamma delta epsilon
+  # On its own, this would be answered with a restart.
+  echo "  realtime: true" >>"$LAB/variables.yml"
+  fails play
+  grep "was not restarted: .*several voters" "$LAB/play"
+  [ "$(agents; on_both cat /etc/baton/baton.yaml)" = "$before" ]
+  on_both baton reload --check
+  configure "$package"
+  echo "  control: { group: baton }" >>"$LAB/variables.yml"
+  play
+  fails has_moved
+}
+
+# with_voters WITNESS...: the configuration has these beside the pair.
+with_voters() {
+  local name number=12
+  configure "$package"
+  printf '  %s\n' "control: { group: baton }" nodes: "  alpha: { address: 192.0.2.11 }" "  beta: { address: 192.0.2.12 }" \
+    >>"$LAB/variables.yml"
+  for name in "$@"; do echo "    $name: { address: 192.0.2.$((++number)), role: witness }"; done >>"$LAB/variables.yml"
 }
 
 checks_upgrade() {
@@ -150,6 +182,48 @@ changes_port() {
   on_both systemctl stop batond
   play
   within 10 is_settled
+}
+
+adds_witness() {
+  lab_host gamma 192.0.2.13
+  lab_boot gamma
+  cp "$LAB/inventory.yml" "$LAB/pair.yml"
+  sed -i 's/hosts: { /&gamma: { baton_address: 192.0.2.13 }, /' "$LAB/inventory.yml"
+  echo "baton_witnesses: { hosts: { gamma: } }" >>"$LAB/inventory.yml"
+  echo "baton_web: true" >>"$LAB/variables.yml"
+  play
+  within 10 shows gamma 'baton_group_voters{cluster="lab",group="web"} 3'
+  shows alpha 'baton_group_master{cluster="lab",group="web"} 1'
+  lab_on gamma systemctl is-enabled baton-witness
+  fails lab_on gamma systemctl is-active batond
+  fails has_moved
+  play
+  [ "$(grep -c "changed=0 .* failed=0" "$LAB/play")" = 3 ]
+}
+
+# shows HOST LINE: whether its baton-web has this line among the metrics.
+shows() {
+  lab_on "$1" python3 -c 'from urllib.request import urlopen; print(urlopen("http://127.0.0.1:7113/metrics").read().decode())' |
+    grep --fixed-strings "$2"
+}
+
+reloads_witness() {
+  local before
+  before=$(lab_on gamma pgrep -x batond)
+  sed -i 's/beta: 100/beta: 90/' "$LAB/variables.yml"
+  play
+  [ "$(lab_on gamma pgrep -x batond)" = "$before" ]
+  within 5 shows gamma 'baton_peer_configuration_matches{cluster="lab",peer="alpha"} 1'
+  fails has_moved
+}
+
+removes_witness() {
+  lab_halt gamma
+  mv "$LAB/pair.yml" "$LAB/inventory.yml"
+  sed -i 's/^baton_web: .*/baton_web: false/' "$LAB/variables.yml"
+  play
+  fails lab_on alpha systemctl is-active baton-web
+  fails has_moved
 }
 
 removes() {

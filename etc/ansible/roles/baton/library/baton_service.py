@@ -4,6 +4,7 @@
 import calendar
 import json
 import os
+import signal
 import time
 
 from ansible.module_utils.basic import AnsibleModule
@@ -12,11 +13,16 @@ DOCUMENTATION = """
 module: baton_service
 short_description: Brings what is installed into force
 description:
-  - Starts batond if it does not run.
-  - Restarts it if the program was replaced, or if the new configuration cannot be reloaded.
-  - Reloads it if key or configuration are newer than what is in force.
-  - Before a restart, another host must be able to take each group that this one holds.
+  - Starts batond, or the witness, if it does not run.
+  - Reloads it if key or configuration are not in force.
+  - Restarts it if the program was replaced, or if the daemon says that the change needs a restart.
+  - Fails if the daemon refuses the change for any other reason. A restart would take the risk that it has refused.
+  - Before a restart, the other hosts must be able to serve each group without this one.
 options:
+  witness:
+    description: Whether this host is a witness.
+    type: bool
+    default: false
   restart_without_standby:
     description: Restart although no other host can take a group. Its addresses do not answer meanwhile.
     type: bool
@@ -40,11 +46,13 @@ action:
   returned: always
   type: str
   sample: reloaded
+refused:
+  description: Whether the daemon has refused the configuration.
+  returned: failure
+  type: bool
 """
 
-FILES = ("/etc/baton/baton.yaml", "/etc/baton/key")
-
-# A refused reload is only known from what does not happen. An accepted one takes milliseconds.
+# Release 0.1.0 gives no verdict, so a refusal is known from what does not happen. An accepted reload takes milliseconds.
 RELOAD = 5
 
 
@@ -57,6 +65,10 @@ def seconds(time_text):
 class Service:
     def __init__(self, module):
         self.module = module
+        self.is_witness: bool = module.params["witness"]
+        self.unit: str = "baton-witness" if self.is_witness else "batond"
+        self.directory: str = "/etc/baton/witness" if self.is_witness else "/etc/baton"
+        self.socket: tuple = ("--runtime-directory", "/run/baton-witness" if self.is_witness else "/run/baton")
 
     def run(self, *command):
         """What a command prints, or None if it fails."""
@@ -64,13 +76,13 @@ class Service:
         return output if status == 0 else None
 
     def systemctl(self, order):
-        status, output, errors = self.module.run_command(["systemctl", order, "batond"])
+        status, output, errors = self.module.run_command(["systemctl", order, self.unit])
         if status != 0:
-            log = self.run("journalctl", "--unit", "batond", "--lines", "10", "--output", "cat", "--no-pager")
-            self.module.fail_json(msg="systemctl %s batond failed: %s%s\n%s" % (order, output, errors, log))
+            log = self.run("journalctl", "--unit", self.unit, "--lines", "10", "--output", "cat", "--no-pager")
+            self.module.fail_json(msg="systemctl %s %s failed: %s%s\n%s" % (order, self.unit, output, errors, log))
 
     def status(self):
-        report = self.run("baton", "status", "--json")
+        report = self.run("baton", "status", "--json", *self.socket)
         return json.loads(report) if report else None
 
     def is_replaced(self, status):
@@ -86,11 +98,11 @@ class Service:
     def is_outdated(self, status):
         """Whether a file was written after the agent has read it."""
         read = seconds(status["time"]) - status["uptimeMilliseconds"] / 1000.0
-        for line in (self.run("baton", "events", "--json", "-n", "1000") or "").splitlines():
+        for line in (self.run("baton", "events", "--json", "-n", "1000", *self.socket) or "").splitlines():
             event = json.loads(line)
             if event["kind"] == "configuration" and event["level"] == "info":
                 read = max(read, seconds(event["time"]))
-        return any(os.path.getmtime(path) > read for path in FILES)
+        return any(os.path.getmtime(f"{self.directory}/{name}") > read for name in ("baton.yaml", "key"))
 
     def wait(self, patience, condition):
         """Asks until the condition holds for the status; false if it did not in time."""
@@ -108,39 +120,91 @@ class Service:
         has_standby = self.wait(patience, lambda status: not alone(status))
         if not has_standby and not self.module.params["restart_without_standby"]:
             self.module.fail_json(
-                msg="batond was not restarted: no other host can take %s, so its addresses would not answer meanwhile. "
+                msg="%s was not restarted: no other host can take %s, or too few would vote, so its addresses would not "
+                "answer meanwhile. "
                 "`baton status` says why. To restart all the same, set baton_restart_without_standby: true"
-                % ", ".join(alone(self.status() or before))
+                % (self.unit, ", ".join(alone(self.status() or before)))
             )
+        # A witness holds no group, so only this tells that it is back.
+        peers = heard(before) if self.is_witness else set()
         self.systemctl("restart")
-        if not self.wait(patience, lambda status: able_here(before) <= able_here(status)):
+        if not self.wait(patience, lambda status: able_here(before) <= able_here(status) and heard(status) >= peers):
             self.module.fail_json(
-                msg="batond has restarted, but this host can no longer hold all groups that it could hold before; "
-                "`baton status` says why"
+                msg=f"{self.unit} has restarted, but this host no longer hears all nodes or can no longer hold all groups "
+                "that it could before; `baton status` says why"
             )
+
+    def refusals(self, *options: str) -> list:
+        """The files that are not in force after `baton reload`."""
+        _, output, errors = self.module.run_command(["baton", "reload", "--json", *options, *self.socket])
+        if not output:
+            self.module.fail_json(msg=f"baton reload failed: {errors}")
+        return json.loads(output)["refusals"]
+
+    def refuse(self, reason: str) -> None:
+        self.module.fail_json(msg=f"{self.unit} refuses the change, and was not restarted: {reason}", refused=True)
+
+    def reload(self, status: dict) -> str:
+        """Reloads if need be. Returns "none", "reloaded", or "restarted" if that is still to be done."""
+        refusals = self.refusals("--check")
+        if not refusals:
+            return "none"
+        if not self.module.check_mode:
+            refusals = self.refusals()
+        # The new program has checked the file, which may have keys that the running one does not know.
+        by_restart = ("needsRestart", "invalid") if self.is_replaced(status) else ("needsRestart",)
+        for file in refusals:
+            if file["cause"] not in ("notReloaded", *by_restart):
+                self.refuse(f"{file['path']}: {file['reason']}")
+        return "restarted" if any(file["cause"] in by_restart for file in refusals) else "reloaded"
+
+    def reload_first_release(self, status: dict) -> str:
+        """The same for a daemon of 0.1.0, whose verdict is only in its log."""
+        if not self.is_outdated(status):
+            return "none"
+        if self.is_witness:
+            return "restarted"
+        if self.module.check_mode:
+            return "reloaded"
+        since = f"@{time.time()}"
+        os.kill(status["lease"]["agent"], signal.SIGHUP)
+        if self.wait(RELOAD, lambda status: not self.is_outdated(status)):
+            return "reloaded"
+        log = self.run("journalctl", "--unit", self.unit, "--since", since, "--output", "cat", "--no-pager") or ""
+        if "cannot change while batond runs" not in log and not (self.is_replaced(status) and ": error: " in log):
+            self.refuse(log)
+        return "restarted"
 
     def bring_into_force(self):
         """Does what is to be done, and returns its name."""
-        if self.run("systemctl", "is-active", "batond") is None:
+        if self.run("systemctl", "is-active", self.unit) is None:
             if not self.module.check_mode:
-                self.run("systemctl", "reset-failed", "batond")
+                self.run("systemctl", "reset-failed", self.unit)
                 self.systemctl("start")
             return "started"
         status = self.status()
         if status is None:
-            self.module.fail_json(msg="batond runs, but does not answer `baton status`: see `journalctl -u batond`")
-        if self.is_replaced(status):
-            if not self.module.check_mode:
-                self.restart(status)
-            return "restarted"
-        if not self.is_outdated(status):
-            return "none"
+            self.module.fail_json(msg=f"{self.unit} runs, but does not answer `baton status`: see `journalctl -u {self.unit}`")
+        # Also before an upgrade's restart, which would load the files without asking.
+        action = self.reload(status) if status.get("configurationFile") else self.reload_first_release(status)
+        if action != "restarted" and not self.is_replaced(status):
+            return action
         if not self.module.check_mode:
-            self.systemctl("reload")
-            if not self.wait(RELOAD, lambda status: not self.is_outdated(status)):
-                self.restart(status)
-                return "restarted"
-        return "reloaded"
+            self.restart(self.status() or status)
+        return "restarted"
+
+
+def heard(status: dict) -> set:
+    """The nodes that are alive."""
+    return {node["name"] for node in status["nodes"] if node["state"] == "alive"}
+
+
+def needs_this_vote(group: dict) -> bool:
+    """Whether the group's master would lose its majority without this host."""
+    votes = group.get("votes")
+    if not votes or not votes["inForce"] or not group["master"] or votes.get("arbiter"):
+        return False
+    return sum(voter["answer"] in ("granted", "withheld") for voter in votes["others"]) < votes["majority"]
 
 
 def able_here(status):
@@ -154,11 +218,12 @@ def able_here(status):
 
 
 def alone(status):
-    """The groups that this host holds and that no other could take."""
+    """The groups that nobody would serve without this host."""
     return [
         group["name"]
         for group in status["groups"]
-        if group["state"] == "master"
+        if needs_this_vote(group)
+        or group["state"] == "master"
         and not any(node["eligible"] and node["node"] != status["node"] for node in group["nodes"])
     ]
 
@@ -166,6 +231,7 @@ def alone(status):
 def main():
     module = AnsibleModule(
         argument_spec={
+            "witness": {"type": "bool", "default": False},
             "restart_without_standby": {"type": "bool", "default": False},
             "patience": {"type": "int", "default": 30},
         },

@@ -24,3 +24,11 @@ argument_specs:
       baton_restart_without_standby:
         type: bool
         default: false
+      baton_witnesses:
+        type: list
+        elements: str
+      baton_web:
+        type: bool
+      baton_web_configuration:
+        type: dict
+        default: {}

@@ -11,7 +11,7 @@
     or baton_installed.stdout is match('installed ') and baton_from_repository is not changed and baton_from_file is not changed
 
 - name: Ask which hosts run
-  ansible.builtin.command: baton status --json
+  ansible.builtin.command: baton status --json --runtime-directory {{ baton_is_witness | ternary('/run/baton-witness', '/run/baton') }}
   register: baton_status
   changed_when: false
   failed_when: false
@@ -19,8 +19,9 @@
 
 - name: Read the present configuration
   ansible.builtin.slurp:
-    src: /etc/baton/baton.yaml
+    src: "{{ baton_directory }}/baton.yaml"
   register: baton_present
+  failed_when: baton_present is failed and 'not found' not in baton_present.msg
   when: baton_status.rc == 0
 
 # They would all serve the same addresses.
@@ -40,13 +41,13 @@
     baton_links_now: "{{ lookup('ansible.builtin.template', 'links.j2', template_vars={'baton_from': baton_now}) }}"
     baton_links_then: "{{ lookup('ansible.builtin.template', 'links.j2', template_vars={'baton_from': baton_then}) }}"
   when:
-    - baton_status.rc == 0
+    - baton_present.content is defined
     - baton_alive | length > 1
 
 - name: Write the configuration
   ansible.builtin.template:
     src: baton.yaml.j2
-    dest: /etc/baton/baton.yaml
+    dest: "{{ baton_directory }}/baton.yaml"
     owner: root
     group: root
     mode: "0644"

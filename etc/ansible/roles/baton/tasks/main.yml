@@ -26,9 +26,9 @@
     - name: Install the configuration
       ansible.builtin.include_tasks: configuration.yml
 
-    # One host at a time, because each one looks for a standby before it restarts. The module finds out by itself what is to
-    # be done, so that the next run does what an interrupted one has left.
-    - name: Bring package, key and configuration into force
-      baton_service:
-        restart_without_standby: "{{ baton_restart_without_standby }}"
-      throttle: 1
+    - name: Run the daemon
+      ansible.builtin.include_tasks: service.yml
+
+    - name: Run the status page
+      ansible.builtin.include_tasks: web.yml
+      when: baton_web is defined

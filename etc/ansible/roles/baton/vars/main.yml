@@ -1,0 +1,6 @@
+---
+baton_is_witness: "{{ inventory_hostname in baton_witnesses }}"
+baton_directory: "{{ '/etc/baton/witness' if baton_is_witness else '/etc/baton' }}"
+# Where each host has its key.
+baton_key_files: >-
+  {{ dict(baton_hosts | product(['/etc/baton/key']) | list + baton_witnesses | product(['/etc/baton/witness/key']) | list) }}
