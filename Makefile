@@ -2,7 +2,7 @@
 
 PREFIX ?= /usr/local
 
-.PHONY: build build-tests programs release test test-page test-systemd test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb format check clean
+.PHONY: build build-tests programs release test test-page test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb format check clean
 
 build:
 	etc/install-dependencies
@@ -33,6 +33,12 @@ test-systemd: $(if $(PACKAGE)$(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies systemd
 	Tests/System/Systemd/run $(SUITE) $(or $(PACKAGE),$(PROGRAMS)) "$(CASES)"
 	$(if $(PACKAGE),Tests/System/Systemd/first-steps $(SUITE) $(PACKAGE))
+
+# Tries `baton apply` and `baton rotate-key` on two nodes and a witness with systemd and sshd, and prints a table. PACKAGE and CASES
+# are as above.
+test-apply: $(if $(PACKAGE),,deb)
+	etc/install-dependencies systemd
+	Tests/System/Apply/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Tries the Ansible role on two hosts with the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a
 # package that is built already; CASES is as above, here and for kernel and page.
@@ -69,7 +75,7 @@ test-upgrade: programs
 test-all: check deb
 	$(MAKE) test TESTS=--all
 	for suite in bookworm trixie; do \
-	  $(MAKE) test-systemd test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
+	  $(MAKE) test-systemd test-apply test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
 	done
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
