@@ -70,6 +70,8 @@ final class AgentWatch: Sendable {
   private let state: Mutex<AgentView>
   /// What the agent has noted of who answered, on disk, too.
   private let serviceRecords = Mutex<[EventRecord]>([])
+  /// Whether they reach back to before their stream began.
+  private let hasEarlierRecords: Mutex<Bool> = Mutex(false)
 
   /// - Parameter path: The control socket.
   init(path: String) {
@@ -103,15 +105,17 @@ final class AgentWatch: Sendable {
       (view, response, isFirst) throws(ControlError) in
       view.history = ((isFirst ? [] : view.history) + (try response.eventRecords())).suffix(Self.historyLimit)
     }
-    keepFollowing(.events(since: nil, limit: ControlProtocol.maximumEventLimit, follow: true, matching: .ofService)) {
+    keepFollowing(.events(since: nil, limit: Self.historyLimit, follow: true, matching: .ofService)) {
       [weak self] (_, response, isFirst) throws(ControlError) in
       let news = try response.eventRecords()
       self?.serviceRecords.withLock { $0 = ((isFirst ? [] : $0) + news).suffix(ControlProtocol.maximumEventLimit) }
+      if isFirst { self?.hasEarlierRecords.withLock { $0 = false } }
     }
     SideThread.start { [weak self] in
       var reviewed: (last: EventRecord?, at: ContinuousClock.Instant)?
       while self != nil {
         sleep(1)
+        if self?.readEarlierRecords() == true { reviewed = nil }
         let last: EventRecord? = self?.serviceRecords.withLock { $0.last }
         if let reviewed, reviewed.last == last, .now - reviewed.at < Self.availabilityPace { continue }
         if self?.reviewAvailability() == true { reviewed = (last, .now) }
@@ -133,6 +137,25 @@ final class AgentWatch: Sendable {
     let report = try? client.services()
     without = report?.groups.allSatisfy(\.services.isEmpty) ?? false ? status.configuration : nil
     change { $0.services = report }
+  }
+
+  /// Adds the records from before the stream began. They come in pages, since all at once would cost the agent megabytes.
+  ///
+  /// - Returns: Whether it has read them now.
+  private func readEarlierRecords() -> Bool {
+    guard !hasEarlierRecords.withLock({ $0 }), let first = serviceRecords.withLock({ $0.first }) else { return false }
+    var filter: EventFilter = .ofService
+    filter.before = first.position
+    let limit: Int = ControlProtocol.maximumEventLimit
+    guard let earlier = try? client.journal(matching: filter, limit: limit) else { return false }
+    return serviceRecords.withLock { records in
+      // Another agent may have begun meanwhile.
+      guard records.first == first else { return false }
+      // 0.1.0 knows no pages, and answers with the latest records.
+      records = (earlier.prefix { $0 != first } + records).suffix(limit)
+      hasEarlierRecords.withLock { $0 = true }
+      return true
+    }
   }
 
   /// Adds up for how much of the time groups were answered for, and finds the last failover.

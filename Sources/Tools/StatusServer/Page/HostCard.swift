@@ -94,6 +94,8 @@ struct HostCard {
     if node.hearsUs == false { notes.append("does not hear \(status.node)") }
     if node.fileRefused == true {
       notes.append("refused its file on disk")
+    } else if node.isHere, status.unappliedFile != nil {
+      notes.append("its file on disk is not in force")
     }
     if node.configurationMatches == false { notes.append("runs another configuration") }
     if node.conflictingKeyIDs?.isEmpty == false { notes.append("has another key under the same id") }
