@@ -131,6 +131,14 @@ groups:
           summary: "group {{ $labels.group }} has a VIP problem on {{ $labels.instance }}"
           description: "Run: baton status {{ $labels.group }}"
 
+      - alert: BatonHookFailed
+        expr: baton_hook_failed == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "hook {{ $labels.hook }} of {{ $labels.group }} has failed on {{ $labels.instance }}"
+          description: "Run there: baton status {{ $labels.group }}"
+
       - alert: BatonJournalLost
         expr: increase(baton_journal_lost_total[15m]) > 0
         labels: { severity: warning }

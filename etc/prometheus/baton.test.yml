@@ -201,6 +201,20 @@ tests:
               summary: "probe https of web on alpha will fail soon"
               description: "Usually a certificate is about to expire. Run: baton probes web"
 
+  - name: a hook has failed, and another one has succeeded soon after
+    interval: 5s
+    input_series:
+      - { series: 'baton_hook_failed{cluster="shop",group="web",instance="alpha",hook="master"}', values: "1x60" }
+      - { series: 'baton_hook_failed{cluster="shop",group="web",instance="beta",hook="backup"}', values: "0x20 1x4 0x34" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BatonHookFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: web, instance: alpha, hook: master }
+            exp_annotations:
+              summary: "hook master of web has failed on alpha"
+              description: "Run there: baton status web"
+
   - name: a witness is lost, and nobody notices it by a failure
     interval: 5s
     input_series:

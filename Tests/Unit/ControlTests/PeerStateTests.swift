@@ -14,6 +14,7 @@ struct PeerStateTests {
     (status.nodes[1].maintenance, status.nodes[1].maintenanceUntil) = (true, Samples.time + .seconds(120))
     status.groups[0].nodes[1].noStandbyReason = "maintenance"
     status.groups[0].nodes[1].failedHooks = ["backup"]
+    status.groups[0].warnings = ["hook backup failed on beta"]
     return status
   }
 
@@ -51,6 +52,7 @@ struct PeerStateTests {
       #"baton_peer_group_state{cluster="shop",group="web",peer="beta"} 1"#,
       #"baton_peer_probe_passing{cluster="shop",group="web",peer="beta",probe="http"} 0"#,
       #"baton_peer_hook_failed{cluster="shop",group="web",peer="beta",hook="backup"} 1"#,
+      #"baton_group_warnings{cluster="shop",group="web"} 0"#,
     ] { #expect(lines.contains(line[...]), "\(line)") }
     #expect(!lines.contains { $0.hasPrefix(#"baton_peer_configuration_refused{cluster="shop",peer="gamma"}"#) })
   }

@@ -83,9 +83,12 @@ extension Metrics {
     Definition(
       "baton_group_warnings",
       .gauge,
-      "Active warnings about the group's VIPs on this node, and failed hooks on any node.",
+      "Active warnings about the group's VIPs on this node.",
       labels: ["group"]
-    ) { $0.groups { Double($0.warnings.count) } },
+    ) { stats in
+      // Each failed hook is a warning too, and has a metric of its own.
+      stats.groups { Double(max($0.warnings.count - $0.nodes.compactMap(\.failedHooks).joined().count, 0)) }
+    },
   ]
 
   static let ofMoves: [Definition] = [
