@@ -197,7 +197,7 @@ let package = Package(
         "Base", "Configuration", "Control", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS, logging,
         nioCore, nioHTTPTypes, nioPosix, nioSSL,
       ],
-      embedding: ["Page/page.css", "Page/page.js", "openapi.json"]
+      embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
     tools.library("Rollout", ["Base", "Configuration", "Control", "Health", "Settings", "System", "Wire"]),
     tools.program(
@@ -261,7 +261,7 @@ let package = Package(
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("RolloutTests", ["Configuration", "Control", "Rollout", "Settings", "Wire"]),
+    unit.tests("RolloutTests", ["Configuration", "Control", "Rollout", "Settings", "System", "Wire"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(

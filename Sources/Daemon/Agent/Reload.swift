@@ -83,18 +83,7 @@ struct LoadedConfiguration: Sendable {
 
   /// What differs from a running configuration and cannot be changed while running; empty when all can.
   func changesThatNeedRestart(from running: NodeConfiguration) -> [String] {
-    let (old, new) = (running.settings, configuration.settings)
-    var changes: [String] = []
-    if old.cluster != new.cluster { changes.append("cluster") }
-    if old.node.name != new.node.name { changes.append("node") }
-    if old.node.addresses != new.node.addresses || old.node.boundAddresses != new.node.boundAddresses {
-      changes.append("the addresses of \(old.node.name)")
-    }
-    if old.port != new.port { changes.append("heartbeat port") }
-    if running.realtime != configuration.realtime { changes.append("realtime") }
-    if old.isGated != new.isGated { changes.append("gate") }
-    if running.controlGroup != configuration.controlGroup { changes.append("control group") }
-    return changes
+    ConfigurationChange(from: running, to: configuration).needingRestart
   }
 
   /// The nodes that come or go, if that is more than one and a majority decides; else none. Until all hosts have read the new file, a
@@ -136,24 +125,7 @@ struct LoadedConfiguration: Sendable {
 
   /// What it changes that an arbiter cannot follow host by host, while a majority is needed; nil when nothing.
   func changeOfArbiter(from running: NodeConfiguration) -> String? {
-    let (old, new) = (running.settings, configuration.settings)
-    guard old.hasQuorum, new.hasQuorum, old.arbiter != nil || new.arbiter != nil else { return nil }
-    if old.arbiter?.prefix != new.arbiter?.prefix { return "the arbiter changes" }
-    // Its members may be replaced one after the other.
-    if let old = running.etcd, let new = configuration.etcd, Set(old.endpoints).isDisjoint(with: new.endpoints) {
-      return "all endpoints are new, and may belong to a different etcd cluster"
-    }
-    // It knows a group by its name.
-    let owners = old.owners
-    for group in new.groups {
-      for address in group.virtualAddresses {
-        guard let owner = owners[address.identity], owner.name != group.name,
-          [group.safety, owner.safety].contains(.quorum)
-        else { continue }
-        return "\(address.address) moves from group \(quoted(owner.name)) to \(quoted(group.name))"
-      }
-    }
-    return nil
+    ConfigurationChange(from: running, to: configuration).ofArbiter
   }
 
   /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease has to spare;
@@ -245,13 +217,5 @@ struct LoadedConfiguration: Sendable {
       return "\(error)"
     }
     return nil
-  }
-}
-
-extension ClusterSettings {
-  /// The group of each address.
-  fileprivate var owners: [VirtualAddress.Identity: GroupSettings] {
-    let pairs = groups.flatMap { group in group.virtualAddresses.map { ($0.identity, group) } }
-    return Dictionary(pairs, uniquingKeysWith: { first, _ in first })
   }
 }

@@ -1,5 +1,6 @@
 // What a run does about hosts that refuse, fail, are down or differ.
 
+import System
 import Testing
 
 @testable import Rollout
@@ -22,6 +23,7 @@ import Testing
     cluster["alpha"].refusedByCheck = ":81"
     let refusal: RolloutError = try failure { try cluster.apply(new) }
     #expect(refusal.kind == .invalid && refusal.details == ["alpha: unknown key"])
+    #expect(try failure { try cluster.apply(new) { $0.skipped = ["betta"] } }.message == "there is no node `betta`")
     cluster["beta"].isUp = false
     #expect(try failure { try cluster.apply(new) }.kind == .unreachable)
     #expect(cluster.changes == 0)
@@ -43,7 +45,7 @@ import Testing
     cluster.edit(new)
     #expect(try failure { try cluster.apply() }.details == ["the log of alpha"])
     try cluster.expectInForce(old)
-    #expect(cluster["alpha"].text(at: Place.serverPath + ".rejected") == new)
+    #expect(cluster["alpha"].text(at: UsualPaths.configuration + ".rejected") == new)
   }
 
   @Test func `a probe that fails on the standby never reaches the master`() throws {

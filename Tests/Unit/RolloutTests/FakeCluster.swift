@@ -3,6 +3,7 @@
 import Configuration
 import Control
 import Settings
+import System
 import Testing
 import Wire
 
@@ -32,7 +33,7 @@ final class FakeCluster: Console {
     hosts = Self.addresses.sorted { $0.key < $1.key }.map { FakeHost(name: $0.key, address: $0.value, cluster: self) }
     guard let text else { return }
     for node in try file(Array(text.utf8)).settings.nodes {
-      let place: Place = node.isWitness ? .witness(of: "shop", at: Place.witnessDirectory + "/baton.yaml") : .server
+      let place: Place = node.isWitness ? .witness(of: "shop", at: UsualPaths.witness + "/baton.yaml") : .server
       self[node.name].put(Array(text.utf8), at: place.path)
       self[node.name].put(Self.key, at: place.keyPath("key"))
       self[node.name].running = self[node.name].load(place)
@@ -85,18 +86,18 @@ final class FakeCluster: Console {
 
   // MARK: What an operator does
 
-  func edit(_ text: String) { self["alpha"].put(Array(text.utf8), at: Place.serverPath) }
+  func edit(_ text: String) { self["alpha"].put(Array(text.utf8), at: UsualPaths.configuration) }
 
   /// Applies a text, or else the file on alpha.
   func apply(_ text: String? = nil, _ configure: (inout RolloutOptions) -> Void = { _ in }) throws(RolloutError) {
     var options: RolloutOptions = RolloutOptions()
     configure(&options)
-    let bytes: [UInt8] = text.map { Array($0.utf8) } ?? self["alpha"].files[Place.serverPath]?.bytes ?? []
+    let bytes: [UInt8] = text.map { Array($0.utf8) } ?? self["alpha"].files[UsualPaths.configuration]?.bytes ?? []
     try ApplyRun(try file(ClusterFile.goal(of: bytes)), options: options, console: self) { _ in Self.key }.run()
   }
 
   func rotateKey() throws(RolloutError) {
-    let bytes: [UInt8] = self["alpha"].files[Place.serverPath]?.bytes ?? []
+    let bytes: [UInt8] = self["alpha"].files[UsualPaths.configuration]?.bytes ?? []
     try RotationRun(try file(bytes), options: RolloutOptions(), console: self).run()
   }
 
@@ -169,7 +170,7 @@ final class FakeHost: RemoteHost {
   }
 
   func put(_ bytes: [UInt8], at path: String) { files[path] = HostFile(bytes: bytes, changed: cluster.tick()) }
-  func text(at path: String = Place.serverPath) -> String? {
+  func text(at path: String = UsualPaths.configuration) -> String? {
     files[path].map { String(decoding: $0.bytes, as: UTF8.self) }
   }
 
@@ -193,7 +194,7 @@ final class FakeHost: RemoteHost {
   func log(at place: Place) -> [String] { ["the log of \(name)"] }
 
   func witnessFiles() -> [String] {
-    files.keys.filter { $0.hasPrefix(Place.witnessDirectory) && $0.hasSuffix(".yaml") }.sorted()
+    files.keys.filter { $0.hasPrefix(UsualPaths.witness) && $0.hasSuffix(".yaml") }.sorted()
   }
 
   func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile {

@@ -1,8 +1,9 @@
-// A host's requests as lines of bash. They use coreutils, systemctl, and only what `baton` could do in 0.1.0.
+// A host's requests as lines of bash. They use coreutils, systemctl, and need no more of `baton` than 0.1.0 has.
 
 import Configuration
 import Control
 import FoundationEssentials
+import System
 
 /// A host behind a shell.
 final class ShellHost: RemoteHost {
@@ -82,7 +83,7 @@ final class ShellHost: RemoteHost {
 
   /// Sets `files` to the witness's configurations.
   private static let listWitnessFiles: String =
-    "shopt -s nullglob; files=(\(Place.witnessDirectory)/*.yaml \(Place.witnessDirectory)/*/*.yaml)"
+    "shopt -s nullglob; files=(\(UsualPaths.witness)/*.yaml \(UsualPaths.witness)/*/*.yaml)"
 
   private func paths(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> [String] {
     try run(script, arguments).output.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
@@ -145,7 +146,11 @@ final class ShellHost: RemoteHost {
     let disable: String = #"systemctl --quiet disable --now "$1""#
     let script: [String] =
       switch (order, place.isWitness) {
-      case (.reload, _): [#"systemctl reload "$1""#]
+      // The unit of a witness would reload its other clusters too. 0.1.0 has no other way.
+      case (.reload, _):
+        [
+          #"case $(baton --help) in *$'\n  reload '*) baton reload --runtime-directory "$3" ;; *) systemctl reload "$1" ;; esac"#
+        ]
       case (.restart, _): [#"systemctl restart "$1""#]
       // It may be running already, and waiting for a file that names its host.
       case (.start, false): [enable, #"systemctl restart "$1""#]
@@ -158,7 +163,7 @@ final class ShellHost: RemoteHost {
           #"if [ ${#files[@]} = 0 ]; then \#(disable); else systemctl try-restart "$1"; fi"#,
         ]
       }
-    return try answer(["set -e", #"touch "$lock""#] + script, [place.unit, place.path])
+    return try answer(["set -e", #"touch "$lock""#] + script, [place.unit, place.path, place.runtimeDirectory])
   }
 
   func log(at place: Place) throws(RolloutError) -> [String] {

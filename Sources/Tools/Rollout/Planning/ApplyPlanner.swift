@@ -103,7 +103,14 @@ struct ApplyPlanner {
     if file.isIntermediate, key == nil, inForce[host.node]?.hasSameSettings(as: file) == true { return nil }
     let isCurrent: Bool = !changed.contains(host.node) && host.isCurrent
     if isCurrent, key == nil, host.disk?.file.bytes == file.bytes(for: host) { return nil }
-    var step: Step = Step(host: host, action: host.canReload ? .reload : .restart, file: file, key: key)
+    // After an edit on every host, only the daemon knows what it runs.
+    let asksForRestart: Bool = host.daemon?.needsRestart == true && host.disk?.content?.shared == file.shared
+    var step: Step = Step(
+      host: host,
+      action: host.canReload && !asksForRestart ? .reload : .restart,
+      file: file,
+      key: key
+    )
     if let old = try inForce[host.node]?.configuration(of: host.node) {
       let new: NodeConfiguration = try file.configuration(of: host.node)
       let causes: [String] = ConfigurationChange(from: old, to: new).needingRestart

@@ -4,6 +4,7 @@ import Base
 import Configuration
 import FoundationEssentials
 import Settings
+import System
 
 /// The text of a configuration, and what it says.
 package struct ClusterFile: Sendable {
@@ -19,7 +20,7 @@ package struct ClusterFile: Sendable {
   private static let shortestTick: Duration = .milliseconds(1)
 
   /// - Parameter name: For messages, and for finding a relative `key-file`.
-  package init(_ bytes: [UInt8], name: String = Place.serverPath) throws(RolloutError) {
+  package init(_ bytes: [UInt8], name: String = UsualPaths.configuration) throws(RolloutError) {
     let tree: ConfigurationTree = ConfigurationTree(bytes: bytes) ?? .empty
     configuration = try Self.parse(bytes, name: name, node: tree["nodes"]?.entries.first?.key)
     (self.bytes, self.tree, fingerprint) = (bytes, tree, configuration.fingerprint)
@@ -47,7 +48,7 @@ package struct ClusterFile: Sendable {
   }
 
   func configuration(of node: String) throws(RolloutError) -> NodeConfiguration {
-    try Self.parse(bytes, name: Place.serverPath, node: node)
+    try Self.parse(bytes, name: UsualPaths.configuration, node: node)
   }
 
   /// The nodes that a host of this name could take itself for, the likeliest first.

@@ -1,4 +1,4 @@
-// What matters to a rollout of all that a daemon reports. A daemon of 0.1.0 reports all of it but the key ids.
+// What matters to a rollout of all that a daemon reports. A daemon of 0.1.0 reports all that is not optional here.
 
 import Base
 import Control
@@ -35,6 +35,8 @@ package struct DaemonState: Hashable, Sendable {
   var loaded: Timestamp
   var peers: [String: Peer]
   var groups: [String: Group]
+  /// Whether it says that the file on disk takes a restart.
+  var needsRestart: Bool = false
 
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
@@ -54,12 +56,14 @@ extension DaemonState {
     // The others are warnings.
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     (peers, groups) = ([:], [:])
+    needsRestart = report.unappliedFile?.cause == .needsRestart
     for other in report.nodes where !other.isHere {
       peers[other.name] = Peer(
         address: other.paths.first?.remote ?? other.name,
         isAlive: other.state == .alive || other.state == .suspect,
         hasSameConfiguration: other.configurationMatches == true,
-        keyIDs: other.keyIDs
+        // A heartbeat names only the first 16.
+        keyIDs: other.keyIDs.flatMap { $0.count < 16 ? $0 : nil }
       )
     }
     let others: Int = peers.values.count(where: \.isAlive)

@@ -3,13 +3,15 @@
 import Base
 import Configuration
 import Control
+import System
 import Wire
 
 /// Where a host keeps its part in a cluster.
 package struct Place: Hashable, Sendable {
-  package static let serverPath: String = "/etc/baton/baton.yaml"
-  package static let witnessDirectory: String = "/etc/baton/witness"
-  static let server: Place = Place(path: serverPath, runtimeDirectory: ControlSocket.defaultRuntimeDirectory)
+  static let server: Place = Place(
+    path: UsualPaths.configuration,
+    runtimeDirectory: ControlSocket.defaultRuntimeDirectory
+  )
 
   /// That of the configuration.
   let path: String
@@ -19,16 +21,18 @@ package struct Place: Hashable, Sendable {
     Place(path: path, runtimeDirectory: "\(ControlSocket.witnessDirectory)/\(cluster)")
   }
 
-  var isWitness: Bool { path != Self.serverPath }
+  var isWitness: Bool { path != UsualPaths.configuration }
   var unit: String { isWitness ? "baton-witness" : "batond" }
   var directory: String { String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]) }
   /// A copy of the text in force, for when the file itself has been edited.
   var recordPath: String { "\(directory)/.\(Self.baseName(path)).loaded" }
 
-  /// Where a configuration's `key-file` is. A witness sees only its own directory.
+  /// Where a configuration's `key-file` is. A witness prefers a file in its own directory, as `WitnessDirectory` has it.
   func keyPath(_ keyFile: String) -> String {
-    if isWitness { return "\(directory)/\(Self.baseName(keyFile))" }
-    return keyFile.hasPrefix("/") ? keyFile : "\(directory)/\(keyFile)"
+    let named: String = keyFile.hasPrefix("/") ? keyFile : "\(directory)/\(keyFile)"
+    let inner: [Substring] = named.dropFirst(UsualPaths.witness.count).split(separator: "/")
+    let isListed: Bool = named.hasPrefix(UsualPaths.witness + "/") && inner.count <= 2 && !inner.contains("..")
+    return isWitness && !isListed ? "\(directory)/\(Self.baseName(keyFile))" : named
   }
 
   private static func baseName(_ path: String) -> Substring { path.split(separator: "/").last ?? "" }

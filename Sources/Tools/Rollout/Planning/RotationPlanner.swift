@@ -2,6 +2,7 @@
 // two, the order of a file's keys does not tell which is new, so a comment does.
 
 import Configuration
+import System
 import Wire
 
 /// Plans the rounds that are left. Pure.
@@ -53,7 +54,7 @@ struct RotationPlanner {
         throw RolloutError(
           .failed,
           "another cluster uses \(path) on \(host.node), too",
-          hint: "give each cluster a subdirectory of \(Place.witnessDirectory)"
+          hint: "give each cluster a subdirectory of \(UsualPaths.witness)"
         )
       }
       guard host.daemon != nil else { continue }

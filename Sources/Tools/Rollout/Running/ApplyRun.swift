@@ -20,7 +20,7 @@ package struct ApplyRun {
   package init(_ target: ClusterFile, options: RolloutOptions, console: any Console, readKey: (String) -> [UInt8]?) {
     (self.target, self.options, self.console) = (target, options.allowing(target), console)
     localKey = readKey(target.configuration.keyFile).map { StoredKeys(HostFile(bytes: $0, changed: .now)) }
-    fleet = Fleet(console, owner: options.owner, skipping: options.skipped)
+    fleet = Fleet(console, options)
   }
 
   /// - Parameter isSourceUnchanged: Whether the operator's file still is the target. Another run may have replaced it meanwhile.
@@ -61,10 +61,7 @@ package struct ApplyRun {
       let hint: String = "nothing was changed; --skip NODE goes on without a host that is down"
       throw error.with(hint: [hint, error.hint].compactMap(\.self).joined(separator: "; "))
     }
-    if let unknown = options.skipped.subtracting(target.names).subtracting(fleet.lost).min() {
-      throw RolloutError(.failed, "--skip: there is no node \(quoted(unknown))")
-    }
-    guard !cluster.hosts.isEmpty else { throw RolloutError(.failed, "--skip leaves no node") }
+    try fleet.checkNames(in: target)
     return cluster
   }
 

@@ -3,12 +3,12 @@
 import Base
 import Configuration
 import Settings
+import System
 
 /// The connections of one run. The hosts stay locked for as long as it lives.
 final class Fleet {
   private let console: any Console
-  private let owner: String
-  private let skipped: Set<String>
+  private let options: RolloutOptions
   /// A renamed node has two names at one address.
   private var byAddress: [String: any RemoteHost] = [:]
   private var byNode: [String: any RemoteHost] = [:]
@@ -18,9 +18,7 @@ final class Fleet {
   /// Longer than a lock outlives its connection.
   private static let lockTimeout: Duration = .seconds(ShellSession.idleTimeout + 10)
 
-  init(_ console: any Console, owner: String, skipping skipped: Set<String>) {
-    (self.console, self.owner, self.skipped) = (console, owner, skipped)
-  }
+  init(_ console: any Console, _ options: RolloutOptions) { (self.console, self.options) = (console, options) }
 
   func host(_ node: String) throws(RolloutError) -> any RemoteHost {
     guard let host = byNode[node] else { throw RolloutError(.unreachable, "there is no connection to \(node)") }
@@ -30,7 +28,7 @@ final class Fleet {
   /// Looks at the nodes of a file, at those that they still list, and at all that this run has looked at before.
   func survey(for target: ClusterFile) throws(RolloutError) -> ClusterState {
     // Runs that lock in the same order do not wait for each other forever.
-    for node in target.settings.nodes.sorted(by: { $0.name < $1.name }) where !skipped.contains(node.name) {
+    for node in target.settings.nodes.sorted(by: { $0.name < $1.name }) where !options.skipped.contains(node.name) {
       try connect(node.name, at: node.addresses.first.map { "\($0)" } ?? node.name)
     }
     var states: [HostState] = []
@@ -47,9 +45,18 @@ final class Fleet {
     return ClusterState(try withKeys(states, target))
   }
 
+  /// To be called after the first survey, which has found the nodes that leave.
+  func checkNames(in target: ClusterFile) throws(RolloutError) {
+    let known: Set<String> = target.names.union(byNode.keys).union(lost)
+    if let unknown = options.named.union(options.skipped).subtracting(known).min() {
+      throw RolloutError(.failed, "there is no node \(quoted(unknown))", hint: "the nodes are \(listed(known))")
+    }
+    guard !byNode.isEmpty else { throw RolloutError(.failed, "--skip leaves no node") }
+  }
+
   private func connect(leaving node: String, _ peer: DaemonState.Peer) throws(RolloutError) {
     do throws(RolloutError) {
-      if skipped.contains(node) || lost.contains(node) {
+      if options.skipped.contains(node) || lost.contains(node) {
         throw RolloutError(.unreachable, "\(node) leaves the cluster, but still runs", hint: "stop it there first")
       }
       try connect(node, at: peer.address)
@@ -72,7 +79,7 @@ final class Fleet {
   private func lock(_ host: any RemoteHost, _ node: String) throws(RolloutError) {
     let began: Duration = console.now
     var hasTold: Bool = false
-    while let holder = try host.lock(for: owner) {
+    while let holder = try host.lock(for: options.owner) {
       guard console.now - began < Self.lockTimeout else {
         throw RolloutError(
           .failed,
@@ -159,10 +166,13 @@ private struct HostSurvey {
       if tree["cluster"]?.word == cluster {
         own = own ?? path
       } else if let keyFile = tree["key-file"]?.word {
-        foreignKeyPaths.insert(Place.witness(of: cluster, at: path).keyPath(keyFile))
+        let beside: String = Place.witness(of: cluster, at: path).keyPath(keyFile)
+        // A cluster without a key in its subdirectory uses the one above.
+        let above: String = Place.witness(of: cluster, at: UsualPaths.witness + "/").keyPath(keyFile)
+        foreignKeyPaths.insert(try host.missing([beside]).isEmpty ? beside : above)
       }
     }
-    let usual: String = Place.witnessDirectory + (paths.isEmpty ? "" : "/\(cluster)") + "/baton.yaml"
+    let usual: String = UsualPaths.witness + (paths.isEmpty ? "" : "/\(cluster)") + "/baton.yaml"
     return (Place.witness(of: cluster, at: own ?? usual), foreignKeyPaths)
   }
 }

@@ -1,6 +1,7 @@
 // `baton rotate-key` from its start to its end.
 
-/// Replaces the key on all nodes of a cluster.
+/// Replaces the key on all nodes of a cluster. None can be skipped: it would not hear the others when it returns, and could serve
+/// beside them.
 package struct RotationRun {
   private let file: ClusterFile
   private let console: any Console
@@ -10,12 +11,12 @@ package struct RotationRun {
   /// - Parameter file: Names the nodes.
   package init(_ file: ClusterFile, options: RolloutOptions, console: any Console) {
     (self.file, self.options, self.console) = (file, options.allowing(file), console)
-    // A node that missed a rotation would not hear the others when it returns, and could serve beside them.
-    fleet = Fleet(console, owner: options.owner, skipping: [])
+    fleet = Fleet(console, options)
   }
 
   package func run() throws(RolloutError) {
     let cluster: ClusterState = try fleet.survey(for: file)
+    try fleet.checkNames(in: file)
     var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)

@@ -10,6 +10,8 @@ package struct RolloutOptions: Sendable {
   /// How long each effect is waited for.
   package var timeout: Duration = .seconds(30)
   package var skipped: Set<String> = []
+  /// The nodes that the command line names, all of which must exist.
+  package var named: Set<String> = []
   /// Who runs this, for a run that finds a host locked.
   package var owner: String = ""
   /// That of a configuration on a host that has none yet.
@@ -105,7 +107,12 @@ struct StepRunner {
       var failure: RolloutError = error
       if failure.details.isEmpty { failure.details = try host.log(at: place) }
       // One that the others do not hear could serve beside them.
-      if step.action == .start { _ = try host.order(.stop, at: place) }
+      if step.action == .start {
+        if let port = step.file?.settings.port, try host.daemon(at: place) != nil {
+          failure.hint = "is UDP port \(port) open between the hosts, in both directions?"
+        }
+        _ = try host.order(.stop, at: place)
+      }
       throw failure
     }
     if let file = step.file { _ = try host.write(file.bytes(for: step.host), to: place.recordPath, mode: 0o600) }
@@ -135,12 +142,12 @@ struct StepRunner {
   }
 
   private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {
-    let host: any RemoteHost = try fleet.host(step.node)
-    let answer: HostAnswer = try host.order(order, at: step.host.place)
+    let answer: HostAnswer = try fleet.host(step.node).order(order, at: step.host.place)
     guard answer.isSuccess else {
-      let log: [String] = try host.log(at: step.host.place)
+      // Of a failed job systemctl says only where to look.
+      let isJob: Bool = answer.lines.contains { $0.hasPrefix("Job for ") }
       let message: String = "cannot \(order) \(step.host.place.unit) on \(step.node)"
-      throw RolloutError(.failed, message, details: log.isEmpty ? answer.lines : log)
+      throw RolloutError(.failed, message, details: isJob ? [] : answer.lines)
     }
   }
 

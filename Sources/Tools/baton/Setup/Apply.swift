@@ -108,6 +108,7 @@ struct RolloutArguments: ParsableArguments {
       let source: RolloutSource = try RolloutSource(file)
       var options: RolloutOptions = RolloutOptions()
       (options.isDryRun, options.isForced, options.mode) = (dryRun, force, source.isPrivate ? 0o600 : 0o644)
+      options.named = Set(destinations.keys)
       options.owner = "process \(getpid()) on \(HostName.current)"
       if let timeout { options.timeout = .seconds(timeout.seconds) }
       leaveOnInterrupt { (number: Int32) in
@@ -134,8 +135,8 @@ struct RolloutSource {
   private let bytes: [UInt8]
 
   init(_ given: String?) throws(RolloutError) {
-    let usual: [String] = [Place.serverPath, Place.witnessDirectory + "/baton.yaml"]
-    path = given ?? usual.first { access($0, F_OK) == 0 } ?? Place.serverPath
+    let usual: [String] = [UsualPaths.configuration, UsualPaths.witness + "/baton.yaml"]
+    path = given ?? usual.first { access($0, F_OK) == 0 } ?? UsualPaths.configuration
     let content: FileContent
     do throws(FileError) {
       content = try FileContent(path: path, limit: ConfigurationText.maximumSize)
