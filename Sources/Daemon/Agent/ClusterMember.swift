@@ -65,24 +65,7 @@ final class ClusterMember {
         on: loop,
         sharing: sockets?.value
       )
-      let host: HostEffects? = opened.map { opened in
-        // An earlier incarnation may have left its addresses, and an open gate.
-        let lease: HostLease = HostLease(settings, services.journal)
-        return HostEffects(
-          transport: transport,
-          kernel: opened.kernel,
-          lease: lease,
-          guardian: opened.guardian,
-          services: services
-        )
-      }
-      let effects: NodeEffects = NodeEffects(
-        of: settings.node.name,
-        transport,
-        host: host,
-        services,
-        didLeave: didLeave
-      )
+      let effects: NodeEffects = Self.effects(settings, transport, opened, services, didLeave: didLeave)
       let now: Instant = BootClock.now
       let node: LocalNode = LocalNode(
         Node(settings: effects.gated(settings), bootID: bootID, memory: memory.memory(at: now), at: now),
@@ -106,6 +89,34 @@ final class ClusterMember {
       options.isWitness
         ? "\(settings.node.name) votes in cluster \(settings.cluster)"
         : "\(settings.node.name) joined cluster \(settings.cluster)"
+    )
+  }
+
+  /// To be called on the heartbeat loop.
+  private static func effects(
+    _ settings: ClusterSettings,
+    _ transport: HeartbeatTransport,
+    _ opened: OpenedHost?,
+    _ services: Services,
+    didLeave: @escaping @Sendable () -> Void
+  ) -> NodeEffects {
+    let host: HostEffects? = opened.map { opened in
+      // An earlier incarnation may have left its addresses, and an open gate.
+      let lease: HostLease = HostLease(settings, services.journal)
+      return HostEffects(
+        transport: transport,
+        kernel: opened.kernel,
+        lease: lease,
+        guardian: opened.guardian,
+        services: services
+      )
+    }
+    return NodeEffects(
+      of: settings.node.name,
+      transport,
+      host: host,
+      services,
+      didLeave: didLeave
     )
   }
 

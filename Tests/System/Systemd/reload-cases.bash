@@ -36,9 +36,9 @@ reports_refusal() {
   lab_on alpha systemctl reload batond
   fails prints alpha "not in force" baton status
   # The agent cannot read the key by itself, and yet notices a change.
-  lab_on alpha sh -c 'cp -p /etc/baton/key /root/key && baton keygen --id 2 /root/key2 && tail -n 1 /root/key2 >>/etc/baton/key'
+  lab_on alpha sh -c 'cp -p /etc/baton/key /srv/key && baton keygen --id 2 /srv/key2 && tail -n 1 /srv/key2 >>/etc/baton/key'
   within 5 prints alpha "/etc/baton/key is not in force" baton status
-  lab_on alpha sh -c 'mv /root/key /etc/baton/key && rm /root/key2'
+  lab_on alpha sh -c 'mv /srv/key /etc/baton/key && rm /srv/key2'
   lab_on alpha baton reload --check
   [ "$(process agent) $(property Result)" = "$agent success" ]
 }
