@@ -1,7 +1,7 @@
 ---
 - name: Write the options of baton-web
-  ansible.builtin.copy:
-    content: "{{ '# Ansible writes this file.\n' ~ baton_web_configuration | to_nice_yaml(indent=2, sort_keys=false) }}"
+  ansible.builtin.template:
+    src: web.yaml.j2
     dest: /etc/baton/web.yaml
     owner: root
     group: root
@@ -15,7 +15,7 @@
     enabled: "{{ baton_web }}"
     state: "{{ ('restarted' if baton_web_is_outdated else 'started') if baton_web | bool else 'stopped' }}"
   vars:
-    baton_web_is_outdated: "{{ baton_web_options is changed or baton_from_repository is changed or baton_from_file is changed }}"
+    baton_web_is_outdated: "{{ baton_web_options.changed or baton_from_repository.changed or baton_from_file.changed }}"
   when: not ansible_check_mode or baton_installed.stdout is match('installed ')
 
 # systemd counts it as started before it has read its options.
