@@ -134,7 +134,10 @@ let package = Package(
     platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "System"]),
     platform.library(
       "Configuration",
-      ["Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
+      [
+        "Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "Sodium", "System", "VRRP",
+        "Wire",
+      ]
     ),
     platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
 

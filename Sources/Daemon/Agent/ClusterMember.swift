@@ -57,6 +57,7 @@ final class ClusterMember {
     server = try Self.serve(runtime, to: configuration.controlGroup, services)
     let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
     services.configure(settings)
+    services.configure(actionToken: loaded.actionToken)
     let bootID: UInt64 = UInt64.random(in: 1...UInt64.max)
     let (node, isGated) = try process.heartbeats.submit { [loop = process.heartbeats, sockets = process.sockets] in
       let transport: HeartbeatTransport = try HeartbeatTransport(
@@ -185,6 +186,7 @@ final class ClusterMember {
     let (configuration, settings) = (new.configuration, new.configuration.settings)
     loaded = new
     services.configure(settings)
+    services.configure(actionToken: new.actionToken)
     if let host {
       services.arbiter.configure(configuration)
       host.prepare(for: settings)

@@ -42,7 +42,9 @@ final class ConfigurationFiles: Sendable {
       options.isWitness
       ? try WitnessFiles(path: path, isLenient: options.helper != nil).load(hostName: hostName)
       : ConfigurationSet(clusters: [try LoadedConfiguration.load(path: path, hostName: hostName)])
-    for key in found.clusters.map(\.configuration.keyFile) {
+    for key in found.clusters.flatMap({
+      [$0.configuration.keyFile, $0.configuration.actionTokenFile].compactMap(\.self)
+    }) {
       let stamp: Stamp = before[key] ?? Self.stamp(of: key)
       state.withLock { state in
         state.keyFiles.insert(key)

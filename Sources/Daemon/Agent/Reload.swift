@@ -16,6 +16,8 @@ struct LoadedConfiguration: Sendable {
   var path: String = ""
   /// What `keys` was made of, to tell whether the key file has changed.
   var secrets: [SharedKey] = []
+  /// Nil where actions are off.
+  var actionToken: ActionToken?
 
   var cluster: String { configuration.settings.cluster }
 
@@ -70,7 +72,8 @@ struct LoadedConfiguration: Sendable {
         )
       )
     }
-    return LoadedConfiguration(configuration: configuration, keys: ring, path: path, secrets: keys)
+    let token: ActionToken? = try ActionToken.load(for: configuration)
+    return LoadedConfiguration(configuration: configuration, keys: ring, path: path, secrets: keys, actionToken: token)
   }
 
   /// The file that means something else than a running one; nil if neither does. Comments and layout mean nothing.
@@ -78,6 +81,7 @@ struct LoadedConfiguration: Sendable {
     var own: NodeConfiguration = configuration
     (own.warnings, own.places) = (running.configuration.warnings, running.configuration.places)
     if own != running.configuration { return path }
+    if actionToken != running.actionToken { return configuration.actionTokenFile }
     return secrets == running.secrets ? nil : configuration.keyFile
   }
 

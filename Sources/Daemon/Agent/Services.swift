@@ -8,6 +8,7 @@
 // All of them share a thread of their own, so that nothing that a person asks can hold up a heartbeat. Hooks have another one: a
 // promotion may wait for a hook, and must not wait for those who read the status.
 
+import Configuration
 import Control
 import ControlServer
 import Election
@@ -93,6 +94,9 @@ final class Services: Sendable {
     hooks.configure(settings)
     balancing.configure(settings)
   }
+
+  /// Enables actions with this token; nil turns them off.
+  func configure(actionToken: ActionToken?) { status.actions.configure(actionToken) }
 
   /// Gets to know the node and its probes, which can be asked from now on.
   ///

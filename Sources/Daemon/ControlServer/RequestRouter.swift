@@ -94,6 +94,10 @@ package final class RequestRouter: ControlHandler {
     watchers.add(request.command, withArguments: peer.seesArguments, send)
   }
 
+  package func refusal(of command: Command, token: String, from peer: ControlPeer) -> Failure? {
+    status.actions.refusal(of: command, token: token, from: peer)
+  }
+
   // MARK: Answers
 
   /// Asks the node something that it answers itself.

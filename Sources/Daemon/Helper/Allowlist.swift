@@ -91,6 +91,7 @@ final class Allowlist: Sendable {
 extension Allowlist.Names {
   fileprivate mutating func add(_ configuration: NodeConfiguration) {
     files.insert(configuration.keyFile)
+    if let file: String = configuration.actionTokenFile { files.insert(file) }
     group = configuration.controlGroup
     probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
     for program in configuration.programs { programs.insert([program.user] + program.arguments) }

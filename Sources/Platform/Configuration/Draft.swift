@@ -19,7 +19,7 @@ struct Draft {
   var arbiterLoss: Located<ArbiterLoss>?
   var realtime: Bool
   var gate: Bool
-  var controlGroup: String?
+  var control: DraftControl
   /// How many probes may be under way at once.
   var probesAtOnce: Int
   var connectionSync: String?
@@ -128,4 +128,10 @@ struct DraftProbe {
   var onFailurePosition: SourcePosition?
   /// Where the key `peers` stands.
   var peersPosition: SourcePosition?
+}
+
+/// `control:`
+struct DraftControl {
+  var group: String?
+  var actionTokenFile: String?
 }

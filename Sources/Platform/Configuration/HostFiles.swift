@@ -14,6 +14,7 @@ package enum HostFiles {
   /// - Returns: What is wrong: errors for what batond refuses, warnings for what it goes on with.
   package static func check(_ configuration: NodeConfiguration, at path: String) -> [Diagnostic] {
     var diagnostics = check("the configuration", at: path) + check("the key", at: configuration.keyFile)
+    if let file: String = configuration.actionTokenFile { diagnostics += check("the action token", at: file) }
     var known: Set<[String]> = []
     for program in configuration.programs where known.insert([program.user] + program.arguments).inserted {
       diagnostics += check(program)

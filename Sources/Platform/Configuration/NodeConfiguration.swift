@@ -19,6 +19,8 @@ package struct NodeConfiguration: Hashable, Sendable {
   package var realtime: Bool
   /// The Unix group that may read the control socket; nil for root alone.
   package var controlGroup: String?
+  /// The path of the token for actions; nil where they are off, and on a witness, which has nothing to act on.
+  package var actionTokenFile: String?
   /// How many probes may be under way at once on this host.
   package var probesAtOnce = ProbeLoad.defaultAtOnce
   /// The etcd cluster that is the arbiter; nil where there is none.
@@ -120,12 +122,15 @@ extension NodeConfiguration {
       settings: settings,
       keyFile: ConfigurationText.resolve(keyFile, besides: fileName),
       realtime: draft.realtime,
-      controlGroup: draft.controlGroup,
+      controlGroup: draft.control.group,
       warnings: diagnostics.sorted
     )
     configuration.probesAtOnce = draft.probesAtOnce
     configuration.etcd = draft.arbiter?.etcd
     configuration.places = draft.places
+    if let file: String = draft.control.actionTokenFile, !settings.node.isWitness {
+      configuration.actionTokenFile = ConfigurationText.resolve(file, besides: fileName)
+    }
     return configuration
   }
 

@@ -16,10 +16,10 @@ package struct ControlClient: Sendable {
   }
 
   /// Asks and returns the answer; a refusal is an answer here.
-  package func ask(_ command: Command) throws(ControlError) -> Response {
+  package func ask(_ command: Command, token: String? = nil) throws(ControlError) -> Response {
     var connection = try ControlConnection.open(path: path)
     let deadline = Deadline(command.isChange ? changePatience : patience)
-    try connection.send(try Self.line(for: command), deadline: deadline)
+    try connection.send(try Self.line(for: command, token: token), deadline: deadline)
     guard let line = try connection.receive(deadline: deadline) else { throw .truncated(path: path) }
     return try Self.response(line)
   }
@@ -41,9 +41,9 @@ package struct ControlClient: Sendable {
     guard deadline == nil else { throw .truncated(path: path) }
   }
 
-  private static func line(for command: Command) throws(ControlError) -> [UInt8] {
+  private static func line(for command: Command, token: String? = nil) throws(ControlError) -> [UInt8] {
     do throws(ProtocolError) {
-      return try Request(command).encoded()
+      return try Request(command, token: token).encoded()
     } catch {
       throw .unreadable(error)
     }

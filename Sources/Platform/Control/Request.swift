@@ -81,6 +81,14 @@ package enum Command: Hashable, Sendable {
     }
   }
 
+  /// Whether the action token permits it too.
+  package var isAction: Bool {
+    switch self {
+    case .handover, .maintenance, .drain: true
+    default: false
+    }
+  }
+
   /// Whether it is answered by many lines, until either side closes.
   package var isStream: Bool {
     switch self {
@@ -114,8 +122,11 @@ package struct Request: Hashable, Sendable {
   package var version: Int
   /// What is asked.
   package var command: Command
+  /// The action token. With one, it alone decides whether the command is permitted, even for root.
+  package var token: String?
 
-  package init(_ command: Command) {
+  package init(_ command: Command, token: String? = nil) {
+    self.token = token
     version = ControlProtocol.version
     self.command = command
   }
@@ -123,6 +134,7 @@ package struct Request: Hashable, Sendable {
   /// The line to send, newline included.
   package func encoded() throws(ProtocolError) -> [UInt8] {
     var body = Body(version: version, command: command.name)
+    body.token = token
     switch command {
     case .status(let group, let watch):
       body.group = group
@@ -164,6 +176,7 @@ package struct Request: Hashable, Sendable {
     try JSONLine.checkVersion(line)
     let body = try JSONLine.decode(Body.self, from: line)
     version = body.version
+    token = body.token
     command =
       switch body.command {
       case "status": .status(group: body.group, watch: body.follow ?? false)
@@ -238,6 +251,7 @@ package struct Request: Hashable, Sendable {
   private struct Body: Codable {
     var version: Int
     var command: String
+    var token: String?
     var group: String?
     var probe: String?
     var service: String?

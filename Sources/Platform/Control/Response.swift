@@ -156,6 +156,13 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
   /// The message and the hint.
   package var description: String { hint.map { "\(message)\n\($0)" } ?? message }
 
+  /// That a token was sent to a node that has none.
+  package static let actionsAreOff: Failure = Failure(
+    .notPermitted,
+    "actions are not enabled on this node",
+    hint: "run `baton keygen --action-token`, and name the file as `action-token-file` under `control`"
+  )
+
   /// The one wording for a group that is not there: names those that are.
   package static func unknownGroup(_ name: String, known: [String]) -> Failure {
     let list = known.isEmpty ? "this cluster has no groups" : "groups are: \(known.joined(separator: ", "))"

@@ -11,6 +11,7 @@ import struct HummingbirdCore.Response
 struct Responder: Sendable {
   let live: LivePage
   let metrics: MetricsSource
+  let actions: ActionForwarder = ActionForwarder()
   /// What whoever asks must know; nil to answer everybody.
   let token: TokenCheck?
   /// Nil to answer under any name.
@@ -31,12 +32,14 @@ struct Responder: Sendable {
 
   private func answer(_ request: Request, _ view: AgentView) async throws(Refusal) -> Response {
     try hosts?.check(request.head.authority)
-    guard request.method == .get || request.method == .head else {
-      let failure = Failure(.badRequest, "\(request.method) is not allowed: the API is read-only")
-      throw Refusal(.methodNotAllowed, failure, [.allow: "GET, HEAD"])
-    }
     guard let route = Route(path: request.uri.path) else {
       throw Refusal(.notFound, Failure(.notFound, "no such path", hint: "/openapi.json lists the paths"))
+    }
+    let methods: [HTTPRequest.Method] = if case .action = route { [.post] } else { [.get, .head] }
+    guard methods.contains(request.method) else {
+      let allowed: String = methods.map(\.rawValue).joined(separator: ", ")
+      let failure = Failure(.badRequest, "\(request.method) is not allowed for this path", hint: "it takes \(allowed)")
+      throw Refusal(.methodNotAllowed, failure, [.allow: allowed])
     }
     // Whoever watches this program itself needs no token for it.
     if route != .health { try token?.check(request.headers) }
@@ -70,6 +73,7 @@ struct Responder: Sendable {
       let silence = view.problem().map { Metrics.text(silentBecause: $0.description) }
       let text = if let silence { silence } else { await metrics.text() }
       return Response(.ok, Metrics.mediaType, text.utf8)
+    case .action(let action): return try await actions.answer(action, request.head, seeing: view)
     case .role(let name, let state): return try Response(json: try group(name, in: state, try current(view)))
     }
   }

@@ -1,4 +1,4 @@
-// What can be asked for. Nothing here changes anything.
+// What can be asked for. Only an action changes anything.
 
 import Control
 
@@ -15,6 +15,8 @@ enum Route: Hashable, Sendable {
   case description
   /// Whether the group of this name is in this state here.
   case role(group: String, GroupReport.State)
+  /// Something to be done, with the action token.
+  case action(Action)
 
   /// Nil when the path names nothing.
   init?(path: String) {
@@ -28,6 +30,9 @@ enum Route: Hashable, Sendable {
     case "/api/v1/status": self = .status
     case "/api/v1/events": self = .events
     case "/api/v1/services": self = .services
+    case "/api/v1/actions/handover": self = .action(.handover)
+    case "/api/v1/actions/maintenance": self = .action(.maintenance)
+    case "/api/v1/actions/drain": self = .action(.drain)
     default:
       let parts = path.split(separator: "/", omittingEmptySubsequences: false)
       guard parts.count == 4, parts[0].isEmpty, parts[1] == "groups" else { return nil }

@@ -16,7 +16,8 @@ struct BatonWeb: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "baton-web",
     abstract: "Serve the local batond's status over HTTP: a page, JSON, metrics, and health checks for load balancers.",
-    discussion: "The server is read-only. Without a configuration file it listens on loopback only.",
+    discussion:
+      "Actions need a token that only batond can verify. Without a configuration file it listens on loopback only.",
     version: Version.text(of: "baton-web", with: Component.ofWebServer + [.libsodium, .libyaml])
   )
 

@@ -150,6 +150,8 @@ private let hostEvents: [HostEvent] = [
   .strayEndpoints(nil),
   .clockSet(by: .seconds(1)),
   .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
+  .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: true)),
+  .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: false)),
 ]
 
 private let moment: Instant = Instant(nanoseconds: 0)

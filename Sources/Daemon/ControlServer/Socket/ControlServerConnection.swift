@@ -135,7 +135,11 @@ final class ControlServerConnection: ChannelInboundHandler {
   }
 
   private func perform(_ request: Request, _ peer: ControlPeer, _ context: ChannelHandlerContext) {
-    guard !request.command.isChange || peer.mayChange else {
+    if let token: String = request.token {
+      if let failure: Failure = handler.refusal(of: request.command, token: token, from: peer) {
+        return reply(.failure(failure), to: peer, context)
+      }
+    } else if request.command.isChange, !peer.mayChange {
       let failure = Failure(
         .notPermitted,
         "`\(request.command.name)` is for root only, and this is user \(peer.user)",

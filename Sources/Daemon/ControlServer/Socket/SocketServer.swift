@@ -5,6 +5,7 @@
 //
 // Who may do what: the kernel lets root and the socket's group connect (0660), which is enough for reading; what changes
 // anything is for uid 0, by the credentials that the kernel noted when the client connected (SO_PEERCRED, unix(7)).
+// A request that brings a token is judged by the token instead.
 
 import Control
 import Glibc
@@ -28,6 +29,14 @@ package protocol ControlHandler: Sendable {
     from peer: ControlPeer,
     send: @escaping @Sendable (EncodedResponse) -> Void
   ) -> @Sendable () -> Void
+
+  /// Why a command may not be carried out with this token; nil when it may. It must not block.
+  func refusal(of command: Command, token: String, from peer: ControlPeer) -> Failure?
+}
+
+extension ControlHandler {
+  /// A handler that knows no token takes none.
+  package func refusal(of command: Command, token: String, from peer: ControlPeer) -> Failure? { .actionsAreOff }
 }
 
 /// Who asks, as the kernel knows it.

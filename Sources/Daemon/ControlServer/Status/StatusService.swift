@@ -12,6 +12,8 @@ package final class StatusService: Sendable {
   /// Asks for the state of each group's hooks, which comes on some thread.
   package typealias HookReports = @Sendable (@escaping @Sendable ([String: [HookReport]]) -> Void) -> Void
 
+  /// Knows whether actions are enabled.
+  package let actions: ActionGuard
   private let journal: JournalService
   private let hooks: HookReports
   private let arbiter: @Sendable () -> ArbiterState?
@@ -27,6 +29,7 @@ package final class StatusService: Sendable {
     on eventLoop: any EventLoop
   ) {
     self.journal = journal
+    actions = ActionGuard { journal.note(.action($0)) }
     self.hooks = hooks
     self.arbiter = arbiter
     self.eventLoop = eventLoop
@@ -82,6 +85,7 @@ package final class StatusService: Sendable {
       throw .unknownGroup(group, known: snapshot.node.groups.map(\.settings.name))
     }
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
+    report.actions = actions.isEnabled
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = files.value

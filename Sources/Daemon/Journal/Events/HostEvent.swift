@@ -37,6 +37,8 @@ package enum HostEvent: Sendable {
   case shortage(String)
   /// Connections were reset after a move: of one group, or of many.
   case reset(group: String?, ResetCount)
+  /// Somebody used the action token, or tried to.
+  case action(ActionEvent)
   /// An outage that this node or another one has measured, as it is known at some time of this node's clock.
   case outage(MeasuredOutage, by: String, at: Instant)
 
@@ -77,6 +79,7 @@ package enum HostEvent: Sendable {
     case .strayEndpoints(nil): .info
     case .recorded, .routing(.accepted), .reset: .info
     case .service(let event): event.level
+    case .action(let event): event.isAdmitted ? .info : .warning
     case .outage(let outage, _, _): outage.level
     default: .warning
     }
@@ -87,6 +90,7 @@ package enum HostEvent: Sendable {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
     case .service(let event): event.name.group
     case .reset(let group, _): group
+    case .action(let event): event.group
     case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
     case .strayEndpoints: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
@@ -112,6 +116,7 @@ package enum HostEvent: Sendable {
     case .arbiter, .strayEndpoints: "arbiter"
     case .shortage: "shortage"
     case .reset: "reset"
+    case .action: "action"
     case .outage: "outage"
     case .started: "start"
     case .clockSet: "clock"
@@ -138,6 +143,7 @@ package enum HostEvent: Sendable {
       "add \(entry): \(cause); serving the VIPs without it, and retrying"
     case .routing(let news): "\(news)"
     case .service(let event): event.message
+    case .action(let event): event.message
     case .outage(let outage, _, _): outage.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
@@ -176,6 +182,7 @@ package enum HostEvent: Sendable {
       ["entry": "\(entry)", "cause": "\(cause)"]
     case .routing(.accepted(let entry)), .routing(.restored(let entry)): ["entry": "\(entry)"]
     case .service(let event): event.fields
+    case .action(let event): event.fields
     case .outage(let outage, let node, let now): outage.fields(by: node, at: now)
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }

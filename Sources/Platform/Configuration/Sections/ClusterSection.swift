@@ -27,7 +27,7 @@ extension Reader where Value == Draft {
         arbiterLoss: map.located("on-arbiter-loss", .arbiterLoss),
         realtime: map.optional("realtime", .bool) ?? false,
         gate: map.optional("gate", .bool) ?? true,
-        controlGroup: map.optional("control", .control) ?? nil,
+        control: map.optional("control", .control) ?? DraftControl(),
         probesAtOnce: map.optional("probes", .probesAtOnce) ?? ProbeLoad.defaultAtOnce,
         connectionSync: map.optional("connection-sync", .interface),
         nodesPosition: map.keyPosition("nodes") ?? map.position,
@@ -90,11 +90,17 @@ extension Reader where Value == Int {
   }
 }
 
-extension Reader where Value == String? {
+extension Reader where Value == DraftControl {
   /// `control: { group: adm }`: the Unix group that may read the control socket.
   fileprivate static var control: Reader {
     section("the control socket's settings", example: "{ group: adm }") { map in
-      map.optional("group", .text("the name of a Unix group", example: "adm"))
+      DraftControl(
+        group: map.optional("group", .text("the name of a Unix group", example: "adm")),
+        actionTokenFile: map.optional(
+          "action-token-file",
+          .text("the path of the action token's file", example: ActionToken.defaultPath)
+        )
+      )
     }
   }
 }

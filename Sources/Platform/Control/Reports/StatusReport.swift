@@ -36,6 +36,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var rejectedDatagrams: [String: UInt64]
   /// How the journal on disk fares; nil from a version that had none.
   @Nullable package var journal: JournalReport?
+  /// Whether this node takes the action token; nil from 0.1.0.
+  @Nullable package var actions: Bool? = nil
   /// Why the next start may not know of terms and maintenance, since they cannot be written down; nil while they can.
   @Nullable package var stateProblem: String?
   /// The file that the configuration was loaded from; nil from a version that did not say.

@@ -5,8 +5,12 @@ import Sodium
 
 /// The page as a browser gets it.
 enum Document {
-  private static let style = HTML(stringLiteral: String(decoding: PackageResources.page_css, as: UTF8.self))
-  private static let script = HTML(stringLiteral: String(decoding: PackageResources.page_js, as: UTF8.self))
+  private static let style = HTML(
+    stringLiteral: String(decoding: PackageResources.page_css + PackageResources.actions_css, as: UTF8.self)
+  )
+  private static let script = HTML(
+    stringLiteral: String(decoding: PackageResources.page_js + PackageResources.actions_js, as: UTF8.self)
+  )
 
   static func html(_ page: Page) -> HTML {
     """

@@ -43,6 +43,7 @@ struct Page: Sendable {
       Part(name: "hosts", html: HostsPart(status).html),
       Part(name: "groups", html: GroupsPart(status, view.availability).html),
       Part(name: "services", html: ServicesPart(view.services).html),
+      Part(name: "actions", html: ActionsPart(status: status, services: view.services, isStale: stale != nil).html),
       Part(name: "events", html: EventsPart(view.history).html),
     ]
   }

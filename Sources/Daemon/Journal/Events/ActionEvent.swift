@@ -1,0 +1,40 @@
+// A use of the action token. What comes of the request is told by the events of the handover, maintenance or drain.
+
+import Control
+
+/// That somebody asked for an action with a token, right or wrong.
+package struct ActionEvent: Sendable {
+  let isAdmitted: Bool
+  let group: String?
+  let message: String
+  let fields: [String: String]
+
+  /// - Parameter user: Who connected to the control socket; usually baton-web.
+  package init(_ command: Command, user: UInt32, isAdmitted: Bool) {
+    self.isAdmitted = isAdmitted
+    fields = ["command": command.name, "user": "\(user)", "result": isAdmitted ? "admitted" : "refused"]
+    guard isAdmitted else {
+      // Without the sender's words all refusals read alike, so a flood of them is summed up and displaces nothing.
+      (group, message) = (nil, "\(command.name) refused: wrong action token (user \(user))")
+      return
+    }
+    let (name, request): (String?, String) = Self.describe(command)
+    group = name.map { String($0.unicodeScalars.prefix(Self.textLimit)) }
+    message = "requested with the action token: \(String(request.unicodeScalars.prefix(Self.textLimit))) (user \(user))"
+  }
+
+  /// The names in a request have not been looked up yet, and may be of any length.
+  private static let textLimit: Int = 256
+
+  private static func describe(_ command: Command) -> (group: String?, text: String) {
+    let span: (Int?) -> String = { $0.map { " for \($0) s" } ?? "" }
+    switch command {
+    case .handover(let group, let target): return (group, "handover of \(group)" + (target.map { " to \($0)" } ?? ""))
+    case .maintenance(let isOn, let seconds): return (nil, "maintenance \(isOn ? "on" : "off")\(span(seconds))")
+    case .drain(let drain):
+      let verb: String = drain.isOn ? "drain" : "end of the drain"
+      return (drain.group, "\(verb) of \(drain.server) in \(drain.service)\(span(drain.seconds))")
+    default: return (nil, command.name)
+    }
+  }
+}
