@@ -39,6 +39,15 @@ import Testing
     try cluster.expectInForce(new)
   }
 
+  @Test func `no node joins while a skipped one runs`() throws {
+    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    cluster["alpha"].isUp = false
+    let refusal: RolloutError = try failure { try cluster.apply(old) { $0.skipped = ["alpha"] } }
+    #expect(refusal.message.hasPrefix("alpha is skipped but still runs") && cluster.changes == 0)
+    try cluster.apply(configuration(probe: "tcp: 127.0.0.1:81")) { $0.skipped = ["alpha"] }
+    #expect(cluster.orders == ["beta reload"])
+  }
+
   @Test(arguments: [false, true]) func `the old file is put back when the master refuses`(isOld: Bool) throws {
     let cluster: FakeCluster = try FakeCluster(running: old)
     (cluster["alpha"].refusedByDaemon, cluster["alpha"].isOld) = (":81", isOld)

@@ -27,7 +27,8 @@ package struct SSH {
       [HostName.current.lowercased(), shortName.lowercased()].contains(node.lowercased())
       || InterfaceAddress.all().contains { "\($0.address)" == address }
     if isHere, destinations[node] == nil {
-      return try open(["sh", "-c", Self.becomeRoot, ShellSession.loop()], node: node, way: "on this host")
+      // Without a controlling terminal, sudo leaves the operator's alone (sudoers(5), use_pty).
+      return try open(["setsid", "sh", "-c", Self.becomeRoot, ShellSession.loop()], node: node, way: "on this host")
     }
     let destination: String = destinations[node] ?? (Self.hasEntry(node, settings: Self.settings) ? node : address)
     let command: [String] = Self.command(to: destination, user: user, settings: Self.settings(for: destination))

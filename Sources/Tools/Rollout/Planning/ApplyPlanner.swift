@@ -133,7 +133,7 @@ struct ApplyPlanner {
     let wanted: NodeSettings? = target.node(host.node)
     guard let wanted, file.node(host.node)?.addresses == wanted.addresses else { return nil }
     var step: Step = Step(host: host, action: .start, file: file, key: try key(for: host, file))
-    step.peers = running.intersection(file.names)
+    step.peers = running.union(SafetyRules(cluster: cluster, target: target).skippedAlive).intersection(file.names)
     if let key = step.key { step.note = host.keyFiles[key.path] == nil ? "with the key" : "its key is replaced" }
     running.insert(host.node)
     inForce[host.node] = file

@@ -1,6 +1,7 @@
 // Changes that no order of steps makes safe, and clusters of which too little is known to change them.
 
 import Base
+import Configuration
 import Settings
 
 /// Refuses a plan before it is made.
@@ -16,6 +17,30 @@ struct SafetyRules {
   func check() throws(RolloutError) {
     try checkHosts()
     try checkPaths()
+    if changesMembers, let node = skippedAlive.min() {
+      throw RolloutError(
+        .failed,
+        "\(node) is skipped but still runs, and would not follow a change of the nodes, their addresses or the arbiter",
+        hint: "stop it first, or apply this when it can be reached"
+      )
+    }
+  }
+
+  /// The nodes that are heard, though their hosts were not looked at.
+  var skippedAlive: Set<String> {
+    target.names.filter { cluster.hosts[$0] == nil && !cluster.listeners(of: $0).isEmpty }
+  }
+
+  /// Whether a node with the old file might not hear the others, or count other votes.
+  var changesMembers: Bool {
+    cluster.running.contains { (host: HostState) -> Bool in
+      guard let file = cluster.inForce[host.node] else {
+        return Set(host.daemon?.peers.keys.map(\.self) ?? []).union([host.node]) != target.names
+      }
+      return file.names != target.names
+        || file.settings.nodes.contains { $0.addresses != target.node($0.name)?.addresses }
+        || ConfigurationChange(from: file.configuration, to: target.configuration).ofArbiter != nil
+    }
   }
 
   private func checkHosts() throws(RolloutError) {

@@ -16,8 +16,13 @@ struct PlanText {
     let all: [String] = moves(to: target)
     let hidden: Int = all.count - Self.mostMoves
     let shown: [String] = hidden > 0 ? all.prefix(Self.mostMoves) + ["… and \(hidden) more"] : all
-    let warnings: [String] = lost.sorted().map {
+    var warnings: [String] = lost.sorted().map {
       "\($0) leaves the cluster and cannot be reached. It must not start again with its old file."
+    }
+    if SafetyRules(cluster: cluster, target: target).changesMembers {
+      warnings += target.names.subtracting(cluster.hosts.keys).sorted().map {
+        "\($0) is skipped. With its old file it may not hear the others, and take the VIPs: give it the new one before it starts."
+      }
     }
     return differences(to: target) + (shown.isEmpty ? ["No VIP moves."] : shown) + warnings + [""] + steps
   }
