@@ -27,6 +27,8 @@ SECRET: str = "hunter2"
 CONFIGURATION = r"""
 cluster: shop
 key-file: key
+# A browser that starts can keep the daemons from the processor for longer than the default lease.
+heartbeat: { interval: 500ms }
 control: { group: "65534" }
 nodes:
   alpha: { address: 192.0.2.11 }
