@@ -21,7 +21,7 @@ struct Change: Sendable, CustomTestStringConvertible {
 
   private static let trio: String = configuration(witness: "gamma", top: "safety: quorum")
 
-  static let all: [Change] = [
+  static let simple: [Change] = [
     Change("first set-up", from: nil, to: trio, "alpha start, beta start, gamma start"),
     Change(
       "a probe",
@@ -38,6 +38,15 @@ struct Change: Sendable, CustomTestStringConvertible {
     Change("a witness comes", from: configuration(), to: trio, "beta reload, alpha reload, gamma start"),
     Change("a witness goes", from: trio, to: configuration(), "gamma stop, beta reload, alpha reload"),
     Change(
+      "the operator's own host is replaced",
+      from: configuration(),
+      to: configuration(["delta", "beta"]),
+      "alpha stop, beta reload, delta start"
+    ),
+  ]
+
+  static let ofSeveralRounds: [Change] = [
+    Change(
       "a witness is replaced",
       from: trio,
       to: configuration(witness: "delta", top: "safety: quorum"),
@@ -51,22 +60,22 @@ struct Change: Sendable, CustomTestStringConvertible {
         + "omega start"
     ),
     Change(
-      "the operator's own host is replaced",
-      from: configuration(),
-      to: configuration(["delta", "beta"]),
-      "alpha stop, beta reload, delta start"
-    ),
-    Change(
       "another arbiter",
       from: etcd("/one/"),
-      to: etcd("/two/"),
+      to: etcd("/two/").replacing(":80", with: ":81"),
       "beta reload, alpha reload, beta reload, alpha reload, beta reload, alpha reload"
     ),
   ]
 }
 
 @Suite struct InterruptionTests {
-  @Test(arguments: Change.all) func `a change, interrupted at each point`(change: Change) throws {
+  @Test(arguments: Change.simple) func oneRound(change: Change) throws { try interruptAtEachPoint(change) }
+
+  @Test(arguments: Change.ofSeveralRounds) func severalRounds(change: Change) throws {
+    try interruptAtEachPoint(change)
+  }
+
+  private func interruptAtEachPoint(_ change: Change) throws {
     let whole: FakeCluster = try FakeCluster(running: change.old)
     whole.edit(change.new)
     try whole.apply()
