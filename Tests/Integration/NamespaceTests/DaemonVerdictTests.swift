@@ -73,6 +73,8 @@ extension BatonTests {
         try Files.write(DaemonKey(id: 1).line, to: files + "/key", mode: 0o600)
         try write("shop", "shop", 100)
         try #require(chmod(files, 0o700) == 0)
+        // The witness's user must get through the workspace to its runtime directory.
+        try #require(chmod(pair.alpha.directory + "/../..", 0o711) == 0)
         let command: [String] = ["--witness", files, "--runtime-directory", runtime, "--user", "nobody"]
         let process: ChildProcess = try pair.program([BatonTests.programs + "/batond"] + command, on: pair.alpha)
         defer { process.signal(SIGTERM) }
