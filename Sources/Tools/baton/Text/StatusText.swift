@@ -19,7 +19,7 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   )
   if let note = total.note { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
   let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
-  if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
+  if !probes.isEmpty, !report.isOfWitness { blocks.append(probes.lines(on: canvas)) }
   let peers: Table = peerTable(report, verbose: verbose)
   if !peers.isEmpty { blocks.append(peers.lines(on: canvas)) }
   // Every restart of a peer causes a few of these.
