@@ -28,7 +28,7 @@ struct DaemonPeerStateTests {
       try pair.write(plan, on: pair.alpha)
       try pair.reload(pair.alpha)
       try pair.wait(for: "both warnings to end") {
-        pair.peer(of: pair.beta)?.fileRefused == false && pair.group(on: pair.beta)?.warnings == []
+        pair.peer(of: pair.beta)?.fileRefused == false && pair.group(on: pair.beta)?.nodes.first?.failedHooks == []
       }
 
       #expect(try pair.baton(pair.beta, "maintenance", "on", "--for", "1h").status == 0)
