@@ -16,8 +16,10 @@ package enum PeerTrial: Hashable, Sendable {
 
   /// How long the kernel looks for a neighbour before it gives up, and a little more (arp(7): three questions, a second apart).
   private static let patience: Int32 = 3_500
+  /// A host refuses one datagram a second (icmp(7), icmp_ratelimit), and the agent's heartbeats compete for that answer.
+  private static let pace: Int32 = 25
 
-  /// Sends a datagram, and waits for a refusal for some seconds at most.
+  /// Sends datagrams, and waits for a refusal for some seconds at most.
   package init(from own: IPAddress, to address: IPAddress, port: UInt16) {
     do throws(Errno) {
       self = try Self.ask(own, address, port)
@@ -38,12 +40,16 @@ package enum PeerTrial: Hashable, Sendable {
     let isReady =
       SocketName(own).with { bind(socket.number, $0, $1) } == 0
       && SocketName(address, port: port).with { connect(socket.number, $0, $1) } == 0
-    guard isReady, send(socket.number, "?", 1, 0) == 1 else { throw .current }
+    guard isReady else { throw .current }
     var watched = pollfd(fd: socket.number, events: Int16(POLLIN), revents: 0)
-    guard poll(&watched, 1, patience) > 0 else { return .silent(HostPresence(of: address)) }
-    var byte: UInt8 = 0
-    guard recv(socket.number, &byte, 1, 0) >= 0 else { throw .current }
-    return .silent(.present)
+    for _ in 0..<patience / pace {
+      guard send(socket.number, "?", 1, 0) == 1 else { throw .current }
+      guard poll(&watched, 1, pace) > 0 else { continue }
+      var byte: UInt8 = 0
+      guard recv(socket.number, &byte, 1, 0) >= 0 else { throw .current }
+      return .silent(.present)
+    }
+    return .silent(HostPresence(of: address))
   }
 
   /// What to think of it.
