@@ -9,9 +9,10 @@ import Testing
 @Suite("Outages on both hosts")
 struct SameOutagesTests {
   /// Waits until both hosts report so many outages that are over, with the same lengths and causes.
-  private func outages(_ count: Int, of pair: DaemonPair) throws -> [AvailabilityReport.Outage] {
+  private func outages(_ count: Int, of pair: DaemonPair, since start: Timestamp) throws -> [AvailabilityReport.Outage]
+  {
     func reported(on host: Host) -> [AvailabilityReport.Outage] {
-      let text: String = (try? pair.baton(host, "report", "--json").output) ?? ""
+      let text: String = (try? pair.baton(host, "report", "--json", "--since", "\(start)").output) ?? ""
       return ((try? JSONDecoder().decode([AvailabilityReport].self, from: Data(text.utf8))) ?? []).flatMap(\.outages)
     }
     var both: [[AvailabilityReport.Outage]] = []
@@ -30,41 +31,43 @@ struct SameOutagesTests {
       for host in pair.lab.hosts {
         var plan: DaemonPlan = DaemonPlan()
         plan.probes =
-          "{ app: { exec: [/usr/bin/test, '!', -e, \(host.directory)/broken], user: root, interval: 300ms, "
-          + "fast-interval: 300ms, timeout: 300ms, fall: 3, rise: 1 } }"
+          "{ app: { exec: [/usr/bin/test, '!', -e, \(host.directory)/broken], user: root, interval: 1s, "
+          + "fast-interval: 300ms, timeout: 1s, fall: 3, rise: 1 } }"
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
       try pair.waitUntilSettled(master: alpha)
+      let start: Timestamp = .now
       try Files.write("", to: alpha.directory + "/broken")
-      let failed: AvailabilityReport.Outage = try outages(1, of: pair)[0]
+      let failed: AvailabilityReport.Outage = try outages(1, of: pair, since: start)[0]
       #expect(failed.seconds > 0.5 && failed.origin == "software" && failed.cause.hasPrefix("probe app fails on alpha"))
 
       unlink(alpha.directory + "/broken")
-      let failback: AvailabilityReport.Outage = try outages(2, of: pair)[1]
+      let failback: AvailabilityReport.Outage = try outages(2, of: pair, since: start)[1]
       #expect(failback.planned && failback.origin == "people")
 
       try pair.waitUntilSettled(master: alpha)
       try pair.end(alpha, by: SIGKILL)
       try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master }
       try pair.start(on: alpha)
-      #expect(try outages(4, of: pair)[2].cause.hasPrefix("alpha fell silent"))
+      #expect(try outages(4, of: pair, since: start)[2].cause.hasPrefix("alpha fell silent"))
 
       try pair.waitUntilSettled(master: alpha)
       try pair.end(alpha, by: SIGTERM)
       try pair.start(on: alpha)
-      #expect(try outages(6, of: pair)[4].cause.hasSuffix("the agent is shutting down"))
+      #expect(try outages(6, of: pair, since: start)[4].cause.hasSuffix("the agent is shutting down"))
     }
   }
 
   @Test("Handovers in quick succession are all there")
   func burst() throws {
     try DaemonPair.settled { pair in
+      let start: Timestamp = .now
       for number in 0..<24 {
         _ = try pair.client(of: pair.alpha).handover(group: "web", to: pair.lab.hosts[1 - number % 2].name)
         MonotonicClock.sleep(for: .milliseconds(50))
       }
-      #expect(try outages(24, of: pair).allSatisfy { $0.planned && $0.seconds < 2 })
+      #expect(try outages(24, of: pair, since: start).allSatisfy { $0.planned && $0.seconds < 2 })
     }
   }
 
