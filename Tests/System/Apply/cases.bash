@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The cases of Tests/System/Apply/run. In each of them the client loses no request, and the VIP is never on both nodes.
+# The cases of Tests/System/Apply/run. The VIP is never on both nodes, and while it stays, the client loses no request.
 
 by_http='http: "http://127.0.0.1/"'
 
@@ -16,7 +16,8 @@ try_changes() {
 try_obstacles() {
   try "sudo wants a password" refuses_password
   try "one host refuses the file" refuses_file
-  try "the new probe fails on the master" rolls_back
+  # The VIP goes to the standby and back, and each move may cost the request that is under way.
+  may_lose=2 try "the new probe fails on the master" rolls_back
   try "the standby is down" waits_for beta
   try "the witness is down" waits_for gamma
 }
