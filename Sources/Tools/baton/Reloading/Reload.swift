@@ -42,7 +42,7 @@ struct Reload: ParsableCommand {
       case .refused(let failure) where failure.code == .unknownCommand:
         return try SignalledReload(client: client).ofFormerRelease(check: check)
       case .notRunning where !check:
-        guard SignalledReload(client: client).wakeStartingDaemon(in: daemon.directory) else { throw error }
+        guard SignalledReload(client: client).wakeStartingDaemon() else { throw error }
         return try client.reload()
       default: throw error
       }

@@ -42,10 +42,10 @@ struct SignalledReload {
     return report
   }
 
-  /// Has a daemon without a control socket read its file again. Whether it then starts.
-  func wakeStartingDaemon(in directory: String) -> Bool {
-    guard let file = try? FileContent(path: directory + "/batond.pid", limit: 16),
-      let process = pid_t(String(decoding: file.bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)),
+  /// Has a daemon without a control socket read its file again, and says whether it then starts. It has no PID file either, so
+  /// this works only for `systemctl reload`, which names the process.
+  func wakeStartingDaemon() -> Bool {
+    guard let process = getenv("MAINPID").flatMap({ pid_t(String(cString: $0)) }),
       hangUp(process, named: "baton-guardian")
     else { return false }
     return wait { (try? client.status()) != nil }
