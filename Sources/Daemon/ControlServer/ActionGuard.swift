@@ -27,6 +27,6 @@ package final class ActionGuard: Sendable {
     let isAdmitted: Bool = expected.matches(given)
     note(ActionEvent(command, user: peer.user, isAdmitted: isAdmitted))
     guard !isAdmitted else { return nil }
-    return Failure(.notPermitted, "the action token is wrong", hint: "it is in this node's `action-token-file`")
+    return Failure(.notPermitted, "the action token is wrong", hint: "use the one in this node's action-token-file")
   }
 }

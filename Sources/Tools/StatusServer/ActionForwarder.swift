@@ -18,11 +18,11 @@ final class ActionForwarder: Sendable {
 
   /// Answers with what the agent made of the action.
   func answer(_ action: Action, _ head: HTTPRequest, seeing view: AgentView) async throws(Refusal) -> Response {
-    let request: ActionRequest = try ActionRequest(action, head)
     let status: StatusReport
     do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
     // A daemon of 0.1.0 skips the token, and would obey a baton-web that somebody runs as root.
     guard status.actions == true else { throw Refusal(.forbidden, .actionsAreOff) }
+    let request: ActionRequest = try ActionRequest(action, head)
     defer { running.subtract(1, ordering: .relaxed) }
     guard running.add(1, ordering: .relaxed).newValue <= Self.mostAtOnce else {
       throw Refusal(.serviceUnavailable, Failure(.busy, "too many actions are in progress", hint: "try again"))

@@ -6,7 +6,7 @@ const confirmation = document.createElement("dialog");
 confirmation.id = "confirmation";
 confirmation.setAttribute("aria-labelledby", "action-title");
 confirmation.innerHTML = `<form><h2 id="action-title"></h2><p id="action-effect"></p>
-<label>Action token <input id="action-token" type="password" autocomplete="off" required pattern="\\s*[!-~]+\\s*"></label>
+<label>Action token <input id="action-token" type="password" required pattern="\\s*[!-~]+\\s*"></label>
 <p id="action-result" role="status"></p>
 <div><button type="button" id="action-close"></button> <button id="action-confirm">Confirm</button></div></form>`;
 const field = (name) => confirmation.querySelector(`#action-${name}`);
@@ -26,7 +26,7 @@ function askToConfirm(button) {
   field("close").textContent = "Cancel";
   field("confirm").hidden = false;
   tell("");
-  document.body.append(confirmation);
+  document.querySelector("main").append(confirmation);
   confirmation.showModal();
 }
 
