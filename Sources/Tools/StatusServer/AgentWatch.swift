@@ -117,7 +117,10 @@ final class AgentWatch: Sendable {
         sleep(1)
         if self?.readEarlierRecords() == true { reviewed = nil }
         let last: EventRecord? = self?.serviceRecords.withLock { $0.last }
-        if let reviewed, reviewed.last == last, .now - reviewed.at < Self.availabilityPace { continue }
+        // In a journal of minutes, one more shows.
+        let isShort: Bool = self?.serviceRecords.withLock { $0.count < Self.historyLimit } ?? false
+        let pace: Duration = isShort ? .seconds(5) : Self.availabilityPace
+        if let reviewed, reviewed.last == last, .now - reviewed.at < pace { continue }
         if self?.reviewAvailability() == true { reviewed = (last, .now) }
       }
     }

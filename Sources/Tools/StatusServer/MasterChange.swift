@@ -40,11 +40,12 @@ struct MasterChange: Hashable, Sendable {
 
   /// Takes over the facts of the outage that this change ended.
   private mutating func explain(by outages: [AvailabilityReport.Outage]) {
-    let end: AvailabilityReport.Outage? = outages.last { outage in
-      outage.until.map { ($0.milliseconds - time.milliseconds).magnitude <= 100 } ?? false
+    // The successor measures the outage, and this node hears of the successor up to some heartbeats later.
+    let distance = { [time] (outage: AvailabilityReport.Outage) -> UInt64 in
+      outage.until.map { ($0.milliseconds - time.milliseconds).magnitude } ?? .max
     }
-    guard let end, !wasMissed else { return }
-    outage = .milliseconds(Int64((end.seconds * 1000).rounded(.up)))
+    guard !wasMissed, let end = outages.min(by: { distance($0) < distance($1) }), distance(end) <= 2_000 else { return }
+    outage = .seconds(end.seconds)
     guard isPlanned == nil || end.origin != "unknown" else { return }
     (isPlanned, cause) = (end.planned, end.cause)
   }

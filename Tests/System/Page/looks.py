@@ -35,7 +35,7 @@ def first_sight(pair: Pair, page: Page) -> list[str]:
     for host in ("alpha", "beta"):
         wait_on_card(page, host, "✓ http")
     wait_on_card(page, "gamma", "host good witness")
-    page.wait("20 min ago")
+    page.wait("10 min ago")
     pair.services["beta"].send_signal(signal.SIGKILL)
     wait_on_card(page, "beta", "✗ http: connection refused")
     wait_on_card(page, "beta", "host bad")
@@ -147,7 +147,7 @@ def history(pair: Pair, page: Page) -> list[str]:
     pair.services["alpha"], pair.daemons["alpha"] = pair.serve("alpha"), pair.daemon("alpha")
     pair.start_web()
     page.browser.refresh()
-    for words in ("Healthy", "Last failover", "web from alpha to beta", "Last handover", "outage of"):
+    for words in ("Healthy", "Last failover", "web from alpha to beta, outage", "Last handover", "outage of"):
         page.wait(words)
     assert page.browser.execute_script("return document.querySelectorAll('#events .start').length") >= 2
     assert "master -> fault" in page.browser.find_element("id", "events").get_attribute("textContent")

@@ -15,14 +15,15 @@ struct AvailabilityPart {
 
   /// What the strip shows: the shortest of these that has all that is known, so that a new cluster's is not all grey.
   private static let scales: [(seconds: Double, labels: [String])] = [
-    (3_600, ["1 h", "40 min", "20 min"]), (86_400, ["24 h", "16 h", "8 h"]), (30 * 86_400, ["30 d", "20 d", "10 d"]),
+    (900, ["15 min", "10 min", "5 min"]), (3_600, ["1 h", "40 min", "20 min"]), (86_400, ["24 h", "16 h", "8 h"]),
+    (30 * 86_400, ["30 d", "20 d", "10 d"]),
   ]
   private let scale: (seconds: Double, labels: [String])
 
   init(_ report: AvailabilityReport) {
     self.report = report
     let start: Timestamp = report.gaps.reduce(report.from) { $1.from <= $0 ? max($0, $1.until) : $0 }
-    scale = Self.scales.first { (report.until - start).inSeconds <= $0.seconds } ?? Self.scales[2]
+    scale = Self.scales.first { (report.until - start).inSeconds <= $0.seconds } ?? Self.scales[Self.scales.count - 1]
   }
 
   var html: HTML {

@@ -102,10 +102,13 @@ struct Page: Sendable {
     let kind: String = change.isPlanned.map { $0 ? "handover" : "failover" } ?? "change of master"
     let age: String = coarse(now - change.time)
     let time: String = change.wasMissed ? "before the agent started \(age) ago" : "\(age) ago"
+    // The line names both nodes already.
+    let cause: String? = change.cause?.replacing("handed over to \(change.to): ", with: "")
+      .replacing("handed over by \(change.from): ", with: "")
     let outage: String = change.outage.map { ", outage \($0.readable)" } ?? ""
     return """
       <p class="change"><b>Last \(kind) \(time):</b> \(change.group) from \(change.from) to \(change.to)\(outage)\
-      \(change.cause.map { " (\($0))" } ?? "")</p>
+      \(cause.map { " (\($0))" } ?? "")</p>
       """
   }
 
