@@ -124,6 +124,23 @@ struct HostLeaseTests {
   }
 
   @Test(.enabled(if: geteuid() == 0, "needs root"))
+  func `what is held stays open when it comes to need a majority`() throws {
+    let gate: LeaseGate = try Self.gateOfItsOwn()
+    let lease: HostLease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }
+    let elected: GuardedAddresses = GuardedAddresses([Self.address], elected: [Self.address])
+    let until: Instant = BootClock.now + .seconds(600)
+    #expect(lease.begin(until: until) == nil)
+    #expect(lease.open([Self.address], until: until) == nil)
+    #expect(lease.reconfigure(elected, until: until) == nil)
+    #expect(try gate.remainingTime(of: .quorum) != nil)
+    #expect(try gate.held() == [Self.address.address])
+
+    #expect(lease.begin(.quorum, until: BootClock.now + .seconds(60)) == nil)
+    #expect(lease.reconfigure(elected, until: until) == nil)
+    #expect(try #require(try gate.remainingTime(of: .quorum)) < .seconds(61), "a reload lengthens no quorum lease")
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "needs root"))
   func `a gate that somebody removed is put back as it was, and noted`() throws {
     let gate = try Self.gateOfItsOwn()
     let lease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }

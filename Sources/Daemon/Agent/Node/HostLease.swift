@@ -126,6 +126,7 @@ final class HostLease {
   ///
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func reconfigure(_ addresses: GuardedAddresses, until: Instant?) -> LeaseLoss? {
+    let loss: LeaseLoss? = until.flatMap { beginFirstQuorumLease(for: addresses, until: $0) }
     let hasTimeouts: Bool = configured.timeouts != nil
     // A drain may be under way, or about to begin, under the former configuration.
     let mayDrain: Bool = configured.mayDrain || addresses.mayDrain
@@ -133,7 +134,14 @@ final class HostLease {
     configured.mayDrain = mayDrain
     if !hasTimeouts { configured.timeouts = nil }
     others = gate.map(OtherGates.init)
-    return guardAnew(until: until)
+    return guardAnew(until: until) ?? loss
+  }
+
+  /// Keeps what is held open between the new rules, which ask for a quorum lease, and the node's beginning one. It ends with the node
+  /// lease, under which those addresses are open anyway. Where anything needs one already, only a majority may lengthen it.
+  private func beginFirstQuorumLease(for addresses: GuardedAddresses, until: Instant) -> LeaseLoss? {
+    guard configured.elected.isEmpty, !addresses.elected.isDisjoint(with: held) else { return nil }
+    return begin(.quorum, until: until)
   }
 
   /// Leaves addresses alone that the host has by itself.
