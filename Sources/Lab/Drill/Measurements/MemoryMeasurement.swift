@@ -33,7 +33,8 @@ package struct MemoryMeasurement: Sendable {
 
   /// Measures both rounds and the report.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var plan: ClusterPlan = ClusterPlan(interval: .milliseconds(100))
+    // Long enough that a busy machine brings no failover into the figures.
+    var plan: ClusterPlan = ClusterPlan(interval: .milliseconds(300))
     (plan.probes, plan.preempt) = (false, false)
     let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { bench.tearDown() }
@@ -55,8 +56,6 @@ package struct MemoryMeasurement: Sendable {
 
   /// Of fifty operations one is a report and nine are reloads, on both hosts.
   private func operate(_ bench: Bench) throws(DrillError) {
-    var (master, backup): (Host, Host) = (bench.alpha, bench.beta)
-    if (try? agent.client(of: backup).status().groups.first?.state) == .master { swap(&master, &backup) }
     for number in 1...operations {
       if number % 50 == 0 {
         for host in bench.lab.hosts { _ = try agent.report(on: host) }
@@ -64,11 +63,25 @@ package struct MemoryMeasurement: Sendable {
         for process in bench.agents { process.signal(SIGHUP) }
         MonotonicClock.sleep(for: .milliseconds(20))
       } else {
-        try agent.handOver(from: master, to: backup)
-        swap(&master, &backup)
+        try handOver(bench)
       }
     }
     MonotonicClock.sleep(for: .seconds(1))
+  }
+
+  /// Moves the group to whichever host does not have it. That is refused until the last move is over.
+  private func handOver(_ bench: Bench) throws(DrillError) {
+    var refusal: String = ""
+    let isDone: Bool = MonotonicClock.wait(atMost: .seconds(30), every: .milliseconds(5)) {
+      do throws(ControlError) {
+        _ = try agent.client(of: bench.alpha).handover(group: ClusterPlan.groupName(0))
+        return true
+      } catch {
+        refusal = "\(error)"
+        return false
+      }
+    }
+    guard isDone else { throw DrillError("hand over", ClusterPlan.groupName(0), refusal) }
   }
 
   private func growth(of host: Host, in round: Int, from before: Memory, to after: Memory) -> Finding {
