@@ -61,7 +61,7 @@ import Testing
     let cluster: FakeCluster = try FakeCluster(running: old)
     cluster["beta"].failingProbes = ":81"
     #expect(try failure { try cluster.apply(new) }.message == "probe service of web fails on beta")
-    #expect(!cluster.orders.contains("alpha reload"))
+    #expect(cluster.orders == ["gamma reload", "beta reload", "beta reload", "gamma reload"])
     try cluster.expectInForce(old)
     try cluster.apply(new) { $0.isForced = true }
     try cluster.expectInForce(new)

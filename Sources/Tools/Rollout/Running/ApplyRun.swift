@@ -158,7 +158,12 @@ package struct ApplyRun {
       }
       let cluster: ClusterState = try fleet.survey(for: old)
       let stopped: Set<String> = Set(before.hosts.filter { $0.value.daemon == nil }.keys)
-      let rounds: [Round] = try ApplyPlanner.plan(cluster, to: old, leaving: stopped)
+      var rounds: [Round] = try ApplyPlanner.plan(cluster, to: old, leaving: stopped)
+      // The host that has failed goes first, if nothing forbids it: a master may still be spared a failover.
+      if rounds.count == 1, rounds[0].steps.allSatisfy({ $0.action == .reload }) {
+        let order: [String] = before.running.map(\.node).reversed()
+        rounds[0].steps.sort { order.firstIndex(of: $0.node) ?? 0 < order.firstIndex(of: $1.node) ?? 0 }
+      }
       try StepRunner(fleet: fleet, console: console, options: options, before: cluster, isRollback: true).run(rounds)
     } catch {
       result.details += ["the old file could not be put back everywhere: \(error.message)"] + error.details

@@ -130,7 +130,7 @@ struct StepRunner {
     for probe in step.probes where verification.wasEligible(for: probe.group) {
       var answer: HostAnswer = try host.probe(probe.name, of: probe.group, at: place)
       for _ in 1..<Self.probeAttempts where !answer.isSuccess {
-        console.sleep(.milliseconds(500))
+        console.sleep(.milliseconds(100))
         answer = try host.probe(probe.name, of: probe.group, at: place)
       }
       guard answer.isSuccess else {
