@@ -73,7 +73,9 @@ struct MasterChange: Hashable, Sendable {
       case "start": for group in tenures.keys { tenures[group]?.spansRestart = true }
       case "transition" where record.fields["to"] == "master":
         for group in concerned {
-          if tenures[group]?.end == nil, tenures[group]?.spansRestart == false { tenures[group]?.end = reason }
+          if tenures[group]?.end == nil { tenures[group]?.end = reason }
+          // No node misses its own promotion.
+          tenures[group]?.spansRestart = false
           begin(node, in: group, at: record.time)
         }
       case "transition" where record.fields["from"] == "master":

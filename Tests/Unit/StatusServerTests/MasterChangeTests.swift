@@ -45,5 +45,6 @@ struct MasterChangeTests {
 
   @Test func `a node that was down does not claim to know when it happened`() {
     #expect(headline(Self.elected, Self.start, Self.beta).contains("Last failover before the agent started 60 s ago"))
+    #expect(headline(Self.beta, Self.start, Self.elected).contains("Last failover 60 s ago"))
   }
 }
