@@ -124,6 +124,7 @@ let package = Package(
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
     core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
+    core.library("BGP", ["Base"]),
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.

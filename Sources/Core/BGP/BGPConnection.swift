@@ -1,0 +1,139 @@
+// A session for as long as one TCP connection lasts: OpenSent, OpenConfirm and Established, with their timers.
+
+import Base
+
+/// The conversation on one connection. It is over once it has a `failure`.
+struct BGPConnection: Sendable {
+  private enum Phase: Sendable {
+    case openSent
+    case openConfirm(BGPNegotiation)
+    case established(holdTime: Duration, BGPAnnouncer)
+  }
+
+  /// How long the router has for its OPEN.
+  private static let openTimeout: Duration = .seconds(30)
+  /// A ROUTE-REFRESH of 23 bytes asks for all routes, so they are repeated only so often.
+  private static let refreshInterval: Duration = .seconds(1)
+
+  private let peer: BGPPeer
+  private let local: BGPLocalEnd
+  private let open: BGPOpen
+  private var phase: Phase = .openSent
+  private var stream: BGPStream = BGPStream()
+  private var output: [UInt8]
+  private var heardAt: Instant
+  /// Nil until the hold time is agreed.
+  private var keepaliveAt: Instant?
+  /// The families that the router has asked for again, and the earliest time for that.
+  private var refresh: (families: Set<IPAddress.Family>, at: Instant)
+  private(set) var failure: BGPFailure?
+
+  init(to peer: BGPPeer, from local: BGPLocalEnd, as ownAS: UInt32, identifier: UInt32, at now: Instant) {
+    let seconds: UInt16 = UInt16(clamping: max(peer.holdTime, BGPPeer.holdTimes.lowerBound).components.seconds)
+    // Both families are offered whatever is wanted now, so that a new group needs no new session.
+    var open: BGPOpen = BGPOpen(autonomousSystem: ownAS, holdSeconds: seconds, identifier: identifier)
+    open.hasExtendedNextHop = local.address.family == .v6
+    (self.peer, self.local, self.open) = (peer, local, open)
+    (output, heardAt, refresh) = (BGPMessage.open(open).bytes, now, ([], now))
+  }
+
+  var state: BGPSessionStatus.State {
+    switch phase {
+    case .openSent: .openSent
+    case .openConfirm: .openConfirm
+    case .established: .established
+    }
+  }
+
+  var deadline: Instant {
+    let expiry: Instant = heardAt + holdTime
+    return min(expiry, keepaliveAt ?? expiry, refresh.families.isEmpty ? expiry : refresh.at)
+  }
+
+  func describe(in status: inout BGPSessionStatus) {
+    status.state = state
+    guard case .established(let holdTime, let announcer) = phase else { return }
+    (status.holdTime, status.families) = (holdTime, announcer.families)
+    (status.announced, status.withheld) = (announcer.count, announcer.withheld)
+  }
+
+  /// What it means that the socket has ended now.
+  func failure(for end: BGPDisconnection) -> BGPFailure {
+    state == .openSent && end == .closed ? diagnosis.turnedAway(from: local.address) : diagnosis.lost(end)
+  }
+
+  /// The bytes that are to be sent.
+  mutating func takeOutput() -> [UInt8] {
+    defer { output = [] }
+    return output
+  }
+
+  mutating func announce(_ wanted: BGPAnnouncer.Routes) {
+    guard case .established(let holdTime, var announcer) = phase else { return }
+    output += announcer.reconcile(with: wanted)
+    phase = .established(holdTime: holdTime, announcer)
+  }
+
+  mutating func receive(_ bytes: [UInt8], wanted: BGPAnnouncer.Routes, at now: Instant) {
+    stream.append(bytes)
+    do {
+      while failure == nil, let message = try stream.next() { receive(message, wanted: wanted, at: now) }
+    } catch {
+      end(error, diagnosis.sent(error))
+    }
+  }
+
+  mutating func wake(at now: Instant) {
+    guard now < heardAt + holdTime else { return end(.holdTimerExpired, diagnosis.silent(for: holdTime)) }
+    if let keepaliveAt, now >= keepaliveAt { sendKeepalive(at: now) }
+    repeatRoutes(at: now)
+  }
+
+  private var diagnosis: BGPDiagnosis { BGPDiagnosis(peer: peer, ownAS: open.autonomousSystem) }
+
+  private var holdTime: Duration {
+    switch phase {
+    case .openSent: Self.openTimeout
+    case .openConfirm(let negotiation): negotiation.holdTime
+    case .established(let holdTime, _): holdTime
+    }
+  }
+
+  private mutating func receive(_ message: BGPMessage, wanted: BGPAnnouncer.Routes, at now: Instant) {
+    heardAt = now
+    switch (message, phase) {
+    case (.notification(let notification), _): failure = diagnosis.received(notification, after: open)
+    case (.open(let theirs), .openSent):
+      let negotiation: BGPNegotiation = BGPNegotiation(peer: peer, local: local, ours: open, theirs: theirs)
+      if let objection = negotiation.objection { return end(objection.notification, objection.failure) }
+      phase = .openConfirm(negotiation)
+      sendKeepalive(at: now)
+    case (.keepalive, .openConfirm(let negotiation)):
+      var announcer: BGPAnnouncer = BGPAnnouncer(negotiation)
+      output += announcer.reconcile(with: wanted)
+      output += announcer.end
+      phase = .established(holdTime: negotiation.holdTime, announcer)
+    case (.routeRefresh(let family?), .established):
+      refresh.families.insert(family)
+      repeatRoutes(at: now)
+    case (.keepalive, .established), (.update, .established), (.routeRefresh, .established): break
+    default: end(.unexpected(in: state), diagnosis.sent(.unexpected(in: state)))
+    }
+  }
+
+  private mutating func sendKeepalive(at now: Instant) {
+    output += BGPMessage.keepalive.bytes
+    keepaliveAt = now + holdTime / 3
+  }
+
+  private mutating func repeatRoutes(at now: Instant) {
+    guard case .established(_, let announcer) = phase, !refresh.families.isEmpty, now >= refresh.at else { return }
+    output += announcer.repeating(refresh.families)
+    refresh = ([], now + Self.refreshInterval)
+  }
+
+  private mutating func end(_ notification: BGPNotification, _ failure: BGPFailure) {
+    output += BGPMessage.notification(notification).bytes
+    self.failure = failure
+  }
+}
