@@ -225,13 +225,14 @@ let package = Package(
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian", "Health", "Journal",
-        "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation", "Sodium",
-        "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "Agent", "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian", "Health",
+        "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation",
+        "Sodium", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 
     // Unit tests need no daemon.
+    unit.tests("BGPTests", ["Base", "BGP"]),
     unit.tests("BalancingTests", ["Balancing", "Base", "Health"]),
     unit.tests(
       "CompatibilityTests",

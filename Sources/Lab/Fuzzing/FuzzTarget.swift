@@ -15,6 +15,10 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case connectionList = "connection-list"
   /// An advertisement of VRRP: whoever is on the link.
   case advertisement
+  /// What a router says on a BGP connection.
+  case bgpMessage = "bgp-message"
+  /// A BGP session that hears a mad router while routes change and time passes.
+  case bgpSession = "bgp-session"
   /// What a client says on the control socket, to the daemon.
   case request
   /// What a daemon says on the control socket, to the CLI.
@@ -75,6 +79,8 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .node: try MadPeers.feed(bytes)
     case .connectionList: try ConnectionLists.feed(bytes)
     case .advertisement: try Advertisements.feed(bytes)
+    case .bgpMessage: try BGPMessages.feed(bytes)
+    case .bgpSession: try BGPSessions.feed(bytes)
     case .request: try ControlLines.feed(requests: bytes)
     case .response: try ControlLines.feed(response: bytes)
     case .configuration: try Files.feed(configuration: bytes)

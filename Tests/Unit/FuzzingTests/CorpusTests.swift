@@ -42,7 +42,7 @@ struct CorpusTests {
   private static func mutations(of target: FuzzTarget) -> Int {
     switch target {
     case .node, .httpAnswer, .keepalived: 20
-    case .configuration, .grpcAnswer, .etcdAnswer, .proberMessages, .stateFile, .flight: 60
+    case .configuration, .grpcAnswer, .etcdAnswer, .proberMessages, .stateFile, .flight, .bgpSession: 60
     default: 200
     }
   }
