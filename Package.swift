@@ -158,15 +158,15 @@ let package = Package(
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "Configuration", "Connections", "Control", "Election", "Guardian", "Health",
+        "Balancing", "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Guardian", "Health",
         "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "ControlServer",
       [
-        "Base", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes", "Recording",
-        "Settings", "System", nioCore, nioPosix,
+        "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes",
+        "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(

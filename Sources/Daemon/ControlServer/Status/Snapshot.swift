@@ -1,5 +1,6 @@
 // How things stood at one moment, and the report that is made of it.
 
+import BGP
 import Base
 import Control
 import Election
@@ -40,6 +41,10 @@ package struct Snapshot: Sendable {
   package var hooks: [String: [HookReport]] = [:]
   /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.
   package var arbiter: ArbiterState?
+  /// What the speaker has last said of each session.
+  package var bgpSessions: [BGPSessionStatus] = []
+  /// Why the speaker is not running.
+  package var speakerProblem: String?
   /// The addresses of this host on interfaces without neighbours, and those interfaces.
   var quietAddresses: [IPAddress: String] = [:]
 

@@ -39,6 +39,8 @@ package enum HostEvent: Sendable {
   case reset(group: String?, ResetCount)
   /// Somebody used the action token, or tried to.
   case action(ActionEvent)
+  /// Something became of a session with a router.
+  case bgp(BGPEvent)
   /// An outage that this node or another one has measured, as it is known at some time of this node's clock.
   case outage(MeasuredOutage, by: String, at: Instant)
 
@@ -79,6 +81,7 @@ package enum HostEvent: Sendable {
     case .strayEndpoints(nil): .info
     case .recorded, .routing(.accepted), .reset: .info
     case .service(let event): event.level
+    case .bgp(let event): event.level
     case .action(let event): event.isAdmitted ? .info : .warning
     case .outage(let outage, _, _): outage.level
     default: .warning
@@ -92,7 +95,7 @@ package enum HostEvent: Sendable {
     case .reset(let group, _): group
     case .action(let event): event.group
     case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
-    case .strayEndpoints: nil
+    case .strayEndpoints, .bgp: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
       nil
@@ -117,6 +120,7 @@ package enum HostEvent: Sendable {
     case .shortage: "shortage"
     case .reset: "reset"
     case .action: "action"
+    case .bgp: "bgp"
     case .outage: "outage"
     case .started: "start"
     case .clockSet: "clock"
@@ -144,6 +148,7 @@ package enum HostEvent: Sendable {
     case .routing(let news): "\(news)"
     case .service(let event): event.message
     case .action(let event): event.message
+    case .bgp(let event): event.message
     case .outage(let outage, _, _): outage.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
@@ -183,6 +188,7 @@ package enum HostEvent: Sendable {
     case .routing(.accepted(let entry)), .routing(.restored(let entry)): ["entry": "\(entry)"]
     case .service(let event): event.fields
     case .action(let event): event.fields
+    case .bgp(let event): event.fields
     case .outage(let outage, let node, let now): outage.fields(by: node, at: now)
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }

@@ -17,11 +17,22 @@ package struct GroupReport: Codable, Hashable, Sendable {
     case witness
   }
 
+  /// How many nodes serve a group at a time.
+  package enum Mode: String, LenientWord {
+    /// The one that is elected.
+    case failover
+    /// All that are healthy. Each of them is in the state `master`.
+    case anycast
+
+    package static var standIn: Mode { .failover }
+  }
+
   /// The group's name.
   package var name: String
   /// The reporting node's own state.
   package var state: State
   /// The name of the node that holds the group, or the address of a router that VRRP has elected; nil when none is known to.
+  /// With anycast, one of those that serve: the reporting node if it does.
   @Nullable package var master: String?
   /// The fencing token: rises by one with every change of master.
   package var term: UInt64
@@ -56,6 +67,14 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var heartbeatsBlocked: Bool?
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
+  /// Nil from 0.1.0, which has only `failover`.
+  @Nullable package var mode: Mode? = nil
+  /// The move that waits for `baton handover`; nil when there is none.
+  @Nullable package var pendingMove: PendingMoveReport? = nil
+
+  package var isAnycast: Bool { mode == .anycast }
+  /// The nodes that say they serve it.
+  package var servers: [String] { nodes.filter { $0.state == .master }.map(\.node) }
 
   package init(
     name: String,
@@ -114,6 +133,8 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
   @Nullable package var virtualMAC: String?
   /// Whether nobody serves it, because the master's configuration lacks it; nil from an agent that does not compare them.
   @Nullable package var unserved: Bool?
+  /// Whether the reporting node announces it to at least one router; nil in a group without `bgp`.
+  @Nullable package var announced: Bool? = nil
 
   package init(
     address: String,
@@ -164,6 +185,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var noStandbyReason: String? = nil
   /// The hooks whose last run failed there; nil when it is not heard or does not say.
   @Nullable package var failedHooks: [String]? = nil
+  /// For how many of the addresses it has no BGP session; nil when it is not heard, and in a group without `bgp`.
+  @Nullable package var unrouted: Int? = nil
+  /// Whether it is fit, and would take the group by `baton handover` alone; nil when it is not heard.
+  @Nullable package var awaitsHandover: Bool? = nil
 
   package init(
     node: String,

@@ -44,6 +44,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   @Nullable package var configurationFile: String? = nil
   /// The configuration or key file on disk, if it is not in force.
   @Nullable package var unappliedFile: UnappliedFile? = nil
+  /// The sessions with this node's routers; nil where it has none.
+  @Nullable package var bgp: BGPReport? = nil
 
   package init(
     time: Timestamp,
