@@ -39,6 +39,12 @@ enum BlockType: UInt8, CaseIterable {
   case probeList = 16
   /// An outage that the sender has measured. In a heartbeat, as often as needed.
   case outage = 24
+  /// How many of the group's addresses the sender has no BGP session for.
+  case unrouted = 32
+  /// The sender takes the group only by a manual handover.
+  case manual = 33
+  /// The receiver was the last master.
+  case lastMaster = 34
 }
 
 extension ByteWriter {
@@ -82,6 +88,9 @@ extension ByteWriter {
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
       if let digest = record.addressDigest { writer.writeBlock(BlockType.digest.rawValue) { $0.write(digest) } }
       if record.holdsFailback { writer.writeBlock(BlockType.held.rawValue) { _ in } }
+      if record.unrouted > 0 { writer.writeBlock(BlockType.unrouted.rawValue) { $0.write(record.unrouted) } }
+      if record.awaitsOperator { writer.writeBlock(BlockType.manual.rawValue) { _ in } }
+      if record.namesLastMaster { writer.writeBlock(BlockType.lastMaster.rawValue) { _ in } }
     }
   }
 
@@ -201,6 +210,11 @@ extension ByteReader {
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
     case .held: record.holdsFailback = true
+    case .unrouted:
+      guard let unrouted = read(UInt16.self) else { return false }
+      record.unrouted = unrouted
+    case .manual: record.awaitsOperator = true
+    case .lastMaster: record.namesLastMaster = true
     }
     return true
   }

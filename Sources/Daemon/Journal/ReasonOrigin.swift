@@ -38,14 +38,14 @@ extension HandoverCause {
     // A failback is what the configuration asks for.
     case .operator, .shutdown, .maintenance, .preempted: .people
     case .probe, .degraded: .software
-    case .coverage: .environment
+    case .coverage, .unrouted: .environment
     }
   }
 
   fileprivate var isPlanned: Bool {
     switch self {
     case .operator, .shutdown, .maintenance, .preempted: true
-    case .probe, .degraded, .coverage: false
+    case .probe, .degraded, .coverage, .unrouted: false
     }
   }
 }
@@ -53,7 +53,7 @@ extension HandoverCause {
 extension Ineligibility {
   fileprivate var origin: OutageCause.Origin {
     switch self {
-    case .notParticipating, .leaving, .maintenance: .people
+    case .notParticipating, .leaving, .maintenance, .awaitsOperator: .people
     case .probePending, .probeFailing, .addressFailure, .selfDoubt, .promotionRefused: .software
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .linkFading: .environment
     case .addressBarred, .heldElsewhere: .unknown

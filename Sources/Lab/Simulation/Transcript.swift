@@ -110,6 +110,8 @@ package func text(of event: Event) -> String {
   case .handoverFailed(let group, let to, let cause): "\(group): the handover to \(to) failed: \(cause)"
   case .kept(let group, let ineligibility): "\(group): stays here though \(ineligibility)"
   case .masterSeen(let group, let node, let term): "\(group): \(node) is master, term \(term)"
+  case .movePending(let group, let move):
+    "\(group): " + (move.map { "the move to \($0.node) waits: \($0.cause)" } ?? "no move waits")
   case .vacant(let group, _): "\(group): no node holds it"
   case .rivalSeen(let group, let node): "\(group): \(node) is master too"
   case .heartbeatsBlocked(let group, let node): "\(group): \(node) is not heard, and answers pings"

@@ -46,7 +46,8 @@ private func event(after event: Event) -> Event? {
   case .drainEnded: .drainSkipped(group: "web", cause: "beta does not forward")
   case .drainSkipped: .forwardingFailed(group: "web", cause: "the set is full")
   case .forwardingFailed: .kept(group: "web", though: .maintenance)
-  case .kept: .masterSeen(group: "web", node: "beta", term: 1)
+  case .kept: .movePending(group: "web", PendingMove(node: "beta", cause: .noMaster))
+  case .movePending: .masterSeen(group: "web", node: "beta", term: 1)
   case .masterSeen: .vacant(group: "web", for: .seconds(1))
   case .vacant: .rivalSeen(group: "web", node: "beta")
   case .rivalSeen: .heartbeatsBlocked(group: "web", node: "beta")
@@ -102,6 +103,7 @@ private let otherLevels: [Event] = [
   .linkChanged(interface: "eth0", isUp: false),
   .addressBarred(group: "web", virtual, nil),
   .arbiterDisputed(nil),
+  .movePending(group: "web", nil),
   .drainEnded(group: "web", .aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1)),
 ]
 

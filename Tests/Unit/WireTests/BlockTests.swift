@@ -109,6 +109,15 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(12, [1]))) }
 }
 
+@Test func `missing sessions and manual moves are blocks of their own`() throws {
+  var record: GroupRecord = plainRecord()
+  (record.unrouted, record.awaitsOperator, record.namesLastMaster) = (0x0102, true, true)
+  let bytes: [UInt8] = block(1, plain + block(32, lacking) + block(33, []) + block(34, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(32, [1]))) }
+}
+
 // MARK: Later versions
 
 @Test func `blocks that this version does not know are skipped, wherever they are`() throws {

@@ -48,6 +48,15 @@ struct Drain: Hashable, Codable, Sendable {
   /// Takes that a master forwards to this node.
   mutating func noteMaster(at now: Instant) { settledAt = settledAt ?? now + Self.settlingTime }
 
+  /// When a routed group withdraws its routes: the successor's have spread by then, and routers that do not prefer those have the rest of
+  /// the drain to follow. Nil until the successor is master.
+  var routesEnd: Instant? {
+    settledAt.map { settled in
+      let start: Instant = settled - Self.settlingTime
+      return min(settled, start + (deadline - start) / 2)
+    }
+  }
+
   /// Whether no connection is left, and none can follow.
   var isEmpty: Bool { settledAt.map(census.isEmpty) ?? false }
 

@@ -14,11 +14,11 @@ extension Group {
     return drain.kept.filter { addresses.availability.gaps[$0] == nil }
   }
 
-  /// What would forbid this node to hold the group if it were neither stopping nor in maintenance.
+  /// What would forbid this node to hold the group if it were neither stopping, in maintenance nor waiting for the operator.
   func unfitness(_ context: Context) -> Ineligibility? {
     var plain: Context = context
     (plain.isLeaving, plain.isInMaintenance) = (false, false)
-    return ineligibility(plain)
+    return ineligibility(plain).flatMap { $0 == .awaitsOperator ? nil : $0 }
   }
 
   /// Whether two hosts may serve the group, each its own connections.
@@ -29,6 +29,7 @@ extension Group {
     if settings.drain == nil || !allowsTwoHosts { return "the configuration has no drain for the group" }
     if !context.isGated { return "this host has no gate" }
     if context.isHurried { return "the agent was asked to stop a second time" }
+    if settings.isRouted, context.routedFamilies.isEmpty { return "this host has no BGP session" }
     guard let unfitness = unfitness(context) else { return nil }
     if case .heldElsewhere = unfitness { return unfitness.description }
     return unfitness.isFault ? unfitness.description : nil
@@ -39,11 +40,16 @@ extension Group {
   /// The drain that this master would begin now; nil if it would begin none.
   func plannedDrain(for cause: HandoverCause, _ context: Context) -> Drain? {
     guard let time = settings.drain, cause != .probe, obstacleToDrain(context) == nil,
-      let links = DrainRecord.links(for: servable, context)
+      let links = links(context)
     else { return nil }
     let deadline: Instant = min(context.now + time, servesUntil ?? context.now + time)
     guard deadline > context.now else { return nil }
     return Drain(term: terms.current, settings, kept: servable, links: links, from: context.now, until: deadline)
+  }
+
+  /// Where the successor forwards frames to; nil if that cannot be said. Routers need no forwarding.
+  private func links(_ context: Context) -> [DrainRecord.Link]? {
+    settings.isRouted ? [] : DrainRecord.links(for: servable, context)
   }
 
   /// What the peers are told of a drain, or of the wish for one.
@@ -57,8 +63,8 @@ extension Group {
   mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
     let planned: Drain? = plannedDrain(for: cause, context)
-    guard let planned, peers[successor].record?.forwards == true else {
-      if settings.drain != nil, cause != .probe {
+    guard let planned, settings.isRouted || peers[successor].record?.forwards == true else {
+      if settings.drain != nil, cause != .probe, cause != .unrouted {
         let why: String = planned == nil ? whyNoDrainIsPlanned(context) : whyNothingIsForwarded(by: successor, context)
         outbox.journal(.drainSkipped(group: settings.name, cause: why))
       }
@@ -67,14 +73,15 @@ extension Group {
     drain = planned
     reviewForwarding(context, &outbox)
     let operation: UInt64 = nextOperation()
-    outbox.effects.append(.drainGate(planned.addresses, until: context.leaseEnds))
+    // Until the routers have followed, new clients still arrive here.
+    if !settings.isRouted { outbox.effects.append(.drainGate(planned.addresses, until: context.leaseEnds)) }
     outbox.effects.append(.drainAddresses(group: id, operation: operation, planned.kept))
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
   private func whyNoDrainIsPlanned(_ context: Context) -> String {
     if let obstacle = obstacleToDrain(context) { return obstacle }
-    if DrainRecord.links(for: servable, context) != nil { return DrainEnd.deadline.description }
+    if links(context) != nil { return DrainEnd.deadline.description }
     return "the VIPs are on an interface without a MAC address, or on more than \(DrainRecord.mostLinks) interfaces"
   }
 
@@ -110,11 +117,12 @@ extension Group {
     guard let master = peers.newest(of: peers.masters(context)) else {
       return peers.incumbent(context) == nil ? obstacleToTakingBack(context).map(DrainEnd.aborted) : nil
     }
-    guard peers[master].record?.forwards == true else {
+    guard settings.isRouted || peers[master].record?.forwards == true else {
       return .aborted("\(context.names[master]) does not forward to this host any more")
     }
     drain?.noteMaster(at: context.now)
-    return current.isEmpty && !forwardsForOlderDrain(context) ? .finished : nil
+    // That no connection is open does not show that the routers have followed.
+    return !settings.isRouted && current.isEmpty && !forwardsForOlderDrain(context) ? .finished : nil
   }
 
   /// Ends a drain that is running: what is left of its connections is reset.
@@ -197,7 +205,7 @@ extension Group {
   mutating func prepareForwarding(for offerer: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
     let name: String = context.names[offerer]
     if !forwarder.hasBegun(for: name) {
-      guard allowsTwoHosts, peers[offerer].record?.handover == .offer else { return true }
+      guard allowsTwoHosts, !settings.isRouted, peers[offerer].record?.handover == .offer else { return true }
       let chain: [Forwarding.Hop] = Forwarder.hops(to: servable, offerer: offerer, peers, context)
       guard !chain.isEmpty else { return true }
       let forwarding: Forwarding = Forwarding(addresses: servable, chain: chain, isFresh: true)

@@ -14,15 +14,15 @@ package enum Alarm: Hashable, Codable, Sendable {
   // Before a promotion.
   case promotionHook, promotionPause
   // As master.
-  case announcement, repair, removalRetry, kernel, deafRival, successorPause, masterHook
+  case announcement, repair, removalRetry, kernel, deafRival, successorPause, masterHook, session
   // In a fault.
   case addressPause, foreignOwner
   // In a handover.
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
   // In a drain.
-  case drain, connectionCount, forwarding
+  case drain, connectionCount, forwarding, routes
   // For an operator.
-  case request
+  case request, pendingMove
   // As a voter.
   case vote
   // Behind many other groups.

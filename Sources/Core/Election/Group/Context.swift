@@ -59,6 +59,8 @@ package struct Context: Sendable {
   package var isHurried: Bool = false
   /// This host's real MAC addresses, by interface.
   package var hardwareAddresses: [String: HardwareAddress] = [:]
+  /// The address families that an established BGP session carries.
+  package var routedFamilies: Set<IPAddress.Family> = []
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

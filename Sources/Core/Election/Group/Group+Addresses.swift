@@ -164,6 +164,7 @@ extension Group {
   /// are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel says.
   mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
     drain = nil
+    announcer.withdraw(settings.virtualAddresses, settings, &outbox)
     if case .handOver = next {} else { outbox.effects.append(.closeGate(settings.virtualAddresses)) }
     let operation = remove(settings.virtualAddresses, &outbox)
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
@@ -172,6 +173,7 @@ extension Group {
   /// Closes the gate for addresses and has them removed; the number of the operation.
   @discardableResult
   mutating func withdraw(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
+    announcer.withdraw(some, settings, &outbox)
     outbox.effects.append(.closeGate(some))
     return remove(some, &outbox)
   }

@@ -160,10 +160,10 @@ extension Group {
     return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? timeout : .zero
   }
 
-  /// Whether this node is in maintenance and has just handed the group over: should the successor fail at once, it is
+  /// Whether this node, in maintenance or waiting for the operator, has just handed the group over: should the successor fail at once, it is
   /// better served from here than not at all. Whoever handed it to the same node before that does not count: the term tells.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
-    guard ineligibility == .maintenance, !context.isHeldDown, case .backup(let backup) = state,
+    guard ineligibility?.allowsTakingBack == true, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
       handovers.lastMaster.map({ context.names[$0] == successor }) ?? true,
       context.now - max(since, handovers.unaccepted?.at ?? since) < .seconds(2) + settings.hookTimeout

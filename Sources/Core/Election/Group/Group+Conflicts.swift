@@ -56,7 +56,9 @@ extension Group {
   /// Asks the neighbours whether anybody has the addresses, while this node listens or waits anyway. One that keeps them whoever
   /// answers asks when it has them.
   func askForOwners(_ context: Context, _ outbox: inout Outbox) {
-    if yields(context) { outbox.effects.append(.askForOwners(group: id, settings.virtualAddresses)) }
+    if yields(context), !settings.isRouted {
+      outbox.effects.append(.askForOwners(group: id, settings.virtualAddresses))
+    }
   }
 
   /// Leaves the group alone when another host has answered for it while no node of the cluster holds it. Whether that is so.

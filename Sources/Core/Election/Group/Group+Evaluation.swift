@@ -7,10 +7,12 @@ extension Group {
   mutating func evaluate(_ context: Context, _ outbox: inout Outbox) {
     learnTerms(context, &outbox)
     probes.hear(peers, in: settings, context, &outbox)
+    if settings.isRouted { sessionGrace.review(unrouted: unrouted(context), peers, context) }
     // A handful is the longest chain of conclusions there is.
     for _ in 0..<Self.longestChain {
       alarms = Alarms()
       peers.request.takesAnyReport = false
+      if !settings.manualNodes.isEmpty { manualMoves.observeMaster(isHere: isMaster, terms, peers, context) }
       noteCandidacy(context, &outbox)
       reviewDrain(context, &outbox)
       reviewPing(context, &outbox)
@@ -18,10 +20,12 @@ extension Group {
       resolveRequest(context, &outbox)
       if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
         promotion.settleSlot(context, &alarms)
+        reviewRoutes(context, &outbox)
         sendPing(context, &outbox)
         settleMasterHook(context, &outbox)
         notifyPostponedHook(&outbox)
         observeMaster(context, &outbox)
+        reviewPendingMove(context, &outbox)
         cancelUnneededHooks(&outbox)
         if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
         return
@@ -191,6 +195,38 @@ extension Group {
     guard case .native(var native) = election, native.ping != nil else { return }
     native.sendPing(id, to: servable, context, &alarms, &outbox)
     election = .native(native)
+  }
+
+  /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its routes meanwhile.
+  private mutating func reviewRoutes(_ context: Context, _ outbox: inout Outbox) {
+    guard settings.isRouted else { return announcer = Announcer() }
+    if let holding = state.holding {
+      let new: Set<VirtualAddress> = holding.repairs.missing.subtracting(announcer.addresses)
+      let term: UInt64? = if case .native = election { terms.current } else { nil }
+      announcer.announce(
+        new.isEmpty ? servable : servable.filter { !new.contains($0) },
+        term: term,
+        of: id,
+        settings,
+        &outbox
+      )
+    } else if isDraining, !announcer.addresses.isEmpty, let end = drain?.routesEnd,
+      !alarms.wait(for: .routes, until: end, context)
+    {
+      announcer.withdraw(announcer.addresses, settings, &outbox)
+    }
+  }
+
+  private mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
+    guard !settings.manualNodes.isEmpty || manualMoves.pending != nil else { return }
+    var move: PendingMove?
+    if !settings.manualNodes.isEmpty, publicState != .initial {
+      let records: [GroupRecord?] = peers.indices.map {
+        $0 == context.here ? record(context) : peers.report(of: $0, context)
+      }
+      move = PendingMove(records, isVacant: doubtOfVacancy(context) == nil, settings, context)
+    }
+    manualMoves.note(move, of: settings.name, context, &alarms, &outbox)
   }
 
   /// Tells the journal who holds the group, if that has changed.

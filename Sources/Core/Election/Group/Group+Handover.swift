@@ -34,7 +34,7 @@ extension Group {
         release(to: handover.peer, cause: handover.cause, context, &outbox)
         return true
       }
-      if answer == .refuse || !peers.canSucceed(handover.peer, context) {
+      if answer == .refuse || !peers.canSucceed(handover.peer, byOperator: handover.cause == .operator, context) {
         let name = context.names[handover.peer]
         failOffer(to: handover.peer, because: "\(name) is not ready to take over", context, &outbox)
         return true
@@ -112,7 +112,7 @@ extension Group {
   /// Whether a node can serve fewer of the addresses than the one that holds the group.
   func isLessAble(_ node: Int, than master: Int? = nil, _ context: Context) -> Bool {
     let lacking = { (node: Int) in
-      node == context.here ? addresses.availability.gaps.count : Int(peers[node].record?.lacking ?? 0)
+      node == context.here ? self.lacking(context) : Int(peers[node].record?.lacking ?? 0)
     }
     return lacking(node) > lacking(master ?? context.here)
   }
@@ -166,7 +166,7 @@ extension Group {
       switch state {
       case .backup where isDraining: mayTakeBackDrained(context)
       // What it has just read may be older than what it has just sent.
-      case .backup: (ineligibility == nil || ineligibility == .maintenance) && !context.isHeldDown
+      case .backup: (ineligibility?.allowsTakingBack ?? true) && !context.isHeldDown
       case .fault: ineligibility.map { mayStay(though: $0, context) } ?? false
       case .initial, .master: false
       }

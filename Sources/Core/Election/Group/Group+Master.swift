@@ -17,7 +17,7 @@ extension Group {
     case .holding(var holding):
       let isFirst = holding.announcements.isFirst
       if holding.announcements.takeDue(at: context.now) {
-        outbox.effects.append(.announce(group: id, servable, isFirst: isFirst))
+        if !settings.isRouted { outbox.effects.append(.announce(group: id, servable, isFirst: isFirst)) }
         state.enter(.holding(holding))
       }
       alarms.wait(for: .announcement, until: holding.announcements.next, context)
@@ -93,7 +93,7 @@ extension Group {
       guard let successor = equalSuccessor(context) else { return false }
       return offer(to: successor, cause: .maintenance, context, &outbox)
     case .ownAddressLost?, .linkDown?, .linkFading?, .addressBarred?, .addressFailure?, .selfDoubt?, .promotionRefused?,
-      .vrrpUnavailable?, nil:
+      .vrrpUnavailable?, .awaitsOperator?, nil:
       return considerRequests(context, &outbox)
     }
   }
@@ -125,18 +125,20 @@ extension Group {
 
   private mutating func considerRequests(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let own = ownRank(context)
+    let awaitsSession: Bool = settings.isRouted && sessionGrace.wait(context, &alarms)
     for node in peers.indices where context.peers[node].isAlive {
       // What was wanted in an earlier term is settled, even if its end was not heard.
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here]:
-        guard peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context), rank > own,
+        guard !awaitsSession, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
+          rank > own,
           missingAddresses(on: node, context) == nil
         else { continue }
-        return offer(to: node, cause: .preempted, context, &outbox)
+        return offer(to: node, cause: isBetterRouted(node, context) ? .unrouted : .preempted, context, &outbox)
       case .demand:
         guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
-          peers.canSucceed(successor, context), !isLessAble(successor, context),
+          peers.canSucceed(successor, byOperator: true, context), !isLessAble(successor, context),
           missingAddresses(on: successor, context) == nil
         else { continue }
         return offer(to: successor, cause: .operator, context, &outbox)
@@ -144,7 +146,11 @@ extension Group {
         continue
       }
     }
-    return considerBetterSuccessor(than: own, context, &outbox)
+    return !awaitsSession && considerBetterSuccessor(than: own, context, &outbox)
+  }
+
+  private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {
+    peers[node].record?.unrouted ?? .max < UInt16(clamping: unrouted(context))
   }
 
   /// Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
@@ -152,7 +158,9 @@ extension Group {
     let isLowered: Bool = own.priority < settings.priorities[context.here] ?? 0
     guard own.lacking > 0 || isLowered else { return false }
     if let successor = equalSuccessor(context), let rank = peers.eligibleRank(of: successor, context), rank > own {
-      if rank.lacking < own.lacking { return offer(to: successor, cause: .coverage, context, &outbox) }
+      if rank.lacking < own.lacking {
+        return offer(to: successor, cause: isBetterRouted(successor, context) ? .unrouted : .coverage, context, &outbox)
+      }
       return isLowered && offer(to: successor, cause: .degraded, context, &outbox)
     }
     // Only a failing probe is worth the VIPs that a successor's configuration lacks.

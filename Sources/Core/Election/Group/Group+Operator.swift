@@ -11,7 +11,7 @@ extension Group {
     let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
     switch election {
     case .native:
-      guard let target = target ?? (isMaster ? equalSuccessor(context) : context.here) else { return }
+      guard let target = target ?? (isMaster ? defaultSuccessor(context) : context.here) else { return }
       handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline))
       peers[target].refusedUntil = nil
       if isMaster {
@@ -28,6 +28,11 @@ extension Group {
       state.updateHolding { $0.isReleaseRequested = true }
     }
     evaluate(context, &outbox)
+  }
+
+  /// Who gets the group when the operator names nobody.
+  private func defaultSuccessor(_ context: Context) -> Int? {
+    equalSuccessor(context) ?? peers.bestManualSuccessor(context) ?? peers.bestSuccessor(context)
   }
 
   /// Why a handover cannot be begun; nil when it can.
@@ -49,7 +54,7 @@ extension Group {
   private func refusalAsMaster(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
     if target == context.here { return "\(context.names[context.here]) is already master of \(name)" }
-    guard let target = target ?? equalSuccessor(context) ?? peers.bestSuccessor(context) else {
+    guard let target = target ?? defaultSuccessor(context) else {
       return "no other node is ready to take \(name) over; `baton status \(name)` says why"
     }
     return inability(of: target, inPlaceOf: context.here, context)
@@ -57,15 +62,37 @@ extension Group {
 
   private func refusalAsBackup(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
-    guard let master = peers.incumbent(context) else {
-      return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
-    }
     let target = target ?? context.here
+    guard let master = peers.incumbent(context) else { return refusalWithoutMaster(of: target, context) }
     if target == master { return "\(context.names[master]) is already master of \(name)" }
-    if target == context.here, let ineligibility = ineligibility(context) {
-      return "\(context.names[context.here]) is not eligible for \(name): \(ineligibility)"
-    }
     return inability(of: target, inPlaceOf: master, context)
+  }
+
+  /// A group without a master can be given only to a node that waits for that. Any other takes it by itself, or cannot.
+  private func refusalWithoutMaster(of target: Int, _ context: Context) -> String? {
+    let name: String = settings.name
+    guard isManual(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
+      guard let waiting = peers.bestManualSuccessor(context).map({ context.names[$0] }) else {
+        return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
+      }
+      return "no live node is master of \(name); `baton handover \(name) --to \(waiting)` lets \(waiting) take over"
+    }
+    if let obstacle = obstacle(to: target, context) { return obstacle }
+    // Voters know better than their last reports: a witness notices a death late.
+    if needsMajority, isElectable(context) { return nil }
+    return doubtOfVacancy(context).map { "\(context.names[target]) cannot take \(name) over: \($0)" }
+  }
+
+  /// Why the group may have a master though this node hears none; nil when nothing suggests that.
+  func doubtOfVacancy(_ context: Context) -> String? {
+    if let witness = peers.indices.first(where: { peers.report(of: $0, context)?.hearsMaster == true }) {
+      return "\(context.names[witness]) still hears a master; repair the heartbeat path, or stop that master"
+    }
+    if election.ping?.isBlocked == true {
+      return "an unheard master answers pings of the VIP; repair the heartbeat path, or stop that master"
+    }
+    return isElectable(context)
+      ? nil : "this node hears no majority of the voters; `baton status` says which are missing"
   }
 
   /// The VIPs that a move would lose, as a refusal; nil when it would lose none.
@@ -75,19 +102,30 @@ extension Group {
 
   private func inability(of node: Int, inPlaceOf master: Int, _ context: Context) -> String? {
     let name = context.names[node]
+    if node == context.here, let obstacle = obstacle(to: node, context) { return obstacle }
     if isLessAble(node, than: master, context) {
+      if node == context.here ? unrouted(context) > 0 : peers[node].record?.unrouted ?? 0 > 0 {
+        return "\(name) has no BGP session to announce \(settings.name); `baton status` on \(name) says why"
+      }
       return "\(name) cannot serve all addresses of \(settings.name) that \(context.names[master]) serves; "
         + "`baton status \(settings.name)` on \(name) says why"
     }
-    guard node != context.here else { return loss(on: node, inPlaceOf: master, context) }
+    return obstacle(to: node, context) ?? loss(on: node, inPlaceOf: master, context)
+  }
+
+  /// Why a node could not hold the group even at the operator's request; nil when it could.
+  private func obstacle(to node: Int, _ context: Context) -> String? {
+    let name: String = context.names[node]
+    guard node != context.here else {
+      guard let ineligibility = ineligibility(context), ineligibility != .awaitsOperator else { return nil }
+      return "\(name) is not eligible for \(settings.name): \(ineligibility)"
+    }
     if !context.peers[node].isAlive { return "\(name) is unreachable from this node" }
     if !context.peers[node].isTwoWay { return "\(name) does not receive this node's heartbeats" }
     guard let record = peers[node].record else { return "\(name) has no priority in \(settings.name)" }
-    if !record.isEligible {
-      let why = Reason.text(code: record.reason).map { " (\($0))" } ?? ""
-      return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
-    }
-    return loss(on: node, inPlaceOf: master, context)
+    if record.isEligible || record.awaitsOperator { return nil }
+    let why = Reason.text(code: record.reason).map { " (\($0))" } ?? ""
+    return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
   }
 
   /// Answers the operator when the wanted master is there, or time is up.
@@ -105,7 +143,11 @@ extension Group {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
         // The master's addresses may have been heard only since the request.
         let loss: String? = peers.incumbent(context).flatMap { self.loss(on: request.target, inPlaceOf: $0, context) }
-        handovers.answer(.refused(loss ?? "\(target) did not take \(settings.name) over within \(time)"), &outbox)
+        let doubt: String? =
+          isManual(request.target, context) && !isMaster && peers.incumbent(context) == nil
+          ? doubtOfVacancy(context) : nil
+        let timeout: String = "\(target) did not take \(settings.name) over within \(time)"
+        handovers.answer(.refused(loss ?? doubt.map { "\(timeout): \($0)" } ?? timeout), &outbox)
       }
     case .vrrp(let vrrp):
       if state.holding?.isReleaseRequested == true { return }

@@ -25,7 +25,11 @@ extension Group {
       abandonDrain(sparing: staying, at: context.now, &outbox)
       changeAddresses(from: old, staying, &outbox)
     }
-    if old.announcement != new.announcement { announceAnew(context) }
+    if old.announcement != new.announcement || old.isRouted != new.isRouted { announceAnew(context) }
+    if old.isRouted != new.isRouted {
+      endDrain(.aborted("the group was changed by a reload"), at: context.now, &outbox)
+    }
+    if old != new { announcer.outdate() }
     if old.vrrp != new.vrrp { changeProtocol(host, context, &outbox) }
     // Who serves goes on, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { voting.activation = .incomplete }

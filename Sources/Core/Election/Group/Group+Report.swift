@@ -23,7 +23,10 @@ extension Group {
       verdicts: probes.health.packedVerdicts,
       reason: (ineligibility.map { Reason.ineligible($0) } ?? reason).code
     )
-    record.lacking = UInt16(clamping: addresses.availability.gaps.count)
+    let unrouted: Int = unrouted(context)
+    record.lacking = UInt16(clamping: addresses.availability.gaps.count + unrouted)
+    record.unrouted = UInt16(clamping: unrouted)
+    record.awaitsOperator = ineligibility == .awaitsOperator
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     record.drain = drainRecord(context)
@@ -35,6 +38,9 @@ extension Group {
       record.hearsMaster = peers.hasMaster(besides: node, context)
       record.forwards = forwarder.forwards(to: context.names[node])
       record.findings = probes.findings(of: node, context)
+      if isManual(node, context), peers[node].record?.state != .master {
+        record.namesLastMaster = manualMoves.wasLastMaster(node, terms, context)
+      }
     }
     return record
   }
@@ -84,6 +90,8 @@ extension Group {
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),
       drain: drain?.stage == .switching ? nil : drain?.status,
       forwardsTo: forwarder.chain.map(\.node),
+      announced: announcer.addresses,
+      pendingMove: manualMoves.pending,
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: peers.indices.map { node in

@@ -31,6 +31,9 @@ package struct Group: Hashable, Codable, Sendable {
   var hooks: HookLedger = HookLedger()
   var drain: Drain?
   var forwarder: Forwarder = Forwarder()
+  var announcer: Announcer = Announcer()
+  var sessionGrace: SessionGrace = .shared
+  var manualMoves: ManualMoves = ManualMoves()
   /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
   var servesUntil: Instant?
   /// What `evaluate` waits for.
@@ -129,13 +132,32 @@ package struct Group: Hashable, Codable, Sendable {
     }
     if context.isInMaintenance { return .maintenance }
     if context.isHeldDown { return .selfDoubt }
-    return promotion.permits.pause.refusal.map { .promotionRefused($0.cause) }
+    if let refusal = promotion.permits.pause.refusal { return .promotionRefused(refusal.cause) }
+    return awaitsOperator(context) ? .awaitsOperator : nil
   }
+
+  /// Whether a node gets the group only by a manual handover.
+  func isManual(_ node: Int, _ context: Context) -> Bool { settings.manualNodes.contains(context.names[node]) }
+
+  private func awaitsOperator(_ context: Context) -> Bool {
+    isManual(context.here, context) && !isMaster && !manualMoves.mayResume(terms, peers, context)
+      && !ManualMoves.isAsked(handovers, terms, peers, context)
+  }
+
+  /// How many of the addresses that this host could serve it has no BGP session for.
+  func unrouted(_ context: Context) -> Int {
+    guard settings.isRouted, settings.priorities[context.here] != nil else { return 0 }
+    let isRouted: (IPAddress.Family) -> Bool = context.routedFamilies.contains
+    return isRouted(.v4) && isRouted(.v6) ? 0 : servable.count { !isRouted($0.address.family) }
+  }
+
+  /// How many of the addresses clients could not reach here.
+  func lacking(_ context: Context) -> Int { addresses.availability.gaps.count + unrouted(context) }
 
   /// The rank of this node.
   package func ownRank(_ context: Context) -> Rank {
     Rank(
-      lacking: addresses.availability.gaps.count,
+      lacking: lacking(context),
       priority: probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0),
       address: context.addresses[context.here]
     )

@@ -33,13 +33,15 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case selfDoubt
   /// The hook before a promotion refused it not long ago.
   case promotionRefused(String)
+  /// The node gets the group only by a manual handover, and nothing else forbids it.
+  case awaitsOperator
 
   /// Whether the addresses must go at once, because they cannot answer anyway.
   var isImmediate: Bool {
     switch self {
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .addressBarred, .addressFailure: true
     case .leaving, .notParticipating, .linkFading, .probePending, .probeFailing, .heldElsewhere, .maintenance,
-      .selfDoubt, .promotionRefused:
+      .selfDoubt, .promotionRefused, .awaitsOperator:
       false
     }
   }
@@ -49,10 +51,13 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .probePending, .probeFailing: true
     case .leaving, .notParticipating, .ownAddressLost, .linkDown, .linkFading, .addressBarred, .addressFailure,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable:
+      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
       false
     }
   }
+
+  /// Whether a node takes back in spite of it what its successor has failed to take.
+  var allowsTakingBack: Bool { self == .maintenance || self == .awaitsOperator }
 
   /// Why a handover is begun on account of it.
   var cause: HandoverCause {
@@ -61,7 +66,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .maintenance: .maintenance
     case .notParticipating: .operator
     case .ownAddressLost, .linkDown, .linkFading, .addressBarred, .probePending, .probeFailing, .addressFailure,
-      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable:
+      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
       .probe
     }
   }
@@ -69,7 +74,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// Whether it makes a fault; a node in maintenance or self-doubt, say, is a backup that does not take over.
   var isFault: Bool {
     switch self {
-    case .linkFading, .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused: false
+    case .linkFading, .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: false
     case .notParticipating, .leaving, .ownAddressLost, .linkDown, .addressBarred, .probePending, .probeFailing,
       .addressFailure, .vrrpUnavailable:
       true
@@ -94,6 +99,7 @@ extension Ineligibility: CustomStringConvertible {
     case .maintenance: "the node is in maintenance"
     case .promotionRefused(let cause): "hook before-promote refused: \(cause)"
     case .selfDoubt: "hold-down after the agent woke up late"
+    case .awaitsOperator: "this node takes the group only by `baton handover`"
     }
   }
 
@@ -113,6 +119,7 @@ extension Ineligibility: CustomStringConvertible {
     case .maintenance: "maintenance ended"
     case .promotionRefused: "retrying after hook before-promote refused"
     case .selfDoubt: "the hold-down after a late wake-up ended"
+    case .awaitsOperator: "the operator has asked for a handover"
     }
   }
 }

@@ -145,6 +145,7 @@ extension Reason: CustomStringConvertible {
       case .linkFading: 35
       case .ownAddressLost: 36
       case .vrrpUnavailable: 37
+      case .awaitsOperator: 38
       }
     }
   }
@@ -198,6 +199,7 @@ extension Reason: CustomStringConvertible {
     case 35: "link fading"
     case 36: "own address lost"
     case 37: "VRRP unavailable"
+    case 38: "manual handover only"
     default: nil
     }
   }

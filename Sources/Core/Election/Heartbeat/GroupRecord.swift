@@ -18,6 +18,12 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var isEligible: Bool
   /// How many of the group's addresses the sender cannot serve; the most that it says is 65,535.
   package var lacking: UInt16 = 0
+  /// How many of those only lack a BGP session.
+  package var unrouted: UInt16 = 0
+  /// Whether the sender would be eligible if the operator handed it the group.
+  package var awaitsOperator: Bool = false
+  /// Whether the receiver, which is not master, was the last one. Only said to a node that needs the operator.
+  package var namesLastMaster: Bool = false
   /// Whether the sender claims the group: it is about to become master, once a program of its own has been asked whether it
   /// may, or the better nodes have answered that they let it.
   package var isClaiming: Bool
@@ -164,6 +170,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case degraded = 4
   case preempted = 5
   case coverage = 6
+  case unrouted = 7
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
   var isForced: Bool { self == .shutdown || self == .probe || self == .degraded }
@@ -177,6 +184,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
     case .degraded: "failing probes lowered the priority"
     case .preempted: "a higher-ranked node returned"
     case .coverage: "the master could not serve all addresses"
+    case .unrouted: "the master had no BGP session"
     }
   }
 }

@@ -61,6 +61,9 @@ extension GroupRecord {
     if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }
     if addressDigest != nil { size += Self.blockSize + 8 }
     if holdsFailback { size += Self.blockSize }
+    if unrouted > 0 { size += Self.blockSize + 2 }
+    if awaitsOperator { size += Self.blockSize }
+    if namesLastMaster { size += Self.blockSize }
     return size
   }
 

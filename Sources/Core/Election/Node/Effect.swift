@@ -52,6 +52,10 @@ package enum Effect: Hashable, Sendable {
   case claimVotes([LockRequest])
   /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
   case announce(group: WireID, [VirtualAddress], isFirst: Bool)
+  /// Announce these addresses by BGP, each in place of its former route. A higher term is preferred; without one, all nodes are equal.
+  case announceRoutes(group: WireID, [VirtualAddress], term: UInt64?)
+  /// Withdraw the BGP routes of these addresses. Without effect where there is none.
+  case withdrawRoutes([VirtualAddress])
   /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.
   case askForOwners(group: WireID, [VirtualAddress])
   /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves them.
@@ -83,12 +87,12 @@ extension Effect {
   /// what is answered for here either.
   package var isUnderLease: Bool {
     switch self {
-    case .send, .renewLease, .openGate, .drainGate: true
+    case .send, .renewLease, .openGate, .drainGate, .announceRoutes: true
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
-      .forward, .stopForwarding:
+      .forward, .stopForwarding, .withdrawRoutes:
       false
     }
   }

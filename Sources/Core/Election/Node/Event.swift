@@ -22,6 +22,8 @@ package enum Event: Hashable, Sendable {
   case forwardingFailed(group: String, cause: String)
   /// A group stays here although something forbids it, since no live node may hold it.
   case kept(group: String, though: Ineligibility)
+  /// A move waits for the operator, or none does any more.
+  case movePending(group: String, PendingMove?)
   /// Another node is seen to be the group's master.
   case masterSeen(group: String, node: String, term: UInt64)
   /// No node holds a group, and a takeover would have been over by now.

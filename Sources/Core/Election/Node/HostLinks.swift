@@ -53,6 +53,8 @@ struct HostLinks: Hashable, Codable, Sendable {
   var faults: HostFaults = HostFaults()
   /// The real MAC addresses, by interface.
   var hardwareAddresses: [String: HardwareAddress] = [:]
+  /// The address families that an established BGP session carries.
+  var routedFamilies: Set<IPAddress.Family> = []
   private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
   private var fading: [String: Instant] = [:]

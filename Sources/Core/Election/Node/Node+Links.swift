@@ -34,6 +34,15 @@ extension Node {
     update(changed, &turn) { group, context, _ in group.setRouterFault(faults[group.id], at: context.now) }
   }
 
+  /// Takes for which address families this host has a BGP session.
+  mutating func setRoutedFamilies(_ families: Set<IPAddress.Family>, _ turn: inout Turn) {
+    guard families != links.routedFamilies else { return }
+    links.routedFamilies = families
+    // Groups that have not started would conclude too early.
+    guard schedule.next != nil else { return }
+    update(groups.indices.filter { settings.groups[$0].isRouted }, &turn) { _, _, outbox in outbox.isDirty = true }
+  }
+
   /// Takes for lost what has not come back in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
     if links.settleReach(at: turn.now) { updateAll(&turn) }

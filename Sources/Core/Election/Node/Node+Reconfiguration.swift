@@ -45,6 +45,7 @@ extension Node {
   ///   - formerPositions: Where each node stood before; nil for a new one.
   mutating func reconfigureGroups(from former: [GroupSettings], _ formerPositions: [Int?], _ turn: inout Turn) {
     let context = context(at: turn.now)
+    Announcer.withdraw(from: former, notIn: settings.groups, &turn.outbox)
     let origins = settings.origins(in: former)
     let staying = staying(origins, from: former)
     let continued = settings.names(of: former, origins: origins)

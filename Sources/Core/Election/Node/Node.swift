@@ -224,6 +224,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .leave: leave(isHurried: false, &turn)
     case .leaveNow: leave(isHurried: true, &turn)
     case .hardwareAddresses(let all): links.hardwareAddresses = all
+    case .bgpSessions(let families): setRoutedFamilies(families, &turn)
     case .forwardingChanged(let id, let operation, let failure):
       update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
     case .forwardingLost(let id, let cause): update(id, &turn) { $0.forwardingFailed(cause, $1, &$2) }
@@ -297,7 +298,8 @@ package struct Node: Hashable, Codable, Sendable {
       pingsVIP: settings.pingsVIP && settings.isGated,
       suspects: suspects,
       isHurried: shutdown.isHurried,
-      hardwareAddresses: links.hardwareAddresses
+      hardwareAddresses: links.hardwareAddresses,
+      routedFamilies: links.routedFamilies
     )
   }
 

@@ -74,6 +74,10 @@ package struct GroupStatus: Sendable {
   package let drain: DrainStatus?
   /// The names of the nodes that this one forwards to.
   package let forwardsTo: [String]
+  /// The VIPs that this node has the speaker announce by BGP.
+  package let announced: [VirtualAddress]
+  /// The move that waits for the operator; nil when none does.
+  package let pendingMove: PendingMove?
   /// The probes and their verdicts.
   package let health: GroupHealth
   /// How the voters stand; nil where no master needs them.

@@ -118,8 +118,9 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   // MARK: Handovers
 
   /// Whether a node could take over now.
-  func canSucceed(_ node: Int, _ context: Context) -> Bool {
-    guard context.peers[node].isTwoWay, eligibleRank(of: node, context) != nil, peers[node].record?.state == .backup
+  func canSucceed(_ node: Int, byOperator: Bool = false, _ context: Context) -> Bool {
+    guard context.peers[node].isTwoWay, let record = report(of: node, context), record.state == .backup,
+      record.isEligible || byOperator && record.awaitsOperator
     else { return false }
     return peers[node].refusedUntil.map { $0 <= context.now } ?? true
   }
@@ -128,6 +129,13 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   func bestSuccessor(_ context: Context, where isFit: (Int) -> Bool = { _ in true }) -> Int? {
     indices.filter { canSucceed($0, context) && isFit($0) }
       .compactMap { node in eligibleRank(of: node, context).map { (node, $0) } }
+      .max { $0.1 < $1.1 }?.0
+  }
+
+  /// The highest-ranked node that takes over only when the operator asks; nil when there is none.
+  func bestManualSuccessor(_ context: Context) -> Int? {
+    indices.filter { context.peers[$0].isTwoWay && peers[$0].record?.awaitsOperator == true }
+      .compactMap { node in report(of: node, context).map { (node, Rank($0, address: context.addresses[node])) } }
       .max { $0.1 < $1.1 }?.0
   }
 

@@ -92,6 +92,7 @@ final class HostEffects {
     case .announce(let group, let addresses, let isFirst):
       latency.noteAnnouncement(of: group, at: BootClock.now)
       neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
+    case .announceRoutes, .withdrawRoutes: break
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
     case .pingVIPs(let group, let addresses, let time): pinger.ping(addresses, of: group, askedAt: time, for: driver)

@@ -205,7 +205,7 @@ final class ReasonCheck {
       return service.state == .well && service.seen.isEmpty ? "the service is well, and has been" : nil
     case .probePending: return world.plan.hasProbes ? nil : "there is no probe"
     case .notParticipating, .addressBarred, .heldElsewhere, .vrrpUnavailable: return nil
-    case .linkFading, .maintenance, .selfDoubt, .promotionRefused: return "that does not make a fault"
+    case .linkFading, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: return "that does not make a fault"
     }
   }
 
@@ -222,7 +222,7 @@ final class ReasonCheck {
       return service.state == .ill && service.seen.isEmpty ? "the service is ill, and has been" : nil
     case .leaving: return "who leaves does not come back"
     case .notParticipating, .ownAddressLost, .linkFading, .addressBarred, .addressFailure, .probePending,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable:
+      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
       return nil
     }
   }

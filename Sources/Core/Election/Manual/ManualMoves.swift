@@ -1,0 +1,74 @@
+// Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer, of whatever
+// version, waits for it or offers it the group. Docs/Design/Election.md, "Manual moves".
+
+import Base
+import Settings
+
+/// What one node knows of a group's moves that need the operator.
+struct ManualMoves: Hashable, Codable, Sendable {
+  private struct Tenure: Hashable, Codable {
+    let node: WireID
+    let term: UInt64
+  }
+
+  /// The newest master that this node has seen or been.
+  private var last: Tenure?
+  /// The move that waits, once it has for long enough to be told.
+  private(set) var pending: PendingMove?
+  private var pendingSince: Instant?
+
+  // MARK: Who may take the group
+
+  mutating func observeMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
+    if isHere { return last = Tenure(node: context.ids[context.here], term: terms.current) }
+    guard let master = peers.newest(of: peers.masters(context)), let term = peers[master].record?.term else { return }
+    last = Tenure(node: context.ids[master], term: term)
+  }
+
+  /// Whether a node was master in the highest known term.
+  func wasLastMaster(_ node: Int, _ terms: Terms, _ context: Context) -> Bool {
+    last == Tenure(node: context.ids[node], term: terms.current)
+  }
+
+  /// Whether nobody has had the group since this node, so that taking it is no move. After a restart that takes a peer's word: the state
+  /// file cannot tell what has happened meanwhile.
+  func mayResume(_ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard peers.incumbent(context) == nil else { return false }
+    return wasLastMaster(context.here, terms, context)
+      || peers.indices.contains { node in
+        peers.report(of: node, context).map { $0.namesLastMaster && $0.term == terms.current } ?? false
+      }
+  }
+
+  /// Whether the operator asks, here or on a peer, that this node take the group.
+  static func isAsked(_ handovers: Handovers, _ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
+    if handovers.request?.target == context.here || handovers.current?.phase == .ready { return true }
+    return peers.indices.contains { node in
+      guard let record = peers.report(of: node, context), record.handoverPeer == context.ids[context.here] else {
+        return false
+      }
+      switch record.handover {
+      case .demand: return record.term >= terms.current
+      case .offer, .release: return record.cause == .operator
+      case .none, .request, .ready, .refuse: return false
+      }
+    }
+  }
+
+  // MARK: Telling the operator
+
+  /// Notes which move waits. One that ends in a moment, as while agents start, is not told.
+  mutating func note(
+    _ move: PendingMove?,
+    of group: String,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    pendingSince = move == nil ? nil : pendingSince ?? context.now
+    if let pendingSince, alarms.wait(for: .pendingMove, until: pendingSince + Timing.vacancy, context) { return }
+    guard move != pending else { return }
+    pending = move
+    outbox.journal(.movePending(group: group, move))
+  }
+}
