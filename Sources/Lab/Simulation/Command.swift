@@ -44,6 +44,8 @@ package enum Command: Hashable, Sendable {
   case unknownMACs(Int, Bool)
   case kernel(Int, KernelFault)
   case drainFault(Int, DrainFault)
+  /// The routers accept the host's BGP session, or close and refuse it.
+  case session(Int, isUp: Bool)
   /// Somebody deletes a group's first address behind the agent's back.
   case deleteAddress(Int, group: Int)
   /// What becomes of the hooks that are waited for, from now on.
@@ -198,6 +200,10 @@ package enum Command: Hashable, Sendable {
     case answering(group: Int, [Int])
     /// Exactly these hosts drain a group.
     case draining(group: Int, [Int])
+    /// The routers send a group's packets to exactly these hosts.
+    case routed(group: Int, [Int])
+    /// Since the mark, the routers led to no host that serves a group for at most this long at a stretch.
+    case unreachable(group: Int, atMost: Duration)
     /// So many connections to a group have been reset.
     case resets(group: Int, Int)
     /// One host answers for each group, and if `best`, the one that should.
@@ -217,7 +223,7 @@ package enum Command: Hashable, Sendable {
       .late(let host, _),
       .stall(let host, _, _), .trap(let host, _, _, _), .crashGuardian(let host), .pauseGuardian(let host, _),
       .powerOff(let host), .suspend(let host, _), .freeze(let host, _), .clock(let host, _), .link(let host, _, _),
-      .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _),
+      .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _), .session(let host, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
       .handover(let host, _, _),
       .maintenance(let host, _, _),

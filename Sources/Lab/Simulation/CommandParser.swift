@@ -134,6 +134,7 @@ extension Command {
     case "unknown-macs": return words.isOn().map { .unknownMACs(host, $0) }
     case "kernel": return KernelFault(&words).map { .kernel(host, $0) }
     case "drain-fault": return words.choice(DrainFault.self).map { .drainFault(host, $0) }
+    case "session": return words.isOn().map { .session(host, isUp: $0) }
     case "delete": return words.group().map { .deleteAddress(host, group: $0) }
     case "hooks": return Hooks(&words).map { .hooks(host, $0) }
     case "probe":
@@ -263,6 +264,11 @@ extension Command.Expectation {
       self = .outage(group: group, atMost: span)
       return
     }
+    if words.take("unreachable") {
+      guard words.take("<="), let span = words.span() else { return nil }
+      self = .unreachable(group: group, atMost: span)
+      return
+    }
     if words.take("hooked") {
       guard let host = words.host() else { return nil }
       self = .hooked(group: group, host)
@@ -273,11 +279,14 @@ extension Command.Expectation {
       self = .resets(group: group, count)
       return
     }
-    let drains: Bool = words.take("drains")
-    guard words.take("on") else { return nil }
+    let isRouted: Bool = words.take("routed")
+    let drains: Bool = !isRouted && words.take("drains")
+    guard words.take(isRouted ? "to" : "on") else { return nil }
     let hosts = words.hosts()
     guard !hosts.isEmpty || words.take("nobody") else { return nil }
-    self = drains ? .draining(group: group, hosts) : .answering(group: group, hosts)
+    self =
+      isRouted
+      ? .routed(group: group, hosts) : drains ? .draining(group: group, hosts) : .answering(group: group, hosts)
   }
 }
 

@@ -25,6 +25,7 @@ extension Command: CustomStringConvertible {
     case .kernel(let host, let fault): "kernel \(name(host)) \(fault)"
     case .unknownMACs(let host, let isOn): "unknown-macs \(name(host)) \(isOn ? "on" : "off")"
     case .drainFault(let host, let fault): "drain-fault \(name(host)) \(fault.rawValue)"
+    case .session(let host, let isUp): "session \(name(host)) \(isUp ? "up" : "down")"
     case .connect(let group, let span): "connect \(Plan.groupName(group)) \(span.spelled)"
     case .deleteAddress(let host, let group): "delete \(name(host)) \(Plan.groupName(group))"
     case .hooks(let host, .quick(let span)): "hooks \(name(host)) quick \(span.spelled)"
@@ -102,6 +103,8 @@ extension Command.Expectation: CustomStringConvertible {
     switch self {
     case .answering(let group, let hosts): "\(Plan.groupName(group)) on \(names(hosts))"
     case .draining(let group, let hosts): "\(Plan.groupName(group)) drains on \(names(hosts))"
+    case .routed(let group, let hosts): "\(Plan.groupName(group)) routed to \(names(hosts))"
+    case .unreachable(let group, let span): "\(Plan.groupName(group)) unreachable <= \(span.spelled)"
     case .resets(let group, let count): "\(Plan.groupName(group)) resets \(count)"
     case .settled(let best): best ? "settled best" : "settled"
     case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"

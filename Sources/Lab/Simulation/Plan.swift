@@ -41,6 +41,10 @@ package struct Plan: Hashable, Sendable {
   /// The groups' `drain`, and whether the file has it now.
   package var drain: Duration?
   package var isDrainOn: Bool = true
+  /// Whether the addresses are on `lo`, and announced by BGP.
+  package var isRouted: Bool = false
+  /// The hosts that get a group only by a manual handover.
+  package var manual: [Int] = []
   /// Whether a master needs a majority of the hosts, and whether the last of them is a mere witness.
   package var hasQuorum = false
   package var hasWitness = false
@@ -97,7 +101,9 @@ package struct Plan: Hashable, Sendable {
   /// The addresses of a group.
   private func addresses(of group: Int) -> [String] {
     let own = { (group: Int) in
-      (0..<addresses).map { "10.2.\(group).\($0 + 10)/24 on eth\(isSpread ? $0 % 2 : 0)" }
+      (0..<addresses).map {
+        "10.2.\(group).\($0 + 10)" + (isRouted ? "/32 on lo" : "/24 on eth\(isSpread ? $0 % 2 : 0)")
+      }
     }
     guard hasMovedAddresses, addresses > 1 else { return own(group) }
     let kept = group < groups - 1 ? own(group).dropLast() : own(group)[...]
@@ -123,6 +129,7 @@ package struct Plan: Hashable, Sendable {
     if let arbiterLoss, hasQuorum {
       lines += ["arbiter: { etcd: { endpoints: [10.9.0.1] } }", "on-arbiter-loss: \(arbiterLoss.rawValue)"]
     }
+    if isRouted { lines.append("bgp: { as: 65001, peers: [{ address: 10.1.0.254, as: 65000 }] }") }
     lines += ["gate: \(hasGate ? "on" : "off")", "nodes:"]
     for node in 0..<nodes {
       let addresses = (0..<paths).map { "10.1.\($0).\(node + 1)" }.joined(separator: ", ")
@@ -141,6 +148,10 @@ package struct Plan: Hashable, Sendable {
         "    preempt-delay: \(preemptDelay.spelled)",
       ]
       if isMixed, hasQuorum(group) { lines.append("    safety: quorum") }
+      if isRouted { lines.append("    bgp: true") }
+      if !manual.isEmpty {
+        lines.append("    MANUALKEY: [\(manual.map { name(of: $0, for: host) }.joined(separator: ", "))]")
+      }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != .keep { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
       if hasHooks {

@@ -75,6 +75,8 @@ package struct Scenario: Hashable, Sendable {
     case "preempt-delay": plan.preemptDelay = words.span() ?? plan.preemptDelay
     case "startup-delay": plan.startupDelay = words.span() ?? plan.startupDelay
     case "drain": plan.drain = words.span() ?? plan.drain
+    case "bgp": plan.isRouted = words.isOn() ?? plan.isRouted
+    case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
     case "when-all-fail": plan.whenAllFail = words.choice(GroupSettings.WhenAllFail.self) ?? plan.whenAllFail
@@ -108,6 +110,8 @@ package struct Scenario: Hashable, Sendable {
     if plan.preemptDelay != standard.preemptDelay { lines.append("preempt-delay \(plan.preemptDelay.spelled)") }
     if plan.startupDelay != standard.startupDelay { lines.append("startup-delay \(plan.startupDelay.spelled)") }
     if let drain = plan.drain { lines.append("drain \(drain.spelled)") }
+    if plan.isRouted { lines.append("bgp on") }
+    if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }
     if plan.whenAllFail != standard.whenAllFail { lines.append("when-all-fail \(plan.whenAllFail.rawValue)") }

@@ -25,10 +25,6 @@ extension SmallCluster {
     return cluster
   }
 
-  fileprivate mutating func probe(_ name: String, on host: Int, _ outcome: ProbeOutcome) {
-    for _ in 0..<5 { tell(host, .probe(group: Self.group, name: name, result: ProbeResult(outcome: outcome))) }
-  }
-
   fileprivate mutating func move(from host: Int, to successor: String) {
     tell(host, .handover(request: 1, group: Self.group, to: successor))
     run(for: .milliseconds(50))
@@ -38,12 +34,6 @@ extension SmallCluster {
 }
 
 extension SmallCluster.Host {
-  /// The names of its effects that are among these, in order.
-  fileprivate func did(_ names: String...) -> [String] {
-    effects.lazy.filter { !$0.isSending }.compactMap { Mirror(reflecting: $0).children.first?.label }
-      .filter(names.contains)
-  }
-
   fileprivate var ends: [DrainEnd] {
     events.compactMap { if case .drainEnded(_, let end, _, _, _) = $0 { end } else { nil } }
   }

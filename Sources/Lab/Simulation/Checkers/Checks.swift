@@ -23,6 +23,8 @@ struct Checks {
   let sickness = SicknessCheck()
   let blocked = BlockedCheck()
   let drains: DrainCheck = DrainCheck()
+  let routes: RouteCheck = RouteCheck()
+  let manual: ManualCheck = ManualCheck()
   let authenticity = AuthenticityCheck()
 
   init(hosts: Int) {
@@ -46,6 +48,7 @@ struct Checks {
     wire.willApply(command, world)
     sickness.disturb(command, world)
     blocked.willApply(command, world)
+    manual.willApply(command, world)
   }
 
   /// A host puts something onto the wire.

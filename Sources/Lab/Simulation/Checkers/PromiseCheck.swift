@@ -117,7 +117,8 @@ final class PromiseCheck {
     case .announcement(let host, let group, let since, let span):
       let state = world.hosts[host]
       // A link that came back or a host that woke up only goes on, and a refusal leaves half of it undone.
-      guard disturbedAt != since, state.wokeAt != since, world.checks.answers.failedAt[host] < since,
+      guard !world.plan.isRouted, disturbedAt != since, state.wokeAt != since,
+        world.checks.answers.failedAt[host] < since,
         state.lastUnattended < since, state.stall.perMille == 0,
         let agent = state.agent, agent.isRunning, world.answering(group: group).contains(host),
         !agent.isReleasing(group),

@@ -76,6 +76,7 @@ extension World {
     case .unknownMACs(let host, let isOn): hosts[host].lacksMACs = isOn
     case .kernel(let host, let fault): setFault(fault, host)
     case .drainFault(let host, let fault): setDrainFault(fault, host)
+    case .session(let host, let isUp): setSession(isUp: isUp, host)
     case .deleteAddress(let host, let group): deleteAddress(of: group, on: host)
     case .hooks(let host, let hooks): hosts[host].hooks = hooks
     case .probe(let host, let group, let name, let service, let asker):
@@ -204,6 +205,7 @@ extension World {
       hosts[host].stall = (0, .zero)
       hosts[host].traps = []
       hosts[host].forwarder.fault = .none
+      routers.speakers[host].isAccepted = true
       hosts[host].hooks = .quick(.milliseconds(5))
       hosts[host].services = hosts[host].services.map { $0.map { _ in LocalService() } }
       hosts[host].kernel.delay = .microseconds(100)...(.microseconds(300))

@@ -59,7 +59,9 @@ extension World {
     switch effect {
     case .limit: break
     case .allowAddresses(let until): hosts[host].agent?.addressesUntil = until
-    case .beat(let until, _): hosts[host].agent.map { beat($0, host, until: until) }
+    case .beat(let until, _):
+      hosts[host].agent.map { beat($0, host, until: until) }
+      renewSpeaker(of: host, until: until)
     case .send(let heartbeat, let peer): send(heartbeat, to: peer, host)
     case .advertise: violate("Effect", "\(Plan.names[host]) speaks VRRP, which no group of a plan does")
     case .beginLease(let kind, let until):
@@ -73,9 +75,9 @@ extension World {
       }?.of(kind)
     case .openGate(let addresses, let until): return renewGate(of: host, until: until) { $0.open(addresses) }
     case .drainGate(let addresses, let until): return renewGate(of: host, until: until) { $0.drain(addresses) }
-    case .closeGate(let addresses):
-      hosts[host].kernel.gate.close(addresses)
-      look()
+    case .closeGate(let addresses): closeGate(for: addresses, host)
+    case .announceRoutes(let group, let addresses, let term): announceRoutes(to: addresses, of: group, term: term, host)
+    case .withdrawRoutes(let addresses): withdrawRoutes(to: addresses, host)
     case .refreshAddresses(let addresses): ask(host, WireID.none, 0, addresses, .refresh)
     case .obituary(let heartbeat, let peer):
       guard let agent = hosts[host].agent else { return nil }
@@ -267,6 +269,12 @@ extension World {
     return loss
   }
 
+  private func closeGate(for addresses: [VirtualAddress], _ host: Int) {
+    checks.routes.letsGo(of: addresses, host, self)
+    hosts[host].kernel.gate.close(addresses)
+    look()
+  }
+
   private func endGate(of host: Int) {
     hosts[host].kernel.gate.end()
     look()
@@ -280,6 +288,9 @@ extension World {
     _ kind: Kernel.Kind
   ) {
     guard let incarnation = hosts[host].agent?.incarnation else { return }
+    if kind == .remove { checks.routes.letsGo(of: addresses, host, self) }
+    // The real gate stays open. Here the mark tells a draining host from a second master.
+    if kind == .drain, plan.isRouted { hosts[host].kernel.gate.drain(addresses) }
     let number = hosts[host].kernel.ask(group, operation, addresses, kind, incarnation: incarnation)
     guard hosts[host].kernel.operations.count == 1 else { return }
     schedule(.kernelDone(host: host, number: number), in: hosts[host].luck.span(hosts[host].kernel.delay))
@@ -330,12 +341,13 @@ extension Command.EffectKind {
       case .beginLease: .begin
       case .renewLease: .renew
       case .openGate: .open
-      case .closeGate, .drainGate, .stopForwarding: .close
+      case .closeGate, .drainGate, .stopForwarding, .withdrawRoutes: .close
       case .refreshAddresses, .countConnections: .refresh
       case .obituary: .obituary
       case .addAddresses, .forward: .add
       case .removeAddresses, .drainAddresses: .remove
-      case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook: .announce
+      case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
+        .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat:
         .keep
       case .answer: .answer

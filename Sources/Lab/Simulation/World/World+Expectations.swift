@@ -46,6 +46,12 @@ extension World {
     case .draining(let group, let wanted):
       let found: [Int] = draining(group: group)
       return found == wanted.sorted() ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
+    case .routed(let group, let wanted):
+      let found: [Int] = routed(group: group)
+      return found == wanted.sorted() ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
+    case .unreachable(let group, let most):
+      let outage: Duration = checks.routes.outage(of: group, self)
+      return outage <= most ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
     case .resets(let group, let wanted):
       let found: Int = clients.broken[group] ?? 0
       return found == wanted ? nil : ("Expectation", "\(expectation), but it is \(found)")

@@ -29,6 +29,7 @@ extension World {
   private func gone(_ host: Int, _ end: End, noticedIn span: Duration) {
     hosts[host].agent = nil
     hosts[host].forwarder.removeAll()
+    endSpeaker(of: host)
     hosts[host].end = end
     hosts[host].lastUnattended = now
     if hosts[host].guardian != nil {
@@ -50,6 +51,7 @@ extension World {
     hosts[host].kernel.powerOff()
     hosts[host].forwarder.removeAll()
     hosts[host].guardian = nil
+    endSpeaker(of: host)
     checks.promises.agentGone(host, self)
     look()
   }

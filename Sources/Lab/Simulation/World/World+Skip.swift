@@ -28,7 +28,9 @@ extension World {
 
   /// Whether nothing is going on but heartbeats.
   package var isSteady: Bool {
-    guard network.isFair, !checks.promises.isDisturbed(within: max(.seconds(12), plan.interval * 150), self) else {
+    guard network.isFair, !plan.isRouted,
+      !checks.promises.isDisturbed(within: max(.seconds(12), plan.interval * 150), self)
+    else {
       return false
     }
     return hosts.allSatisfy { host in

@@ -38,6 +38,7 @@ package final class World {
   var hosts: [Host]
   var network: Network
   var clients: Clients = Clients()
+  var routers: Routers
   var queue = EventQueue()
   var dice: Dice
   var pingDice: Dice
@@ -71,6 +72,7 @@ package final class World {
     pingDice = Dice(seed: scenario.seed, for: "pings")
     transcript = Transcript(keepsLines: keepsLines)
     network = Network(hosts: plan.nodes, paths: plan.paths, seed: scenario.seed)
+    routers = Routers(hosts: plan.nodes)
     var secret = Dice(seed: scenario.seed, for: "key")
     guard let keys = KeyRing([SharedKey(id: 1, using: &secret)]) else { preconditionFailure("one key is a ring") }
     codec = HeartbeatCodec(keys: keys)
@@ -148,6 +150,7 @@ package final class World {
     expireAddresses()
     checks.answers.look(self)
     if scenario.plan.drain != nil { lookAtConnections() }
+    if scenario.plan.isRouted { lookAtRoutes() }
   }
 
   /// The hosts that answer for an address now.

@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Health
 import Settings
 import Simulation
 import Testing
@@ -21,6 +22,13 @@ struct SmallCluster {
 
     var group: Group { node.groups[0] }
     var events: [Event] { effects.compactMap { if case .journal(let event) = $0 { event } else { nil } } }
+
+    /// The names of its effects that are among these, in order.
+    func did(_ names: String...) -> [String] {
+      effects.lazy.filter { !$0.isSending }.compactMap { Mirror(reflecting: $0).children.first?.label }
+        .filter(names.contains)
+    }
+
   }
 
   var hosts: [Host] = []
@@ -59,6 +67,19 @@ struct SmallCluster {
   mutating func tell(_ host: Int, _ input: Input) {
     inputs.append((host, input))
     settle()
+  }
+
+  mutating func probe(_ name: String, on host: Int, _ outcome: ProbeOutcome) {
+    for _ in 0..<5 { tell(host, .probe(group: Self.group, name: name, result: ProbeResult(outcome: outcome))) }
+  }
+
+  /// Asks a node for a handover; its answer.
+  mutating func handover(on host: Int, to node: String? = nil) -> HandoverAnswer? {
+    let former: Int = hosts[host].effects.count
+    tell(host, .handover(request: 1, group: Self.group, to: node))
+    run(for: .milliseconds(100))
+    for case .answer(_, let answer) in hosts[host].effects[former...] { return answer }
+    return nil
   }
 
   mutating func forgetEffects() { for host in hosts.indices { hosts[host].effects = [] } }

@@ -1,0 +1,30 @@
+// A host that needs the operator becomes master only when one has just asked for a handover, when no other host has been master since it
+// was, or when it takes back what it has just handed over.
+
+import Election
+
+/// Watches the promotions of such hosts.
+final class ManualCheck {
+  private var askedAt: [Int: Int64] = [:]
+  private var lastMasters: [Int: Int] = [:]
+  private var handedOverAt: [Place: Int64] = [:]
+
+  func willApply(_ command: Command, _ world: World) {
+    if case .handover(_, let group, _) = command { askedAt[group] = world.now }
+  }
+
+  func noted(_ event: Event, _ host: Int, _ world: World) {
+    guard case .transition(let name, _, let state, _, let reason) = event, let group = world.plan.position(of: name)
+    else { return }
+    let place: Place = Place(host: host, group: group)
+    if case .handedOverTo = reason { handedOverAt[place] = world.now }
+    guard state == .master else { return }
+    defer { lastMasters[group] = host }
+    guard world.plan.manual.contains(host), lastMasters[group] != host else { return }
+    let patience: Duration = .seconds(3) + Plan.hookTimeout * 2 + (world.plan.drain ?? .zero)
+    if [askedAt[group], handedOverAt[place]].contains(where: { $0 ?? .min > world.now - patience.nanoseconds }) {
+      return
+    }
+    world.violate("Manual", "\(Plan.names[host]) takes \(name) (\(reason)), and nobody has asked for that")
+  }
+}
