@@ -119,7 +119,7 @@ let package = Package(
     core.library("Balancing", ["Base", "Health"]),  // virtual services
     core.library("VRRP", ["Base"]),
     core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
-    core.library("Settings", ["Balancing", "Base", "Etcd", "Health", "Protocols", "VRRP"]),
+    core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "Protocols", "VRRP"]),
     core.library("Connections", ["Base", "Settings"]),
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
     core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
@@ -136,8 +136,8 @@ let package = Package(
     platform.library(
       "Configuration",
       [
-        "Balancing", "Base", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "Sodium", "System", "VRRP",
-        "Wire",
+        "Balancing", "Base", "BGP", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "Sodium", "System",
+        "VRRP", "Wire",
       ]
     ),
     platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
@@ -277,7 +277,7 @@ let package = Package(
     unit.tests("VRRPTests", ["Base", "VRRP"]),
     unit.tests(
       "WireTests",
-      ["Balancing", "Base", "Connections", "Election", "Health", "Protocols", "Settings", "Wire"]
+      ["Balancing", "Base", "BGP", "Connections", "Election", "Health", "Protocols", "Settings", "Wire"]
     ),
 
     // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.

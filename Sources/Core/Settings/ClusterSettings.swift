@@ -3,6 +3,7 @@
 // Nodes, groups, probes and paths are referred to by their position in these arrays, which keeps the hot path free of
 // look-ups; on the wire they go by a hash of their name, so that two nodes need not list them in the same order.
 
+import BGP
 import Balancing
 import Base
 
@@ -57,6 +58,8 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var arbiter: ArbiterSettings?
   /// How hosts tell each other of the connections that virtual services have; nil for not at all.
   package var serviceSync: ServiceSync?
+  /// This node's BGP speaker; nil where it connects to no router.
+  package var bgp: BGPSettings?
   /// The groups, in the order of the configuration.
   package var groups: [GroupSettings]
 

@@ -1,6 +1,7 @@
 // What must be equal on all nodes, as one number: two nodes with different ones are told so. Whoever adds a setting adds it
 // here as well, unless it is each node's own; a test asks for it.
 
+import BGP
 import Base
 import VRRP
 
@@ -55,7 +56,10 @@ extension ClusterSettings {
         Unordered(Array(group.withoutPrefixRoute)),
         isUsed: !group.withoutPrefixRoute.isEmpty
       ),
-      OptionalField("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil)
+      OptionalField("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil),
+      OptionalField("mode", group.mode.rawValue, isUsed: group.mode != .failover),
+      OptionalField("bgp", group.bgp?.communities.map(\.description) ?? [], isUsed: group.bgp != nil),
+      OptionalField("handover-only", group.handoverOnly.sorted(), isUsed: !group.handoverOnly.isEmpty)
     )
   }
 }

@@ -60,6 +60,12 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   }
   /// How VRRP elects the master, in place of the nodes; nil where they do.
   package var vrrp: RouterSettings?
+  /// How many nodes have the addresses at once.
+  package var mode: GroupMode = .failover
+  /// How the addresses are announced by BGP; nil where Baton does not do that.
+  package var bgp: GroupAnnouncement?
+  /// The names of the nodes that become master only when the operator hands the group over to them.
+  package var handoverOnly: Set<String> = []
   /// What is guaranteed when the network splits, and whether that is so because nobody has said anything.
   package var safety = Safety.available
   package var isSafetyDefault = false
@@ -98,6 +104,10 @@ package struct GroupSettings: Hashable, Codable, Sendable {
     self.probes = probes
   }
 
+  /// Whether every healthy node serves.
+  package var isAnycast: Bool { mode == .anycast }
+  /// Whether clients find the addresses by routes, and not by ARP or neighbour discovery.
+  package var isRouted: Bool { bgp != nil || isAnycast }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
   /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master.

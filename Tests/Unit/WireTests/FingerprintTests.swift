@@ -1,6 +1,7 @@
 // The fingerprint of a configuration changes with everything that must be equal on all nodes, and with nothing else. The
 // tests know each field by its name, so that a new one fails until somebody has decided.
 
+import BGP
 import Balancing
 import Base
 import Election
@@ -112,7 +113,7 @@ struct FingerprintTests {
     let rule = try VirtualRule("from 10.0.0.5 table 100")
     check(
       settings(),
-      own: ["here", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync"],
+      own: ["here", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp"],
       [
         "cluster": { $0.cluster = "other" },
         "interval": { $0.interval = .milliseconds(101) },
@@ -121,6 +122,7 @@ struct FingerprintTests {
         "carrierDelay": { $0.carrierDelay = .seconds(1) },
         "pingsVIP": { $0.pingsVIP.toggle() },
         "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) },
+        "bgp": { $0.bgp = BGPSettings(autonomousSystem: 65001) },
         "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") },
         "groups": { $0.groups.removeLast() },
       ],
@@ -152,6 +154,8 @@ struct FingerprintTests {
         "whenAllFail": { $0.whenAllFail = .drop }, "isDirectReturn": { $0.isDirectReturn = true },
         "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
+        "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = GroupAnnouncement() },
+        "handoverOnly": { $0.handoverOnly = ["beta"] },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],
       { $0.groups[0] = $1 }
