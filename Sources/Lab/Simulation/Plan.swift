@@ -150,7 +150,7 @@ package struct Plan: Hashable, Sendable {
       if isMixed, hasQuorum(group) { lines.append("    safety: quorum") }
       if isRouted { lines.append("    bgp: true") }
       if !manual.isEmpty {
-        lines.append("    MANUALKEY: [\(manual.map { name(of: $0, for: host) }.joined(separator: ", "))]")
+        lines.append("    handover-only: [\(manual.map { name(of: $0, for: host) }.joined(separator: ", "))]")
       }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != .keep { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }

@@ -24,10 +24,6 @@ extension SmallCluster {
     return cluster
   }
 
-  fileprivate mutating func probe(_ name: String, on host: Int, _ outcome: ProbeOutcome) {
-    for _ in 0..<5 { tell(host, .probe(group: Self.group, name: name, result: ProbeResult(outcome: outcome))) }
-  }
-
   fileprivate mutating func reload(_ host: Int, _ numbers: [UInt32], thenWait span: Duration = .milliseconds(300)) {
     var settings: ClusterSettings = self[host].node.settings
     settings.groups[0].virtualAddresses = numbers.map {
@@ -38,14 +34,10 @@ extension SmallCluster {
   }
 
   /// The refusal; nil when the group has moved.
-  fileprivate mutating func handover(on host: Int, to node: String? = nil) -> String? {
+  fileprivate mutating func refusal(on host: Int, to node: String? = nil) -> String? {
     forgetEffects()
-    tell(host, .handover(request: 1, group: Self.group, to: node))
-    run(for: .milliseconds(100))
-    for case .answer(_, let answer) in self[host].effects {
-      if case .refused(let cause) = answer { return cause } else { return nil }
-    }
-    return "no answer"
+    guard let answer = handover(on: host, to: node) else { return "no answer" }
+    if case .refused(let cause) = answer { return cause } else { return nil }
   }
 
   /// What each node has warned of.
@@ -64,19 +56,19 @@ struct MissingAddressesTests {
   func `a handover is refused on either node, and names the VIP`(own: [UInt32], host: Int) throws {
     var cluster: SmallCluster = try .make()
     cluster.reload(0, own)
-    #expect(cluster.handover(on: host)?.contains("b, whose configuration lacks 10.2.0.11;") == true)
+    #expect(cluster.refusal(on: host)?.contains("b, whose configuration lacks 10.2.0.11;") == true)
     #expect(cluster.masters == [0])
     #expect(cluster.status(of: host)?.missing.mapValues(\.description) == [1: "10.2.0.11"])
     #expect(cluster.status(of: 1)?.unserved.contains(address(10)) == !own.contains(10))
     cluster.reload(1, own)
-    #expect(cluster.handover(on: host) == nil)
+    #expect(cluster.refusal(on: host) == nil)
     #expect(cluster.masters == [1] && cluster.losses == [[], []])
   }
 
   @Test func `a handover right after the reload is refused too`() throws {
     var cluster: SmallCluster = try .make()
     cluster.reload(0, [10, 11], thenWait: .zero)
-    #expect(cluster.handover(on: 0)?.contains("lacks 10.2.0.11") == true)
+    #expect(cluster.refusal(on: 0)?.contains("lacks 10.2.0.11") == true)
     #expect(cluster.masters == [0])
   }
 
@@ -135,11 +127,11 @@ struct MissingAddressesTests {
     let all: [UInt32] = [10, 12, 14] + (1...30).map { 20 + $0 * 6 }
     cluster.reload(1, all.filter { $0 != 12 })
     cluster.reload(0, all)
-    #expect(cluster.handover(on: 0)?.contains("lacks some VIPs") == true)
-    #expect(cluster.handover(on: 1) != nil)
+    #expect(cluster.refusal(on: 0)?.contains("lacks some VIPs") == true)
+    #expect(cluster.refusal(on: 1) != nil)
     // The same VIPs, and still another fingerprint.
     cluster.reload(1, all.reversed())
-    #expect(cluster.handover(on: 0) == nil)
+    #expect(cluster.refusal(on: 0) == nil)
   }
 
   @Test func `spans are subtracted as sets are`() {
@@ -155,9 +147,9 @@ struct MissingAddressesTests {
 
   @Test func `both nodes know of a held failback, and only where there would be one`() throws {
     var cluster: SmallCluster = try .make()
-    #expect(cluster.handover(on: 0) == nil)
+    #expect(cluster.refusal(on: 0) == nil)
     #expect([0, 1].map { cluster.status(of: $0)?.heldFailbacks } == [[0], [0]])
-    #expect(cluster.handover(on: 1, to: "a") == nil)
+    #expect(cluster.refusal(on: 1, to: "a") == nil)
     #expect([0, 1].map { cluster.status(of: $0)?.heldFailbacks } == [[], []])
   }
 }

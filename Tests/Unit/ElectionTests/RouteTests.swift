@@ -82,7 +82,7 @@ struct RouteTests {
     #expect(cluster[0].did("withdrawRoutes", "removeAddresses").first == "withdrawRoutes")
     #expect(cluster.status(of: 0)?.announced.count == 1)
     cluster.forgetEffects()
-    cluster.reload(0) { $0.isRouted = false }
+    cluster.reload(0) { $0.bgp = nil }
     #expect(cluster[0].effects.contains(.withdrawRoutes(cluster[0].group.servable)))
     #expect(cluster.masters == [0] && cluster.status(of: 0)?.announced == [])
   }

@@ -120,7 +120,8 @@ extension Group {
     guard settings.isRouted || peers[master].record?.forwards == true else {
       return .aborted("\(context.names[master]) does not forward to this host any more")
     }
-    drain?.noteMaster(at: context.now)
+    // This node's routes stay until the master can announce its own.
+    if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: context.now) }
     // That no connection is open does not show that the routers have followed.
     return !settings.isRouted && current.isEmpty && !forwardsForOlderDrain(context) ? .finished : nil
   }

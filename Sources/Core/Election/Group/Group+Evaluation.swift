@@ -199,7 +199,7 @@ extension Group {
 
   /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its routes meanwhile.
   private mutating func reviewRoutes(_ context: Context, _ outbox: inout Outbox) {
-    guard settings.isRouted else { return announcer = Announcer() }
+    guard settings.bgp != nil else { return announcer = Announcer() }
     if let holding = state.holding {
       let new: Set<VirtualAddress> = holding.repairs.missing.subtracting(announcer.addresses)
       let term: UInt64? = if case .native = election { terms.current } else { nil }

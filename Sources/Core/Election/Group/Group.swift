@@ -146,7 +146,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// How many of the addresses that this host could serve it has no BGP session for.
   func unrouted(_ context: Context) -> Int {
-    guard settings.isRouted, settings.priorities[context.here] != nil else { return 0 }
+    guard settings.bgp != nil, settings.priorities[context.here] != nil else { return 0 }
     let isRouted: (IPAddress.Family) -> Bool = context.routedFamilies.contains
     return isRouted(.v4) && isRouted(.v6) ? 0 : servable.count { !isRouted($0.address.family) }
   }
