@@ -83,10 +83,6 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
   package var hooks: [Hook: HookCommand] = [:]
-  /// Whether the addresses are announced by BGP.
-  package var isRouted: Bool = false
-  /// The names of the nodes that get the group only by a manual handover.
-  package var manualNodes: Set<String> = []
 
   package init(
     name: String,

@@ -12,7 +12,7 @@ extension Group {
     for _ in 0..<Self.longestChain {
       alarms = Alarms()
       peers.request.takesAnyReport = false
-      if !settings.manualNodes.isEmpty { manualMoves.observeMaster(isHere: isMaster, terms, peers, context) }
+      if !settings.handoverOnly.isEmpty { manualMoves.observeMaster(isHere: isMaster, terms, peers, context) }
       noteCandidacy(context, &outbox)
       reviewDrain(context, &outbox)
       reviewPing(context, &outbox)
@@ -218,9 +218,9 @@ extension Group {
   }
 
   private mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
-    guard !settings.manualNodes.isEmpty || manualMoves.pending != nil else { return }
+    guard !settings.handoverOnly.isEmpty || manualMoves.pending != nil else { return }
     var move: PendingMove?
-    if !settings.manualNodes.isEmpty, publicState != .initial {
+    if !settings.handoverOnly.isEmpty, publicState != .initial {
       let records: [GroupRecord?] = peers.indices.map {
         $0 == context.here ? record(context) : peers.report(of: $0, context)
       }

@@ -137,7 +137,7 @@ package struct Group: Hashable, Codable, Sendable {
   }
 
   /// Whether a node gets the group only by a manual handover.
-  func isManual(_ node: Int, _ context: Context) -> Bool { settings.manualNodes.contains(context.names[node]) }
+  func isManual(_ node: Int, _ context: Context) -> Bool { settings.handoverOnly.contains(context.names[node]) }
 
   private func awaitsOperator(_ context: Context) -> Bool {
     isManual(context.here, context) && !isMaster && !manualMoves.mayResume(terms, peers, context)
