@@ -211,7 +211,7 @@ let package = Package(
 
     // Lab drills, simulates and fuzzes. Nothing of it is shipped.
     lab.library("Testbed", ["Base", "CLinux", "System"]),  // hosts and a switch as network namespaces
-    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings", "Testbed"]),
+    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings", "System", "Testbed"]),
     // It names the programs that it drills, so one build brings all three.
     lab.program(
       "failover-drill",

@@ -9,7 +9,7 @@ import Testbed
 package struct Baton: FailoverAgent {
   private let program: String
   /// The command line, `baton`.
-  private let tool: String
+  package let tool: String
   /// The status over HTTP, `baton-web`.
   let webProgram: String
   /// Whether each host has a program file of its own, as hosts have; see `install`.
@@ -50,11 +50,15 @@ package struct Baton: FailoverAgent {
 
   /// Starts the daemon on a host.
   func start(_ arguments: [String], on host: Host, in lab: Lab) throws(DrillError) -> ChildProcess {
+    try start(arguments, on: host, workspace: lab.workspace)
+  }
+
+  func start(_ arguments: [String], on host: Host, workspace: Workspace) throws(DrillError) -> ChildProcess {
     try ChildProcess(
       [isInstalled ? Self.installedProgram(on: host) : program] + arguments,
       in: host.namespace,
       logPath: logPath(on: host),
-      workspace: lab.workspace,
+      workspace: workspace,
       guardian: arguments.contains("--witness") ? nil : guardian
     )
   }
@@ -180,7 +184,7 @@ package struct Baton: FailoverAgent {
     return client
   }
 
-  func runtimeDirectory(of host: Host) -> String { host.directory + "/run" }
+  package func runtimeDirectory(of host: Host) -> String { host.directory + "/run" }
 
   static func freshKey() -> String {
     let digits = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }

@@ -6,13 +6,14 @@ import Base
 import CLinux
 import Glibc
 import Synchronization
+import System
 import Testbed
 
 /// A client that asks for an answer all the time and writes down what it got.
 package final class Prober: Sendable {
   /// What the client asks, and how often.
   package struct Plan: Sendable {
-    /// The IPv4 address to connect to.
+    /// The address to connect to.
     package var address = Lab.virtualAddress
     /// The time between the starts of two attempts.
     package var period: Duration = .milliseconds(1)
@@ -94,7 +95,8 @@ private struct ProbeLoop {
 
   private let plan: Prober.Plan
   private let request: [UInt8]
-  private var address: sockaddr_in
+  private let family: Int32
+  private let address: SocketName
   /// The timer, then one entry for each pending attempt, in the same order.
   private var polled: [pollfd] = []
   private var pending: [Pending] = []
@@ -103,8 +105,11 @@ private struct ProbeLoop {
 
   init(plan: Prober.Plan) {
     self.plan = plan
-    request = Array("GET / HTTP/1.1\r\nHost: \(plan.address)\r\n\r\n".utf8)
-    address = Prober.address(of: plan.address)
+    let server: IPAddress = IPAddress(plan.address) ?? IPAddress(v4: 0)
+    let host: String = server.family == .v4 ? plan.address : "[\(plan.address)]"
+    request = Array("GET / HTTP/1.1\r\nHost: \(host)\r\n\r\n".utf8)
+    family = server.family == .v4 ? AF_INET : AF_INET6
+    address = SocketName(server, port: Service.port)
   }
 
   /// Asks until told to stop, then waits for what is still on its way.
@@ -129,15 +134,11 @@ private struct ProbeLoop {
   }
 
   private mutating func start(at now: Instant) {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
+    let descriptor = socket(family, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
     guard descriptor >= 0 else { return finish(Pending(start: now, requestSent: false), host: nil, answered: nil) }
     var reset = linger(l_onoff: 1, l_linger: 0)
     setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout.size(ofValue: reset)))
-    let connected = withUnsafePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-      }
-    }
+    let connected = address.with { connect(descriptor, $0, $1) }
     var attempt = Pending(start: now, requestSent: false)
     guard connected == 0 || errno == EINPROGRESS else {
       close(descriptor)
