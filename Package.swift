@@ -191,8 +191,8 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Base", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Rollout", "Settings", "Sodium",
-        "System", argumentParser,
+        "Balancing", "Base", "BGP", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Rollout",
+        "Settings", "Sodium", "System", argumentParser,
       ]
     ),
     tools.library(
@@ -244,7 +244,10 @@ let package = Package(
     ),
     unit.tests(
       "ConfigurationTests",
-      ["Balancing", "Base", "Configuration", "Election", "Health", "Protocols", "Settings", "System", "VRRP", "Wire"]
+      [
+        "Balancing", "Base", "BGP", "Configuration", "Election", "Health", "Protocols", "Settings", "System", "VRRP",
+        "Wire",
+      ]
     ),
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
     unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),

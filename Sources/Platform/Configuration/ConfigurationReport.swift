@@ -45,6 +45,10 @@ package struct ConfigurationReport: Hashable, Sendable {
     case stays(on: String, priority: Int)
     /// The addresses are given up and nobody else may hold them.
     case abandons(node: String)
+    /// The move to this node waits for the operator.
+    case waits(for: String)
+    /// The node leaves an anycast group to the others.
+    case withdraws
     /// The group's rule still holds.
     case holds(ProbeRule)
     /// Nothing, as the operator wants it.
@@ -103,7 +107,9 @@ package struct ConfigurationReport: Hashable, Sendable {
     let load = ProbeLoad(settings.questions.map(\.specification), atOnce: configuration.probesAtOnce)
     probeWait = load.longestWait
     groups = settings.groups.map { group in
-      let ranking = group.ranking(of: settings.nodes)
+      let all: [Candidate] = group.ranking(of: settings.nodes)
+      let isManual = { (candidate: Candidate) -> Bool in group.handoverOnly.contains(candidate.node) }
+      let ranking: [Candidate] = all.filter { !isManual($0) } + all.filter(isManual)
       let asking = group.hooks[.beforePromote]?.timeout ?? .zero
       return Group(
         settings: group,
@@ -180,7 +186,7 @@ extension ConfigurationReport.Effect {
   fileprivate init?(of probe: ProbeSpecification, in group: GroupSettings, _ ranking: [Candidate]) {
     guard let holder = ranking.first else { return nil }
     let next = ranking.dropFirst().first
-    let forbids = Self.forbidden(holder, next)
+    let forbids = Self.forbidden(holder, next, in: group)
     let breaksRule = group.rule.map { rule in
       rule.names.contains(probe.name) && !rule.holds { $0 != probe.name }
     }
@@ -192,7 +198,7 @@ extension ConfigurationReport.Effect {
     case .weight(let weight):
       let lowered = holder.lowered(by: weight)
       if let next, next.outranks(lowered) {
-        self = .moves(from: holder.node, to: next.node)
+        self = forbids
       } else {
         self = .stays(on: holder.node, priority: lowered.priority)
       }
@@ -203,7 +209,9 @@ extension ConfigurationReport.Effect {
     }
   }
 
-  private static func forbidden(_ holder: Candidate, _ next: Candidate?) -> Self {
-    next.map { .moves(from: holder.node, to: $0.node) } ?? .abandons(node: holder.node)
+  private static func forbidden(_ holder: Candidate, _ next: Candidate?, in group: GroupSettings) -> Self {
+    guard !group.isAnycast else { return .withdraws }
+    guard let next else { return .abandons(node: holder.node) }
+    return group.handoverOnly.contains(next.node) ? .waits(for: next.node) : .moves(from: holder.node, to: next.node)
   }
 }

@@ -1,6 +1,7 @@
 // The configuration as it was read, before its parts were compared with each other: every value that can be at fault
 // still knows where it stands, and what could not be read is absent.
 
+import BGP
 import Base
 import Health
 import Settings
@@ -23,6 +24,7 @@ struct Draft {
   /// How many probes may be under way at once.
   var probesAtOnce: Int
   var connectionSync: String?
+  var bgp: DraftBGP?
   /// Where the key `nodes` stands.
   var nodesPosition: SourcePosition
   var nodes: [DraftNode]
@@ -37,7 +39,9 @@ struct Draft {
   var places: [IPAddress: SourcePosition] {
     let own = nodes.flatMap { ($0.addresses ?? []) + $0.bind }.map { ($0.value, $0.position) }
     let virtual = groups.flatMap(\.virtualAddresses).map { ($0.value.address, $0.position) }
-    return Dictionary(own + virtual, uniquingKeysWith: { first, _ in first })
+    let peers: [DraftPeer] = (nodes.map(\.bgp) + [bgp]).flatMap { $0?.peers ?? [] }
+    let sessions = peers.flatMap { [($0.peer.address, $0.position)] + $0.ownAddresses.map { ($0.value, $0.position) } }
+    return Dictionary(own + virtual + sessions, uniquingKeysWith: { first, _ in first })
   }
 }
 
@@ -59,6 +63,7 @@ struct DraftNode {
   var interfaces: [DraftInterface] = []
   /// What it is there for, when the file says so.
   var role: Located<Role>?
+  var bgp: DraftBGP?
 
   enum Role: String {
     case witness
@@ -92,6 +97,7 @@ struct DraftGroup {
   var isWithoutVirtualRouter = true
   /// Nil when there is none to speak of.
   var priorities: [DraftPriority]?
+  var mode: ModeKeys
   /// Who elects the master, and how that is done by VRRP.
   var electionProtocol: Located<ElectionProtocol>?
   var vrrp: Located<DraftVRRP>?

@@ -15,6 +15,7 @@ package enum HostFiles {
   package static func check(_ configuration: NodeConfiguration, at path: String) -> [Diagnostic] {
     var diagnostics = check("the configuration", at: path) + check("the key", at: configuration.keyFile)
     if let file: String = configuration.actionTokenFile { diagnostics += check("the action token", at: file) }
+    diagnostics += configuration.bgpPasswordFiles.flatMap { check("the BGP password", at: $0) }
     var known: Set<[String]> = []
     for program in configuration.programs where known.insert([program.user] + program.arguments).inserted {
       diagnostics += check(program)

@@ -3,6 +3,7 @@
 //
 // text ─ YAMLComposer ─► YAMLNode ─ readers ─► Draft ─ ConsistencyCheck ─► Settings ─ Advice ─► NodeConfiguration
 
+import BGP
 import Base
 import CLinux
 import Etcd
@@ -25,6 +26,8 @@ package struct NodeConfiguration: Hashable, Sendable {
   package var probesAtOnce = ProbeLoad.defaultAtOnce
   /// The etcd cluster that is the arbiter; nil where there is none.
   package var etcd: EtcdSettings?
+  /// The BGP speaker of each node, in the order of `settings.nodes`.
+  package var speakers: [BGPSettings?] = []
   /// Where the file names each address, for who finds out more about it.
   package var places: [IPAddress: SourcePosition] = [:]
   /// What is allowed but probably not meant, in the order of the file.
@@ -128,6 +131,7 @@ extension NodeConfiguration {
     configuration.probesAtOnce = draft.probesAtOnce
     configuration.etcd = draft.arbiter?.etcd
     configuration.places = draft.places
+    configuration.speakers = draft.nodes.map(SpeakerCheck(draft: draft, diagnostics: diagnostics).speaker)
     if let file: String = draft.control.actionTokenFile, !settings.node.isWitness {
       configuration.actionTokenFile = ConfigurationText.resolve(file, besides: fileName)
     }

@@ -29,6 +29,8 @@ extension ConfigurationReport {
     lines += failoverLines
     lines += lease.lines
     lines += safetyLines
+    let routed: RoutedText = RoutedText(configuration: configuration)
+    lines += routed.speakerLines
     if probeWait > .zero {
       lines.append(
         "Probes      \(configuration.probesAtOnce) run concurrently; if they all hang, the next is delayed by up to "
@@ -36,7 +38,7 @@ extension ConfigurationReport {
       )
     }
     lines.append("Files       up to \(configuration.openFiles) file descriptors, limited by the service's LimitNOFILE=")
-    for group in groups { lines += [""] + group.lines(wait: probeWait) }
+    for group in groups { lines += [""] + group.lines(wait: probeWait, routes: routed.lines(of: group.settings)) }
     return lines
   }
 }
@@ -44,7 +46,7 @@ extension ConfigurationReport {
 extension ConfigurationReport {
   /// How long an outage lasts where the nodes elect; each group says it where VRRP does.
   private var failoverLines: [String] {
-    guard groups.contains(where: { $0.settings.vrrp == nil }) else { return [] }
+    guard groups.contains(where: { $0.settings.vrrp == nil && !$0.settings.isAnycast }) else { return [] }
     return [
       "Failover    host crash, power loss: outage of \(detection.outage.lowerBound.readable) to "
         + "\(detection.outage.upperBound.readable), plus a few ms to move the VIPs",
@@ -55,7 +57,7 @@ extension ConfigurationReport {
 
   /// What holds when the network splits.
   private var safetyLines: [String] {
-    let available = configuration.settings.groups.filter { $0.safety == .available }.map(\.name)
+    let available = configuration.settings.groups.filter { $0.safety == .available && !$0.isAnycast }.map(\.name)
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
     let who = isMixed ? " for " + available.joined(separator: ", ") : ""
     let line = "available\(who): a network partition can cause split brain, with a master on each side"
@@ -132,6 +134,15 @@ extension ConfigurationReport.Group {
 
   private var drainLines: [String] {
     guard let drain = settings.drain else { return [] }
+    guard !settings.isAnycast else {
+      return ["  drain     a node that has withdrawn answers for \(drain.readable) while the routers follow"]
+    }
+    guard !settings.isRouted else {
+      return [
+        "  drain     after a planned move, the old master answers for \(drain.readable) while the routers follow; a stop waits for that",
+        "            two hosts serve meanwhile: right for a web server, wrong for a database",
+      ]
+    }
     return [
       "  drain     after a planned move, open TCP connections finish on the old master for up to \(drain.readable); a stop "
         + "waits for them",
@@ -141,7 +152,20 @@ extension ConfigurationReport.Group {
         ? [] : ["            before-release runs first, and must not stop the service"])
   }
 
-  fileprivate func lines(wait: Duration) -> [String] {
+  private var nodeLines: [String] {
+    guard !settings.isAnycast else {
+      return [
+        "  anycast   served at once by \(ranking.map(\.node).sorted().joined(separator: ", ")); no quorum applies"
+      ]
+    }
+    return ranking.enumerated().map { index, candidate in
+      let condition: String = settings.handoverOnly.contains(candidate.node) ? ", only by `baton handover`" : ""
+      return "  \(index == 0 ? "master  " : "standby ")  \(candidate.node), priority \(candidate.priority)\(condition)"
+    }
+  }
+
+  /// - Parameter routes: What is said of its routes.
+  fileprivate func lines(wait: Duration, routes: [String]) -> [String] {
     var lines = ["Group \(settings.name)"]
     lines += settings.virtualAddresses.map { "  VIP       \($0)" }
     for entry in settings.resources {
@@ -149,9 +173,7 @@ extension ConfigurationReport.Group {
       if case .service = entry { continue }
       lines.append("  with      \(entry)")
     }
-    for (index, candidate) in ranking.enumerated() {
-      lines.append("  \(index == 0 ? "master  " : "standby ")  \(candidate.node), priority \(candidate.priority)")
-    }
+    lines += nodeLines + routes
     if let router = settings.vrrp { lines += router.lines }
     if !settings.preempt {
       lines.append("  failback  never: the current master keeps the group (preempt: false)")
@@ -160,20 +182,21 @@ extension ConfigurationReport.Group {
     }
     lines += drainLines
     if probes.isEmpty {
-      lines.append(
-        "  probes    none: host, link and agent failures cause a failover, but service failures do not"
-      )
+      let result: String = settings.isAnycast ? "a withdrawal" : "a failover"
+      lines.append("  probes    none: host, link and agent failures cause \(result), but service failures do not")
     }
     for probe in probes { lines += probe.lines }
     if let rule = settings.rule { lines.append("  require   a node is eligible while this passes: \(rule)") }
-    if mayFailEverywhere {
+    if mayFailEverywhere, settings.isAnycast {
+      lines.append("  all fail  if the service is unhealthy on every node, the VIPs go down")
+    } else if mayFailEverywhere {
       lines.append(
         settings.whenAllFail == .keep
           ? "  all fail  if the service is unhealthy on every live node, the master keeps the group"
           : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
       )
     }
-    if settings.hooks[.beforePromote] != nil {
+    if settings.hooks[.beforePromote] != nil, !settings.isAnycast {
       lines.append(
         "  failover  outage of \(outage.lowerBound.readable) to \(outage.upperBound.readable), including before-promote"
       )
@@ -266,6 +289,8 @@ extension ConfigurationReport.Effect {
     case .moves(let from, let to): "the group moves from \(from) to \(to)"
     case .stays(let node, let priority): "\(node) stays master with priority \(priority), still the highest"
     case .abandons(let node): "\(node) releases the VIPs, and no other node can take over"
+    case .waits(let node): "the move to \(node) waits for `baton handover`"
+    case .withdraws: "the node withdraws, and the others get its clients"
     case .holds(let rule): "nothing changes while the rest of the rule holds: \(rule)"
     case .ignored: "nothing changes: the result is only reported"
     }

@@ -68,6 +68,7 @@ struct Check: ParsableCommand {
       _ = try KeyFile.load(path: configuration.keyFile)
       try ProbeFiles.check(configuration)
       _ = try ActionToken.load(for: configuration)
+      _ = try BGPPasswords.load(for: configuration)
       // A file for another host may have another owner there.
       diagnostics += HostFiles.check(configuration, at: file).map { node == nil ? $0 : $0.asWarning }
     }

@@ -5,8 +5,8 @@ import Testing
 
 private let directory = "\(#filePath)/../../../../etc/examples"
 private let names = [
-  "hooks.yaml", "http-service.yaml", "ipv6.yaml", "pair.yaml", "two-paths.yaml", "watched-host.yaml",
-  "web-farm.yaml",
+  "anycast.yaml", "bgp.yaml", "hooks.yaml", "http-service.yaml", "ipv6.yaml", "pair.yaml", "two-paths.yaml",
+  "two-sites.yaml", "watched-host.yaml", "web-farm.yaml",
 ]
 
 @Test func `every example is tested`() {

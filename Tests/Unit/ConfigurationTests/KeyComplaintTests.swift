@@ -51,7 +51,7 @@ private let badKeys: [BadFile] = [
     "cluster: web\nvrrp: x",
     """
     2:1: error: unknown key `vrrp` in the configuration; it takes `cluster`, `node`, `key-file`, `heartbeat`, \
-    `startup-delay`, `carrier-delay`, `safety`, `arbiter`, `on-arbiter-loss`, `realtime`, `gate`, `control`, `probes`, `connection-sync`, `nodes` and `groups`
+    `startup-delay`, `carrier-delay`, `safety`, `arbiter`, `on-arbiter-loss`, `realtime`, `gate`, `control`, `probes`, `connection-sync`, `bgp`, `nodes` and `groups`
     """
   ),
   BadFile(

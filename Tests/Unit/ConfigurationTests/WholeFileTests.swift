@@ -112,7 +112,7 @@ func `bytes that are not UTF-8 are found where they stand`(bad: [UInt8]) {
       "baton.yaml:12:14: error: unknown key `htpp` in probe `web`; did you mean `http`?",
       "baton.yaml:12:47: error: `fall`: expected a whole number from 1 to 100, found `many`",
       "baton.yaml:13:1: error: unknown key `verbose` in the configuration; it takes `cluster`, `node`, `key-file`, "
-        + "`heartbeat`, `startup-delay`, `carrier-delay`, `safety`, `arbiter`, `on-arbiter-loss`, `realtime`, `gate`, `control`, `probes`, `connection-sync`, `nodes` and `groups`",
+        + "`heartbeat`, `startup-delay`, `carrier-delay`, `safety`, `arbiter`, `on-arbiter-loss`, `realtime`, `gate`, `control`, `probes`, `connection-sync`, `bgp`, `nodes` and `groups`",
     ]
   )
 }

@@ -111,6 +111,7 @@ private enum Example {
     control: { <control> }
     arbiter: { etcd: { endpoints: "https://127.0.0.1:2379", <arbiter.etcd> }, <arbiter> }
     probes: { <probes> }
+    bgp: { as: 65001, peers: [ { address: 192.0.2.1, as: 65000, <bgp.peers> } ], <bgp> }
     nodes:
       alpha: { address: 192.0.2.11, <nodes.NAME> }
       beta: { address: 192.0.2.12 }
@@ -149,6 +150,10 @@ private enum Example {
           file: { file: { path: /run/drain, <groups.NAME.probes.NAME.file> } }
           disk: { disk: /, <disk> }
         <groups.NAME>
+      routed:
+        virtual-addresses: [ 203.0.113.10/32 on lo ]
+        priority: { alpha: 200, beta: 100 }
+        bgp: { <groups.NAME.bgp> }
       old:
         virtual-addresses: [ 192.0.2.20/24 on eth0 ]
         priority: { alpha: 200, beta: 100 }

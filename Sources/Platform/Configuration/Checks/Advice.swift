@@ -19,7 +19,7 @@ struct Advice {
     adviseOnInterval()
     adviseOnNodes()
     adviseOnMajority()
-    for (group, values) in zip(draft.groups, settings.groups) {
+    for (group, values) in zip(draft.groups, settings.groups) where !values.isAnycast {
       let ranking = values.ranking(of: settings.nodes)
       adviseOnRanking(group, values, ranking)
       adviseOnWeights(group, values, ranking)

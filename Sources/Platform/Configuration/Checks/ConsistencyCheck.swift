@@ -35,6 +35,9 @@ struct ConsistencyCheck {
     AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
+    ModeCheck(draft: draft, diagnostics: diagnostics).check()
+    let speakers: SpeakerCheck = SpeakerCheck(draft: draft, diagnostics: diagnostics)
+    speakers.check()
     guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
     let nodes = draft.nodes.map { node in
       var settings = NodeSettings(
@@ -61,6 +64,7 @@ struct ConsistencyCheck {
     settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
     settings.startupDelay = draft.startupDelay
     settings.carrierDelay = draft.carrierDelay
+    settings.bgp = speakers.speaker(of: draft.nodes[here])
     settings.serviceSync = draft.connectionSync.flatMap { settings.serviceSync(on: settings.node.ownName(of: $0)) }
     return settings
   }
@@ -72,7 +76,7 @@ struct ConsistencyCheck {
     guard !draft.gate || !hasUse else { return }
     diagnostics.warning(
       at: ping.position,
-      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses neither VRRP nor `direct-return`",
+      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses none of VRRP, BGP, anycast and `direct-return`",
       draft.gate ? "remove it" : "remove either it or `gate: off`"
     )
   }
@@ -120,6 +124,13 @@ struct ConsistencyCheck {
     settings.drain = group.drain?.value
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
+    settings.bgp = group.mode.bgp?.value
+    settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
+    if group.mode.isAnycast {
+      // Each node decides for itself.
+      (settings.safety, settings.isSafetyDefault, settings.whenAllFail) = (.available, true, .drop)
+      settings.mode = .anycast
+    }
     if let router = group.router {
       // It cannot ask for a majority, and does not tell how the others are.
       (settings.safety, settings.isSafetyDefault, settings.whenAllFail) = (.available, true, .drop)

@@ -25,6 +25,10 @@ struct DrainCheck {
   }
 
   private func obstacles(in group: DraftGroup) -> [(cause: String, wayOut: String)] {
+    if group.mode.isAnycast {
+      let cause: String = "without `bgp`, the route goes only when the VIP does, so there is nothing to wait for"
+      return group.mode.bgp == nil ? [(cause, "remove `drain`")] : []
+    }
     if group.electionProtocol?.value == .vrrp {
       return [("VRRP has no handover in which two nodes could agree on a drain", "remove `drain`")]
     }
@@ -43,9 +47,8 @@ struct DrainCheck {
       )
     }
     if !draft.gate {
-      found.append(
-        ("without the gate, the old master would go on answering ARP for the VIPs", "remove `drain` or `gate: off`")
-      )
+      let risk: String = group.mode.isRouted ? "answering if its agent died" : "answering ARP for the VIPs"
+      found.append(("without the gate, the old master would go on \(risk)", "remove `drain` or `gate: off`"))
     }
     if !group.resetsConnections {
       found.append(

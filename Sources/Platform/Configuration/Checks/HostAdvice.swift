@@ -38,7 +38,7 @@ struct HostAdvice {
     }
     for group in draft.groups where group.priorities?.contains(where: { $0.node.value == name }) ?? false {
       for virtual in group.virtualAddresses where check(virtual.value.interface, at: virtual.position) {
-        adviseOnNetwork(of: virtual, in: group)
+        if group.mode.isRouted { adviseOnRouted(virtual, in: group) } else { adviseOnNetwork(of: virtual, in: group) }
       }
       for route in group.routes where route.value.device.map({ check($0, at: route.position) }) ?? true {
         adviseOnRouter(of: route, in: group)
@@ -124,6 +124,19 @@ struct HostAdvice {
       "\(quoted("\(address)")) is in no network of \(quoted(interface))"
         + (networks.isEmpty ? "" : ", which has \(alternatives(networks, "and"))"),
       "check the address, or write `prefix-route: true` if its network is on that link"
+    )
+  }
+
+  /// Neighbours ask for an address of their own network themselves, whatever the routers know.
+  private func adviseOnRouted(_ virtual: Located<VirtualAddress>, in group: DraftGroup) {
+    let address: IPAddress = virtual.value.address
+    let links = addresses.filter { !loopbacks.contains($0.key) && $0.value.covers(address, ignoringItself: true) }
+    guard let interface: String = links.keys.min() else { return }
+    diagnostics.warning(
+      at: virtual.position,
+      "\(quoted("\(address)")) is in a network of \(quoted(interface)), where clients use ARP or neighbour discovery and "
+        + "do not follow its route",
+      "choose an address outside the networks of the hosts, or remove \(group.mode.cause)"
     )
   }
 

@@ -64,7 +64,8 @@ struct SafetyCheck {
         "remove one of the two"
       )
     }
-    if !draft.groups.contains(where: { ($0.safety ?? draft.safety)?.value != .available && $0.router == nil }) {
+    let elected: [DraftGroup] = draft.groups.filter { $0.router == nil && !$0.mode.isAnycast }
+    if !elected.contains(where: { ($0.safety ?? draft.safety)?.value != .available }) {
       diagnostics.error(
         at: arbiter.position,
         "the arbiter decides nothing: no group needs a majority",

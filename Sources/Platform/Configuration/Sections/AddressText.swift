@@ -142,7 +142,7 @@ enum AddressText {
     return (parts.first ?? "", parts.count == 2 ? parts[1] : nil)
   }
 
-  private static func checkUnicast(_ address: IPAddress) throws(UnreadableText) {
+  static func checkUnicast(_ address: IPAddress) throws(UnreadableText) {
     let reason: String? =
       if address.isUnspecified {
         "the unspecified address"

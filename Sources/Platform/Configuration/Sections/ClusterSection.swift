@@ -11,7 +11,7 @@ extension Reader where Value == Draft {
       "a mapping with `cluster`, `key-file`, `nodes` and `groups`",
       example: "cluster: web"
     ) { map in
-      Draft(
+      var draft: Draft = Draft(
         cluster: map.required("cluster", .name(of: "cluster"), example: "cluster: web"),
         node: map.located("node", .name(of: "node")),
         keyFile: map.required(
@@ -30,10 +30,13 @@ extension Reader where Value == Draft {
         control: map.optional("control", .control) ?? DraftControl(),
         probesAtOnce: map.optional("probes", .probesAtOnce) ?? ProbeLoad.defaultAtOnce,
         connectionSync: map.optional("connection-sync", .interface),
+        bgp: map.optional("bgp", .bgp(isShared: true)),
         nodesPosition: map.keyPosition("nodes") ?? map.position,
         nodes: map.required("nodes", .nodes, example: "nodes: { alpha: { address: 192.0.2.11 }, … }") ?? [],
         groups: map.required("groups", .groups, example: "groups: { web: { … } }") ?? []
       )
+      draft.enlistAnycastNodes()
+      return draft
     }
   }
 }
@@ -133,7 +136,8 @@ extension Reader where Value == DraftNode {
         addresses: addresses(map, address),
         bind: map.optional("bind", .oneOrMore(of: address, "address", plural: "addresses", count: 1...16)) ?? [],
         interfaces: map.optional("interfaces", .interfaces) ?? [],
-        role: map.located("role", .role)
+        role: map.located("role", .role),
+        bgp: map.optional("bgp", .bgp(isShared: false))
       )
     }
     return Reader { node, subject in settings.read(node, subject) ?? DraftNode(name: name) }

@@ -26,6 +26,8 @@ extension Reader where Value == DraftGroup {
       let electionProtocol = map.located("protocol", .electionProtocol)
       if electionProtocol?.value == .vrrp { map.rejectBesidesVRRP() }
       let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
+      let mode: ModeKeys = ModeKeys(map)
+      mode.rejectOthers(in: map, speaksVRRP: electionProtocol?.value == .vrrp, isDirectReturn: isDirectReturn)
       return DraftGroup(
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
@@ -41,7 +43,10 @@ extension Reader where Value == DraftGroup {
         virtualMAC: map.located("virtual-mac", .virtualMAC),
         virtualRouter: map.located("virtual-router", .virtualRouter),
         isWithoutVirtualRouter: !map.has("virtual-router"),
-        priorities: map.required("priority", .priorities, example: "priority: { alpha: 200, beta: 100 }"),
+        priorities: mode.isAnycast
+          ? map.optional("priority", .priorities)
+          : map.required("priority", .priorities, example: "priority: { alpha: 200, beta: 100 }"),
+        mode: mode,
         electionProtocol: electionProtocol,
         vrrp: map.located("vrrp", .vrrp),
         safety: map.located("safety", .safety),

@@ -90,7 +90,7 @@ final class MappingReader {
         at: entry.key.position,
         "unknown key \(quoted(name)) in \(subject.name)",
         meant.map { "did you mean \(quoted($0))?" } ?? Self.explanation(of: entry)
-          ?? "it takes \(alternatives(asked, "and"))"
+          ?? "it takes \(alternatives(asked.uniqued(), "and"))"
       )
     }
     for (keys, example) in missing where misspelt.isDisjoint(with: keys) {

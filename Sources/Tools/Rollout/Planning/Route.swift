@@ -117,6 +117,12 @@ struct Route {
       for name in differing {
         group["priority"]?[name] = names.contains(name) ? origin.tree["groups"]?[groupName]?["priority"]?[name] : nil
       }
+      // A node that is yet to leave must not get the group by itself meanwhile.
+      let manual: [String] = names.sorted().filter { (name: String) -> Bool in
+        let file: ClusterFile = target.names.contains(name) ? target : origin
+        return file.settings.groups.contains { $0.name == groupName && $0.handoverOnly.contains(name) }
+      }
+      group["handover-only"] = manual.isEmpty ? nil : .list(manual.map { .scalar($0) })
     }
     // A group that only a later node serves comes with that node.
     let served: [ConfigurationTree.Entry]? = tree["groups"]?.entries.filter { $0.value["priority"]?.entries != [] }

@@ -106,7 +106,7 @@ package struct ApplyRun {
       guard let configuration, !configuration.settings.ownGroups.isEmpty else { return [] }
       let probes: [ProbeSpecification] = configuration.settings.ownGroups.flatMap(\.allProbes)
       return Set(configuration.programs.compactMap(\.arguments.first)).union(probes.flatMap(\.kind.files))
-        .union(configuration.etcd?.tls?.files ?? [])
+        .union(configuration.etcd?.tls?.files ?? []).union(configuration.bgpPasswordFiles)
     }
     let old: NodeConfiguration? = try cluster.inForce[node]?.configuration(of: node)
     return paths(try target.configuration(of: node)).subtracting(paths(old)).sorted()

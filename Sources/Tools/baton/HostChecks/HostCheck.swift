@@ -31,7 +31,7 @@ package struct HostCheck {
     let processes = RunningProcess.all()
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
-      + neighbourAnswers() + virtualMACs() + resets() + drains()
+      + neighbourAnswers() + virtualMACs() + resets() + drains() + RoutedCheck(host: self).diagnostics(processes)
       + foreignAddresses() + audit(processes) + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
@@ -159,9 +159,7 @@ package struct HostCheck {
     let quiet = InterfaceAddress.quiet()
     return groups.flatMap { group in
       group.virtualAddresses.compactMap { virtual in
-        guard quiet[virtual.address] == nil, let own = installed[virtual.address] else {
-          return nil
-        }
+        guard quiet[virtual.address] == nil || group.isRouted, let own = installed[virtual.address] else { return nil }
         return warning(
           at: virtual.address,
           "this host has \(quoted("\(virtual.address)")) by itself, on \(quoted(own.interface)): Baton did not add it, and cannot use it as a VIP of "

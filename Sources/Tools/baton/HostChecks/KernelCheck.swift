@@ -92,7 +92,7 @@ extension HostCheck {
 
   /// Neighbours find an address only if the host answers for it.
   func neighbourAnswers() -> [Diagnostic] {
-    groups.flatMap { group in
+    groups.filter { !$0.isRouted }.flatMap { group in
       group.virtualAddresses.filter { $0.address.family == .v4 }.compactMap { virtual -> Diagnostic? in
         let own = network.interfaces[virtual.interface] ?? []
         if let ignore = setting("arp_ignore", virtual.interface),

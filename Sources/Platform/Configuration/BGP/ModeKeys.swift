@@ -1,0 +1,101 @@
+// The keys of a group that say who serves it and how clients get there: `mode`, `bgp` and `handover-only`.
+
+import BGP
+import Base
+import Settings
+
+/// Those keys as written.
+struct ModeKeys {
+  /// Where `anycast` stands; nil in a group with one master.
+  let anycast: SourcePosition?
+  let bgp: Located<GroupAnnouncement>?
+  let handoverOnly: [Located<String>]
+
+  var isAnycast: Bool { anycast != nil }
+  var isRouted: Bool { isAnycast || bgp != nil }
+  /// What makes the group a routed one, for messages.
+  var cause: String { isAnycast ? "`mode: anycast`" : "`bgp`" }
+
+  init(_ map: MappingReader) {
+    anycast = map.located("mode", Reader<GroupMode>.word).flatMap { $0.value == .anycast ? $0.position : nil }
+    bgp = map.located("bgp", Reader<GroupAnnouncement?>.announcement).flatMap { written in
+      written.value.map { Located(value: $0, position: written.position) }
+    }
+    let name: Reader<Located<String>> = Reader<String>.name(of: "node").located
+    handoverOnly = map.optional("handover-only", .oneOrMore(of: name, "node", plural: "nodes", count: 1...16)) ?? []
+  }
+
+  /// Reports the group's other keys that could not be honoured.
+  func rejectOthers(in map: MappingReader, speaksVRRP: Bool, isDirectReturn: Bool) {
+    if speaksVRRP, !isAnycast {
+      map.reject(["handover-only"], because: "VRRP elects a master without asking the operator", "remove it")
+    }
+    guard isRouted else { return }
+    map.reject(
+      ["announce", "virtual-mac", "on-conflict"],
+      because: "with \(cause), clients follow routes, and Baton uses neither ARP nor neighbour discovery",
+      "remove it"
+    )
+    if speaksVRRP {
+      map.reject(["protocol"], because: "VRRP moves addresses on one link, and excludes \(cause)", "remove one of them")
+    }
+    if isDirectReturn {
+      map.reject(
+        ["direct-return"],
+        because: "a real server keeps the VIP on `lo` at all times, and with \(cause) Baton adds and removes it",
+        "run the real servers on other hosts, and remove it"
+      )
+    }
+    guard isAnycast else { return }
+    map.reject(
+      ["safety", "preempt", "preempt-delay", "handover-only"],
+      because: "with `mode: anycast`, every healthy node serves and nobody is elected",
+      "remove it"
+    )
+    map.reject(["when-all-fail"], because: "with `mode: anycast`, an unhealthy node always withdraws", "remove it")
+    map.reject(
+      ["reset-connections"],
+      because: "with `mode: anycast`, the routers decide where a connection goes, and Baton leaves it alone",
+      "remove it"
+    )
+  }
+}
+
+extension Reader where Value == GroupAnnouncement? {
+  /// `true`, `false`, or `{ communities: ["65000:1"] }`.
+  fileprivate static var announcement: Reader {
+    let example: String = "{ communities: [\"65000:1\"] }"
+    let mapping: Reader<GroupAnnouncement> = .section("`true`, `false` or a mapping", example: example) { map in
+      let community: Reader<BGPCommunity> = .scalar("a community", example: "65000:1") {
+        (text) throws(UnreadableText) in try BGPCommunity(text)
+      }
+      let communities: [BGPCommunity]? = map.optional(
+        "communities",
+        .oneOrMore(of: community, "community", plural: "communities", count: 1...BGPCommunity.mostPerRoute)
+      )
+      return GroupAnnouncement(communities: communities ?? [])
+    }
+    return Reader { node, subject in
+      guard case .scalar = node.content else { return .some(mapping.read(node, subject)) }
+      return .some(Reader<Bool>.bool.read(node, subject) == true ? GroupAnnouncement() : nil)
+    }
+  }
+}
+
+extension Draft {
+  /// An anycast group that names no nodes is served by all but the witnesses.
+  mutating func enlistAnycastNodes() {
+    let servers: [DraftNode] = nodes.filter { $0.role == nil }
+    for (index, group) in groups.enumerated() where group.priorities == nil {
+      guard let position: SourcePosition = group.mode.anycast else { continue }
+      groups[index].priorities = servers.map {
+        DraftPriority(node: Located(value: $0.name.value, position: position), value: 100)
+      }
+    }
+  }
+}
+
+extension DraftGroup {
+  /// Whether a node may have its addresses.
+  func isServed(by node: String) -> Bool { priorities?.contains { $0.node.value == node } ?? false }
+}

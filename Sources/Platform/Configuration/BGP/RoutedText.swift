@@ -1,0 +1,79 @@
+// What `baton check` says of BGP: whom this node connects to, and how soon routers follow a failure.
+
+import BGP
+import Base
+import Settings
+
+/// The lines of the report about sessions and routed groups.
+struct RoutedText {
+  let configuration: NodeConfiguration
+
+  private static let indentation: String = "            "
+
+  var speakerLines: [String] {
+    guard let speaker: BGPSettings = configuration.settings.bgp else { return [] }
+    let id: String = speaker.routerID.map { ", router ID \($0)" } ?? ""
+    let own: String = "BGP         AS \(speaker.autonomousSystem)\(id); this node announces VIPs and learns no routes"
+    return [own] + speaker.peers.map { Self.indentation + describe($0, from: speaker.autonomousSystem) }
+  }
+
+  func lines(of group: GroupSettings) -> [String] {
+    guard group.isRouted else { return [] }
+    let texts: [String] = group.isAnycast ? anycastTexts(group) : masterTexts(group)
+    return texts.enumerated().map { ($0.offset == 0 ? "  routes    " : Self.indentation) + $0.element }
+  }
+
+  private func describe(_ peer: BGPPeer, from ownAS: UInt32) -> String {
+    let kind: String = peer.autonomousSystem == ownAS ? "iBGP" : peer.isMultihop ? "eBGP, multihop" : "eBGP"
+    let parts: [String?] = [
+      "peer \(peer.id), AS \(peer.autonomousSystem) (\(kind))", "hold time \(peer.holdTime.readable)",
+      peer.source.map { "from \($0)" },
+      peer.nextHops.isEmpty ? nil : "next hop " + peer.nextHops.map { "\($0)" }.joined(separator: " and "),
+      peer.passwordFile.map { _ in "TCP MD5" },
+    ]
+    return parts.compactMap(\.self).joined(separator: ", ")
+  }
+
+  private func masterTexts(_ group: GroupSettings) -> [String] {
+    let speakers: [BGPSettings] = speakers(of: group)
+    let rest: String = "a crashed master's route stays for up to \(holdTime(speakers))"
+    // Neither MED nor LOCAL_PREF leaves the routers' AS, and MEDs from different ASes are not compared.
+    let obstacle: String? =
+      if Set(speakers.map(\.autonomousSystem)).count > 1 {
+        "the nodes are in different ASes"
+      } else if Set(speakers.map { Set($0.peers.map(\.autonomousSystem)) }).count > 1 {
+        "the nodes' routers are in different ASes"
+      } else {
+        nil
+      }
+    return [
+      "the master announces by BGP\(communities(group)); each move takes the routers' delay longer",
+      obstacle.map { "\($0), so \(rest)" } ?? "a new master's route beats the old one at once in the routers' AS",
+    ]
+  }
+
+  private func anycastTexts(_ group: GroupSettings) -> [String] {
+    let first: [String] =
+      group.bgp == nil
+      ? ["Baton announces nothing: a routing daemon on each node must export the VIPs"]
+      : [
+        "each healthy node announces by BGP\(communities(group)), and the routers spread clients by ECMP",
+        "a node that loses power keeps its share of clients for up to \(holdTime(speakers(of: group)))",
+      ]
+    guard !group.services.isEmpty else { return first + ["open connections may break when a node joins or leaves"] }
+    return first + ["connections survive a change of nodes with mh, dr or tunnel, and net.ipv4.vs.sloppy_tcp=1"]
+  }
+
+  private func speakers(of group: GroupSettings) -> [BGPSettings] {
+    zip(group.priorities, configuration.speakers).compactMap { $0 == nil ? nil : $1 }
+  }
+
+  private func holdTime(_ speakers: [BGPSettings]) -> String {
+    "\((speakers.flatMap(\.peers).map(\.holdTime).max() ?? BGPPeer.defaultHoldTime).readable) (hold time)"
+  }
+
+  private func communities(_ group: GroupSettings) -> String {
+    guard let communities: [BGPCommunity] = group.bgp?.communities, !communities.isEmpty else { return "" }
+    return " with " + communities.map(\.description).joined(separator: " ")
+  }
+}
