@@ -37,6 +37,8 @@ package struct DaemonState: Hashable, Sendable {
   var groups: [String: Group]
   /// Whether it says that the file on disk takes a restart.
   var needsRestart: Bool = false
+  /// Its BGP sessions, by their peers.
+  var sessions: [String: BGPSessionReport] = [:]
 
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
@@ -57,6 +59,7 @@ extension DaemonState {
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     (peers, groups) = ([:], [:])
     needsRestart = report.unappliedFile?.cause == .needsRestart
+    for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
     for other in report.nodes where !other.isHere {
       peers[other.name] = Peer(
         address: other.paths.first?.remote ?? other.name,

@@ -1,5 +1,7 @@
 // Whether a step or a round has had its effect, judged by what the daemons report. Each answer is what is still amiss, or nil.
 
+import Control
+
 /// What a host must report after a step. Pure.
 struct StepVerification {
   let step: Step
@@ -24,7 +26,21 @@ struct StepVerification {
       }
     }
     let lost: String? = daemon.groups.filter { $0.value.isEligible == false && wasEligible(for: $0.key) }.keys.min()
-    return lost.map { "\(step.node) can no longer hold \($0)" }
+    return lost.map { "\(step.node) can no longer hold \($0)" } ?? missingSession(of: daemon)
+  }
+
+  /// Peers are not in the fingerprint, and a wrong one must not reach the master. What was down before is not the step's fault.
+  private func missingSession(of daemon: DaemonState) -> String? {
+    guard keepsEligibility, let old = before?.sessions, old.values.contains(where: \.isUp) else { return nil }
+    let hasNone: Bool = !daemon.sessions.values.contains(where: \.isUp)
+    let missing: [BGPSessionReport] = daemon.sessions.values.filter {
+      !$0.isUp && (hasNone || old[$0.peer]?.isUp == true)
+    }
+    return missing.min { $0.peer < $1.peer }.map { (session: BGPSessionReport) -> String in
+      printable(
+        "\(step.node) has no BGP session with \(session.peer)" + (session.lastError.map { ": \($0.message)" } ?? "")
+      )
+    }
   }
 
   func wasEligible(for group: String) -> Bool { keepsEligibility && before?.groups[group]?.isEligible == true }

@@ -1,0 +1,42 @@
+// A wrong BGP peer stops a rollout at the first host.
+
+import Base
+import Control
+import Testing
+
+@testable import Rollout
+
+@Suite struct RoutedTests {
+  private func daemon(_ sessions: [String: Bool]) -> DaemonState {
+    var state: DaemonState = DaemonState(
+      cluster: "shop",
+      node: "beta",
+      fingerprint: "",
+      loaded: Timestamp(milliseconds: 0),
+      peers: [:],
+      groups: [:]
+    )
+    for (peer, isUp) in sessions {
+      state.sessions[peer] = BGPSessionReport(peer: peer, autonomousSystem: 65000, state: isUp ? .established : .idle)
+    }
+    return state
+  }
+
+  @Test(arguments: [
+    (["a": true, "b": true], ["a": true, "b": false], true),
+    (["a": true], ["b": false], true),
+    (["a": true], ["a": true, "b": false], false),
+    (["a": false], ["a": false], false),
+    (["a": true], [:], false),
+  ])
+  func `a step must not cost a host its sessions`(before: [String: Bool], after: [String: Bool], fails: Bool) {
+    let step: Step = Step(host: HostState(node: "beta", hostName: "beta", place: .server), action: .reload)
+    let verification: StepVerification = StepVerification(
+      step: step,
+      before: daemon(before),
+      written: nil,
+      keepsEligibility: true
+    )
+    #expect(verification.shortfall(daemon(after)) == (fails ? "beta has no BGP session with b" : nil))
+  }
+}
