@@ -77,7 +77,7 @@ package struct BGPPasswords: Equatable, Sendable {
       )
     }
     // The router would stay silent, and nobody could see why.
-    guard ![line.first, line.last].contains(where: { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }) else {
+    guard Set(" \t".utf8).isDisjoint(with: Array(line.prefix(1)) + line.suffix(1)) else {
       throw UnreadableText("the BGP password begins or ends with white space", "remove it")
     }
     return Array(line)
