@@ -113,11 +113,15 @@ struct ManualMoveTests {
   }
 
   @Test func `are needed after a restart unless a peer knows that nobody else was master`() throws {
-    var pair: SmallCluster = try .manual(0, 1)
-    #expect(pair.masters == [] && pair.handover(on: 1) == .done(master: "b"))
-    pair.restart(1)
-    #expect(pair.masters == [1])
-    pair[0].isDown = true
+    var sites: SmallCluster = try .sites()
+    sites.lose(0)
+    #expect(sites.handover(on: 1) == .done(master: "b"))
+    sites.restart(1)
+    #expect(sites.masters == [1])
+
+    var pair: SmallCluster = try .manual(1)
+    pair.lose(0)
+    #expect(pair.handover(on: 1) == .done(master: "b"))
     pair.restart(1)
     #expect(pair.masters == [] && pair.pending(on: 1)?.cause == .noMaster)
   }

@@ -120,7 +120,7 @@ final class OutageCheck {
         begin(group, host, command, within: verdict + asking * 2, silentFor: answerTime(world), world)
       case .stays(on: Plan.names[host], _):
         begin(group, host, command, moves: false, within: verdict + asking * 2, silentFor: .zero, world)
-      case .moves, .stays, .abandons, .holds, .ignored: return
+      default: return
       }
     default: return
     }
