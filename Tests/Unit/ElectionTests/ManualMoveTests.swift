@@ -129,6 +129,8 @@ struct ManualMoveTests {
   @Test func `are needed again once another node has been master`() throws {
     var cluster: SmallCluster = try .manual(1)
     #expect(cluster.handover(on: 0) == .done(master: "b") && cluster.handover(on: 1) == .done(master: "a"))
+    // By then the successor has not failed the handover.
+    cluster.run(for: .seconds(3))
     cluster.lose(0)
     #expect(cluster.masters == [])
   }
