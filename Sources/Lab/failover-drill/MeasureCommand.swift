@@ -28,6 +28,7 @@ struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
     case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
+    case routed
   }
 
   static let configuration = CommandConfiguration(
@@ -81,6 +82,10 @@ struct MeasureCommand: ParsableCommand {
       memory: what each agent's memory grows by in two rounds of --operations handovers, reloads and reports, and during a \
       report over a full journal.
 
+      routed: hosts in different subnets announce an IPv4 and an IPv6 address to BIRD and to FRR, with a hold time of 90 s and \
+      no BFD. Each --row is a fault: how long a client behind the router has no answer, how much of that the router itself \
+      takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -127,8 +132,8 @@ struct MeasureCommand: ParsableCommand {
   @Option(name: .customLong("part"), help: "With services: what to measure; may be repeated. All parts unless given.")
   var parts: [ServiceMeasurement.Part] = []
 
-  @Option(help: "With services, quorum and vrrp: how often each event is measured.")
-  var runs = 11
+  @Option(help: "With services, quorum, vrrp and routed: how often each event is measured. (default: 11; routed: 1)")
+  var runs: Int?
 
   @Option(name: .customLong("event"), help: "With quorum: what happens; may be repeated. All events unless given.")
   var events: [QuorumMeasurement.Event] = []
@@ -169,13 +174,17 @@ struct MeasureCommand: ParsableCommand {
   @Flag(help: "Print the results as JSON on standard output, and what happens on standard error.")
   var json = false
 
+  @OptionGroup var routed: RoutedOptions
+
   @OptionGroup var place: Place
+
+  private static let defaultRuns: Int = 11
 
   func validate() throws {
     guard renewals > 0, rounds > 0 else { throw ValidationError("--renewals and --rounds must be at least 1.") }
     guard (100...1_000_000).contains(rate) else { throw ValidationError("--rate must be between 100 and 1000000.") }
     guard etcd.map([1, 3].contains) ?? true else { throw ValidationError("--etcd must be 1 or 3.") }
-    guard runs > 0, attempts > 0 else { throw ValidationError("--runs and --attempts must be at least 1.") }
+    guard runs ?? 1 > 0, attempts > 0 else { throw ValidationError("--runs and --attempts must be at least 1.") }
     guard (.milliseconds(10) ... .seconds(3_600)).contains(pace.duration) else {
       throw ValidationError("--pace must be between 10ms and 60m.")
     }
@@ -213,6 +222,7 @@ struct MeasureCommand: ParsableCommand {
         case .connections: try resets(site, narrate)
         case .drain: try drains(site, narrate)
         case .memory: try memory(site, narrate)
+        case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
         }
       let title = subject.rawValue
       write(
@@ -227,7 +237,7 @@ struct MeasureCommand: ParsableCommand {
     var measurement = ServiceMeasurement(agent: try Baton(directory: site.programs))
     if !parts.isEmpty { measurement.parts = parts }
     measurement.interval = interval.duration
-    measurement.runs = runs
+    measurement.runs = runs ?? Self.defaultRuns
     measurement.attempts = attempts
     measurement.pace = pace.duration
     measurement.duration = duration.duration
@@ -269,7 +279,7 @@ struct MeasureCommand: ParsableCommand {
   private func quorum(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = QuorumMeasurement(agent: try Baton(directory: site.programs))
     measurement.interval = interval.duration
-    measurement.runs = runs
+    measurement.runs = runs ?? Self.defaultRuns
     measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
     measurement.yardstick = try? Keepalived()
@@ -303,7 +313,7 @@ struct MeasureCommand: ParsableCommand {
   private func vrrp(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = VRRPMeasurement(agent: try Baton(directory: site.programs))
     if !forms.isEmpty { measurement.forms = forms }
-    measurement.runs = runs
+    measurement.runs = runs ?? Self.defaultRuns
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

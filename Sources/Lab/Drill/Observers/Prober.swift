@@ -73,6 +73,9 @@ package final class Prober: Sendable {
     }
   }
 
+  /// The host that answered the latest attempt that has ended.
+  package var latestHost: Int? { attempts.withLock { $0.last?.host } }
+
   private static let latest = 20
 
   /// Where the service listens.

@@ -126,15 +126,17 @@ package final class RoutedBench {
     let servers: [Host] = plan.servers(in: lab)
     try wait(for: "a master, and sessions of all") {
       servers.allSatisfy { host in
-        guard let group = status(of: host)?.groups.first, group.master != nil else { return false }
+        guard let report = status(of: host), let group = report.groups.first, group.master != nil else { return false }
         return servers.allSatisfy { server in group.nodes.contains { $0.node == server.name && $0.eligible == true } }
-          && (!plan.announces || isConnected(host))
+          && (report.bgp?.sessions ?? []).allSatisfy(\.isUp) && group.nodes.allSatisfy { ($0.unrouted ?? 0) == 0 }
       }
     }
     // Without preemption, whoever had its session first may be master.
     try wait(for: "alpha to be master") {
       if status(of: alpha)?.groups.first?.state == .master { return true }
-      _ = try? agent.client(of: alpha).handover(group: "web", to: alpha.name)
+      if plan.group.contains("preempt: false") {
+        _ = try? agent.client(of: alpha).handover(group: "web", to: alpha.name)
+      }
       return false
     }
     try awaitRoutes(to: [alpha])

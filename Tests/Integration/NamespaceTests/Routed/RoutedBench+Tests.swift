@@ -1,5 +1,6 @@
 // What the tests of routed networks ask of their lab.
 
+import Control
 import Drill
 import Testbed
 import Testing
@@ -51,6 +52,32 @@ extension RoutedBench {
     try wait(for: "\(host.name) to serve the client") {
       plan.virtualAddresses.allSatisfy { server(at: $0) == host.name }
     }
+  }
+
+  /// A connection from the client to each VIP, which a host must be serving.
+  func connect(to host: Host) throws -> [IdleConnection] {
+    try plan.virtualAddresses.map { try IdleConnection(from: lab.client.namespace, to: $0, servedIn: host.namespace) }
+  }
+
+  /// A host's first session, as it reports it.
+  func session(of host: Host) -> BGPSessionReport? { status(of: host)?.bgp?.sessions.first }
+
+  /// The values of `baton_bgp_session_up` on a host.
+  func sessionMetrics(of host: Host) -> [Substring] {
+    let lines: [Substring] = output(of: "metrics", on: host).split(separator: "\n")
+    return lines.filter { $0.hasPrefix("baton_bgp_session_up") }.compactMap { $0.split(separator: " ").last }
+  }
+
+  /// What a command prints on a host, whatever its exit status.
+  func output(of command: String, on host: Host) -> String {
+    let file: String = command == "diagnose" ? "--config \(agent.configurationPath(on: host))" : ""
+    let line: String = "\(agent.tool) \(command) \(file) --runtime-directory \(agent.runtimeDirectory(of: host))"
+    return (try? lab.shell(on: host, line + " || true")) ?? ""
+  }
+
+  /// Whether the router's daemon has a route to a VIP through a host, be it the best one or not.
+  func routerHasPaths(through host: Host) -> Bool {
+    zip(RoutedLab.virtualAddresses, host.addresses).contains { router?.paths(to: $0).contains($1) == true }
   }
 
   /// Checks that a state lasts: for what must not happen there is nothing to wait for.
