@@ -120,7 +120,7 @@ let package = Package(
     core.library("VRRP", ["Base"]),
     core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
     core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "Protocols", "VRRP"]),
-    core.library("Connections", ["Base", "Settings"]),
+    core.library("Connections", ["Base", "BGP", "Settings"]),
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
     core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
@@ -172,16 +172,17 @@ let package = Package(
     daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "CLinux", "Configuration", "Connections", "Control", "ControlServer", "Election", "Etcd",
-        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Supervision", "System",
-        "VRRP", "Wire", logging, nioCore, nioPosix,
+        "Balancing", "Base", "BGP", "CLinux", "Configuration", "Connections", "Control", "ControlServer", "Election",
+        "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Speaker",
+        "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
+    daemon.library("Speaker", ["Base", "BGP", "CLinux", "System"]),
     daemon.program(
       "batond",
       [
         "Agent", "Base", "CLinux", "Configuration", "Control", "Guardian", "Helper", "LinuxNetwork", "Probes", "Sodium",
-        "System", logging,
+        "Speaker", "System", logging,
       ],
       linked: [hotCodeTogether]
     ),
@@ -269,7 +270,7 @@ let package = Package(
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("RolloutTests", ["Configuration", "Control", "Rollout", "Settings", "System", "Wire"]),
+    unit.tests("RolloutTests", ["Base", "Configuration", "Control", "Rollout", "Settings", "System", "Wire"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(
@@ -287,9 +288,9 @@ let package = Package(
     integration.tests(
       "AgentTests",
       [
-        "Agent", "Balancing", "Base", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd",
-        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "System", "Testbed", "Wire",
-        logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
+        "Agent", "Balancing", "Base", "BGP", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd",
+        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Speaker", "System",
+        "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),

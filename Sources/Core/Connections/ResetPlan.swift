@@ -1,5 +1,6 @@
 // Which VIPs have their connections reset.
 
+import BGP
 import Base
 import Settings
 
@@ -12,6 +13,8 @@ package struct ResetPlan: Sendable {
     let balancedPorts: Set<UInt16>?
     /// Whether a hook may have to move the VIP, as in a cloud, so that traffic follows much later.
     let isMovedByHook: Bool
+    /// For a VIP that is announced by BGP, how long routers may keep a dead holder's route; nil for one on a LAN.
+    let holdTime: Duration?
 
     /// Whether a connection that has no socket here may belong to a virtual service.
     func isBalanced(_ flow: Flow) -> Bool { balancedPorts?.contains(flow.port) ?? true }
@@ -22,6 +25,7 @@ package struct ResetPlan: Sendable {
   package init() {}
 
   package init(_ settings: ClusterSettings) {
+    let holdTime: Duration = settings.bgp?.peers.map(\.holdTime).max() ?? BGPPeer.defaultHoldTime
     for group in settings.groups where group.isResetting {
       let traffic: [ServiceTraffic] = group.services.flatMap(\.traffic)
       var ports: [IPAddress: Set<UInt16>] = [:]
@@ -32,7 +36,8 @@ package struct ResetPlan: Sendable {
           group: group.name,
           address: virtual,
           balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
-          isMovedByHook: group.hooks[.master] != nil
+          isMovedByHook: group.hooks[.master] != nil,
+          holdTime: group.isRouted ? holdTime : nil
         )
       }
     }

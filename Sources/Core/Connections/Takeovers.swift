@@ -89,7 +89,8 @@ struct Takeovers {
     }
     let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
-    let doubtful: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified }
+    // Nobody answers ARP for a routed VIP. Its clients are reset only if the routers send them here.
+    let doubtful: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil }
     pending = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
     for (address, flows) in fresh where !pending.contains(address) {
@@ -98,7 +99,12 @@ struct Takeovers {
       localClients[address]?.removeAll(where: isListed)
       guard !flows.isEmpty else { continue }
       tickled[address, default: []].formUnion(flows)
-      queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
+      if let holdTime = target.holdTime {
+        let pauses: [Duration] = TickleQueue.pausesForRouters(holdTime: holdTime)
+        queue.add(flows, of: address, pauses: pauses, from: host.now + TickleQueue.delayForRouters)
+      } else {
+        queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
+      }
     }
     exchange.dropOrphans { served.contains($0) && !pending.contains($0) && spared[$0] == nil }
     (reviewAt, pause) = (pending.isEmpty ? nil : host.now + pause, min(pause * 2, Self.longestPause))

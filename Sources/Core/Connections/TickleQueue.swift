@@ -35,11 +35,33 @@ struct TickleQueue {
   /// A cloud takes its time to move an address.
   static let pausesForHook: [Duration] = pauses + [.seconds(5), .seconds(10), .seconds(20)]
 
+  /// A client's answer goes to the old holder until the routers have followed. Most have by then, and an earlier tickle would use up
+  /// the one answer that Linux gives in 500 ms.
+  static let delayForRouters: Duration = .milliseconds(100)
+
+  /// Routers that do not prefer the new route follow only when the old holder's sessions have timed out.
+  static func pausesForRouters(holdTime: Duration) -> [Duration] {
+    var pauses: [Duration] = [.milliseconds(600), .milliseconds(600), .seconds(1), .seconds(2), .seconds(4)]
+    var sum: Duration = pauses.reduce(.zero, +)
+    // An upstream router may wait 30 s more before it passes the change on (RFC 4271, section 10).
+    while sum < holdTime + .seconds(30) {
+      pauses.append(max(.seconds(5), sum / 8))
+      sum += pauses.last ?? sum
+    }
+    return pauses
+  }
+
   /// Whether there is something to send now.
   var isBusy: Bool { !new.isEmpty || !ready.isEmpty }
 
   mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration]) {
     new.append(Batch(address: address, flows: Array(flows), pauses: pauses[...]))
+  }
+
+  /// The same with a first round that waits until then.
+  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration], from due: Instant) {
+    waiting.append((due, Batch(address: address, flows: Array(flows), pauses: pauses[...])))
+    nextRound = min(nextRound ?? due, due)
   }
 
   mutating func cancel(_ addresses: Set<IPAddress>) {

@@ -79,6 +79,7 @@ final class ClusterMember {
     self.node = node
     host = opened.map { RunningHost($0, node, settings, isGated: isGated, services) }
     if let host {
+      node.speak(settings, loaded.passwords)
       host.probe(configuration)
       services.store.keepAgent(bootID)
       services.arbiter.connect(host.probes, configuration, incarnation: bootID, after: memory.predecessor) { news in
@@ -192,6 +193,7 @@ final class ClusterMember {
       host.prepare(for: settings)
     }
     node.reconfigure(settings, keys: new.keys)
+    node.speak(settings, new.passwords)
     host?.probe(configuration)
   }
 
@@ -210,6 +212,7 @@ final class ClusterMember {
 
   /// Has everything written. To be called when the node has left.
   func close() throws {
+    node.finishSessions()
     try host?.close()
     node.finishConnections()
     try services.close()

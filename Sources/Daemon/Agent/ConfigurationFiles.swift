@@ -44,6 +44,7 @@ final class ConfigurationFiles: Sendable {
       : ConfigurationSet(clusters: [try LoadedConfiguration.load(path: path, hostName: hostName)])
     for key in found.clusters.flatMap({
       [$0.configuration.keyFile, $0.configuration.actionTokenFile].compactMap(\.self)
+        + $0.configuration.bgpPasswordFiles
     }) {
       let stamp: Stamp = before[key] ?? Self.stamp(of: key)
       state.withLock { state in

@@ -18,6 +18,7 @@ struct LoadedConfiguration: Sendable {
   var secrets: [SharedKey] = []
   /// Nil where actions are off.
   var actionToken: ActionToken?
+  var passwords: BGPPasswords = BGPPasswords()
 
   var cluster: String { configuration.settings.cluster }
 
@@ -73,7 +74,14 @@ struct LoadedConfiguration: Sendable {
       )
     }
     let token: ActionToken? = try ActionToken.load(for: configuration)
-    return LoadedConfiguration(configuration: configuration, keys: ring, path: path, secrets: keys, actionToken: token)
+    return LoadedConfiguration(
+      configuration: configuration,
+      keys: ring,
+      path: path,
+      secrets: keys,
+      actionToken: token,
+      passwords: try BGPPasswords.load(for: configuration)
+    )
   }
 
   /// The file that means something else than a running one; nil if neither does. Comments and layout mean nothing.
@@ -82,6 +90,7 @@ struct LoadedConfiguration: Sendable {
     (own.warnings, own.places) = (running.configuration.warnings, running.configuration.places)
     if own != running.configuration { return path }
     if actionToken != running.actionToken { return configuration.actionTokenFile }
+    if let file: String = passwords.changedFile(from: running.passwords) { return file }
     return secrets == running.secrets ? nil : configuration.keyFile
   }
 

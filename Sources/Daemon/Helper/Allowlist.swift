@@ -55,7 +55,7 @@ final class Allowlist: Sendable {
       !isProber && names.programs.contains([user] + arguments) && variables.allSatisfy { $0.hasPrefix("BATON_") }
     case .share(_, let group):
       !isProber && names.group.flatMap { (try? GroupDatabase(path: GroupDatabase.systemPath))?.id(of: $0) } == group
-    case .prober, .raise, .leave: !isProber
+    case .prober, .speaker, .raise, .leave: !isProber
     }
   }
 
@@ -92,6 +92,7 @@ extension Allowlist.Names {
   fileprivate mutating func add(_ configuration: NodeConfiguration) {
     files.insert(configuration.keyFile)
     if let file: String = configuration.actionTokenFile { files.insert(file) }
+    files.formUnion(configuration.bgpPasswordFiles)
     group = configuration.controlGroup
     probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
     for program in configuration.programs { programs.insert([program.user] + program.arguments) }

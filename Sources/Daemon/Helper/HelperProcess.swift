@@ -1,5 +1,5 @@
 // The helper: the process that has root's rights where the others gave them up. It opens the files, runs the programs and starts
-// the prober for them, as far as the configuration names them. It talks to no network and has no key.
+// prober and speaker for them, as far as the configuration names them. It talks to no network and has no key.
 //
 // Each request has a connection and a thread. What was started for a connection ends with it, so nothing outlives its agent.
 
@@ -166,6 +166,9 @@ package final class HelperProcess: Sendable {
       guard let input = descriptors.first else { throw Errno(code: EPROTO) }
       try run(arguments, as: user, variables, input, for: connection)
     case .prober: try startProber(for: connection)
+    case .speaker:
+      guard let timer = descriptors.first else { throw Errno(code: EPROTO) }
+      hold(try start(.speaker, with: timer, for: connection), for: connection)
     case .leave: connections.withLock { $0.areLast = true }
     case .raise(let thread):
       guard let peer = connection.peer?.process, access("/proc/\(peer)/task/\(thread)", F_OK) == 0 else {
@@ -241,20 +244,32 @@ package final class HelperProcess: Sendable {
 
   /// Starts a prober, which ends with the connection that asked for it.
   private func startProber(for connection: HelperConnection) throws(Errno) {
-    let (talk, itsTalk) = try Self.pair(SOCK_STREAM)
     let (line, itsLine) = try Self.pair(SOCK_SEQPACKET)
+    let requests = HelperConnection(owning: line)
     let pid: pid_t
+    do {
+      defer { close(itsLine) }
+      pid = try start(.prober, with: itsLine, for: connection)
+    }
+    SideThread.start { [self] in answerAll(of: requests, isProber: true) }
+    hold(pid, for: connection)
+  }
+
+  /// Starts a process with a stream and one more descriptor, and answers with the other end of that stream.
+  private func start(_ role: Role, with other: Int32, for connection: HelperConnection) throws(Errno) -> pid_t {
+    let (talk, itsTalk) = try Self.pair(SOCK_STREAM)
+    defer { for descriptor in [talk, itsTalk] { close(descriptor) } }
     do throws(SystemError) {
-      defer { for descriptor in [itsTalk, itsLine] { close(descriptor) } }
-      pid = try program.start(as: .prober, itsTalk, itsLine)
+      let pid: pid_t = try program.start(as: role, itsTalk, other)
+      connection.answer(nil, [talk])
+      return pid
     } catch {
-      for descriptor in [talk, line] { close(descriptor) }
       throw error.cause
     }
-    connection.answer(nil, [talk])
-    close(talk)
-    let requests = HelperConnection(owning: line)
-    SideThread.start { [self] in answerAll(of: requests, isProber: true) }
+  }
+
+  /// Lets a process live for as long as the connection that asked for it.
+  private func hold(_ pid: pid_t, for connection: HelperConnection) {
     // Nothing is said here any more but that the asker is gone.
     _ = try? connection.receive()
     kill(pid, SIGKILL)

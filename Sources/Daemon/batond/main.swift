@@ -1,5 +1,5 @@
 // batond: arguments in, and on as one of its processes. People start the guardian; it starts the agent, and each starts the other
-// anew when it dies (Docs/Design/Rationale.md). Helper and prober do for them what they should not do themselves
+// anew when it dies (Docs/Design/Rationale.md). Helper, prober and speaker do for them what they should not do themselves
 // (Docs/Design/Architecture.md).
 
 import Agent
@@ -9,6 +9,7 @@ import Guardian
 import Helper
 import Logging
 import Probes
+import Speaker
 import System
 
 /// Starts a helper that keeps root's rights, and asks it from now on.
@@ -77,6 +78,10 @@ func begin(
     return 0
   case .prober:
     try ProberProcess.run(stream: Program.first, line: Program.given(1))
+    return 0
+  case .speaker:
+    try ProberProcess.giveUpRights()
+    SpeakerProcess.run(stream: Program.first, timer: Program.first + 1)
     return 0
   case .agent, .guardian, nil: break
   }

@@ -14,6 +14,8 @@ package enum Role: String, CaseIterable, Sendable {
   case helper = "--as-helper"
   /// Speaks with the services that are probed, and has no rights.
   case prober = "--as-prober"
+  /// Speaks BGP with routers, and has no rights.
+  case speaker = "--as-speaker"
 }
 
 /// The executable and its arguments.

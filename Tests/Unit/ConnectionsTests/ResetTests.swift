@@ -3,6 +3,7 @@
 import Balancing
 import Base
 import Connections
+import Settings
 import Testing
 
 @Suite("Resetting connections")
@@ -42,6 +43,20 @@ struct ResetTests {
     #expect(times.count == 3 && zip(times, times.dropFirst()).allSatisfy { $1 - $0 > .milliseconds(500) })
     #expect(beta.tickles.count == 3 * 3 * 4 && Set(beta.tickles.map(\.tickle)).count == 4)
     #expect(Set(beta.tickles.prefix(3).map(\.flow)) == flows(0..<3))
+  }
+
+  @Test func `on a routed group the tickles wait for the routers, ask nobody, and outlast the hold time`() throws {
+    beta.tracker.configure(plan { $0.bgp = GroupAnnouncement() })
+    pair.passes = { false }
+    let begun: Instant = beta.now
+    beta.acquire()
+    (beta.holder, beta.isAnsweredElsewhere) = (.hereUnverified, true)
+    pair.run(.seconds(90))
+    let times: [Duration] = Set(beta.tickles.map { $0.time - begun }).sorted()
+    let (first, last): (Duration, Duration) = (try #require(times.first), try #require(times.last))
+    #expect(first >= .milliseconds(100) && first < .milliseconds(200) && last > .seconds(39) && last < .seconds(50))
+    #expect(zip(times, times.dropFirst()).allSatisfy { $1 - $0 > .milliseconds(500) && $1 - $0 < .seconds(6) })
+    #expect(beta.tracker.takeResets(at: nil) == ["web": ResetCount(tickled: 3)])
   }
 
   @Test func `sockets that the service closes during the release stay in the list`() {

@@ -1,4 +1,4 @@
-// How the agent comes by a process that speaks with the services that it probes.
+// How the agent comes by the processes that speak with probed services and with routers.
 
 import CLinux
 import Glibc
@@ -6,10 +6,15 @@ import Probes
 import System
 
 extension Program {
-  /// Starts a prober: by the helper as a user of its own, and where none answers as the one that this process is.
-  func startProber() throws(Errno) -> StartedProber {
+  func startProber() throws(Errno) -> StartedProber { try start(.prober, asking: .prober, with: nil) }
+
+  /// - Parameter timer: The timer of the lease.
+  func startSpeaker(timer: Int32) throws(Errno) -> StartedProber { try start(.speaker, asking: .speaker, with: timer) }
+
+  /// Starts a process: by the helper as a user of its own, and where none answers as the one that this process is.
+  private func start(_ role: Role, asking request: HelperRequest, with other: Int32?) throws(Errno) -> StartedProber {
     if let connection = try? HelperLink.connect() {
-      guard let stream = try connection.ask(.prober).first else { throw Errno(code: EPROTO) }
+      guard let stream = try connection.ask(request, other.map { [$0] } ?? []).first else { throw Errno(code: EPROTO) }
       return StartedProber(stream: stream) { connection.hangUp() }
     }
     var ends: [Int32] = [-1, -1]
@@ -18,7 +23,7 @@ extension Program {
     }
     defer { close(ends[1]) }
     do throws(SystemError) {
-      let pid = try start(as: .prober, ends[1])
+      let pid: pid_t = if let other { try start(as: role, ends[1], other) } else { try start(as: role, ends[1]) }
       return StartedProber(stream: ends[0]) {
         kill(pid, SIGKILL)
         waitpid(pid, nil, 0)

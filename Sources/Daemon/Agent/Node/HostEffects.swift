@@ -15,6 +15,7 @@ final class HostEffects {
   let neighbours: Neighbours
   let pinger: VIPPinger
   let routers: VirtualRouters
+  let speaker: HostSpeaker
   let lease: HostLease
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
@@ -42,6 +43,7 @@ final class HostEffects {
     neighbours = Neighbours(kernel, services.journal)
     pinger = VIPPinger(kernel, services.journal)
     routers = VirtualRouters(kernel, services.journal)
+    speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
   }
@@ -55,6 +57,7 @@ final class HostEffects {
     case .send, .keepTerm, .keepInterval, .keepVoters, .keepMaintenance: break
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding):
+      speaker.renew(until: until)
       // By then the kernel has closed the gate, too.
       guardian.beat(
         holds: isHolding,
@@ -92,7 +95,10 @@ final class HostEffects {
     case .announce(let group, let addresses, let isFirst):
       latency.noteAnnouncement(of: group, at: BootClock.now)
       neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
-    case .announceRoutes, .withdrawRoutes: break
+    case .announceRoutes(let group, let addresses, let term):
+      latency.noteAnnouncement(of: group, at: BootClock.now)
+      speaker.announce(addresses, of: group, term: term, for: driver)
+    case .withdrawRoutes(let addresses): speaker.withdraw(addresses)
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
     case .pingVIPs(let group, let addresses, let time): pinger.ping(addresses, of: group, askedAt: time, for: driver)

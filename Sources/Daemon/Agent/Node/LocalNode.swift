@@ -1,6 +1,7 @@
 // The node of this host with all that it needs on the heartbeat loop. Whoever is on another thread reaches it through that loop.
 
 import Base
+import Configuration
 import Control
 import ControlServer
 import Election
@@ -11,6 +12,7 @@ import NIOCore
 import Probes
 import Recording
 import Settings
+import Speaker
 import System
 import Wire
 
@@ -71,6 +73,7 @@ final class LocalNode {
     host?.pinger.changed(events, for: driver)
     host?.drains.changed(events, for: driver)
     host?.routers.changed(events, for: driver)
+    host?.speaker.changed(events)
   }
 
   /// Applies a new configuration that was found to be good, and the keys that belong to it.
@@ -101,6 +104,8 @@ final class LocalNode {
     snapshot.ownAddresses = host.network.own.faults
     snapshot.missingRouting = host.network.missingRouting
     snapshot.routerWarnings = host.routers.warnings
+    snapshot.bgpSessions = host.speaker.sessions
+    snapshot.speakerProblem = host.speaker.problem
     snapshot.isRealtime = isRealtime
     snapshot.connections = host.connections.counts
     snapshot.gate = host.lease.state
@@ -141,6 +146,16 @@ private struct PreparedSettings: Sendable {
 extension NIOLoopBound<LocalNode> {
   /// The other nodes that were ever heard. Waits for the loop.
   func heardNodes() -> [String: HeardNode] { (try? eventLoop.submit { value.heardNodes }.wait()) ?? [:] }
+
+  /// Has the BGP sessions of a configuration that is in force.
+  func speak(_ settings: ClusterSettings, _ passwords: BGPPasswords) {
+    let plan: SpeakerPlan? = SpeakerPlan(settings, passwords)
+    let virtual: Set<IPAddress> = plan == nil ? [] : Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
+    execute { $0.host?.speaker.configure(plan, virtual: virtual, for: $0.driver) }
+  }
+
+  /// Ends the BGP sessions, and waits for that. To be called when the node has left.
+  func finishSessions() { (try? eventLoop.submit { value.host?.speaker.link }.wait())?.finish() }
 
   /// Ends the connections of the groups that were handed over, and waits for that. To be called when the node has left.
   func finishConnections() {

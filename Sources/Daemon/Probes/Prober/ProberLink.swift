@@ -7,12 +7,12 @@ import NIOCore
 import NIOPosix
 import System
 
-/// A prober that was started.
+/// A prober that was started, or a BGP speaker.
 package struct StartedProber: Sendable {
   /// The stream to it, which whoever gets this has to close.
-  let stream: Int32
+  package let stream: Int32
   /// Ends it, whatever it does.
-  let end: @Sendable () -> Void
+  package let end: @Sendable () -> Void
 
   package init(stream: Int32, end: @escaping @Sendable () -> Void) { (self.stream, self.end) = (stream, end) }
 }

@@ -78,7 +78,7 @@ package enum ProberProcess {
     }
     if forbid_programs() != 0 {
       // A kernel or container without such filters. The services must be asked all the same.
-      let complaint = "\(SystemError.last("give up the right to start programs")); the prober goes on with it\n"
+      let complaint = "\(SystemError.last("give up the right to start programs")); this process goes on with it\n"
       _ = try? WholeFile.write(complaint.utf8, to: STDERR_FILENO)
     }
   }

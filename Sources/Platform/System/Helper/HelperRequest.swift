@@ -15,6 +15,8 @@ package enum HelperRequest: Hashable, Sendable {
   case run(arguments: [String], user: String, variables: [String])
   /// Start a process that speaks with the services that are probed.
   case prober
+  /// Start a process that speaks BGP with routers. The first descriptor is the timer of the lease.
+  case speaker
   /// Have a thread of the asking process run in real time.
   case raise(thread: Int32)
   /// Give the control socket to the group that the configuration names.
@@ -33,6 +35,7 @@ package enum HelperRequest: Hashable, Sendable {
       let rest = words.dropFirst(3)
       self = .run(arguments: Array(rest.prefix(count)), user: user, variables: Array(rest.dropFirst(count)))
     case ("prober", nil, _): self = .prober
+    case ("speaker", nil, _): self = .speaker
     case ("leave", nil, _): self = .leave
     case ("raise", let thread?, 2):
       guard let thread = Int32(thread) else { return nil }
@@ -52,6 +55,7 @@ package enum HelperRequest: Hashable, Sendable {
       case .connect(let path): ["connect", path]
       case .run(let arguments, let user, let variables): ["run", user, "\(arguments.count)"] + arguments + variables
       case .prober: ["prober"]
+      case .speaker: ["speaker"]
       case .leave: ["leave"]
       case .raise(let thread): ["raise", "\(thread)"]
       case .share(let path, let group): ["share", path, "\(group)"]
@@ -67,6 +71,7 @@ extension HelperRequest: CustomStringConvertible {
     case .connect(let path): "connect to \(path)"
     case .run(let arguments, let user, _): "run \(arguments.first ?? "") as \(user)"
     case .prober: "start a prober"
+    case .speaker: "start a BGP speaker"
     case .raise: "run in real time"
     case .leave: "end"
     case .share(let path, let group): "give \(path) to group \(group)"

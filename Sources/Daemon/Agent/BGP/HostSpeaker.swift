@@ -1,0 +1,157 @@
+// Between the node and the speaker: routes and the lease go there, and the sessions come back as inputs and events.
+
+import BGP
+import Base
+import Configuration
+import Election
+import Journal
+import LinuxNetwork
+import NIOCore
+import Settings
+import Speaker
+import System
+
+/// Carries out the effects on BGP routes. Used on the heartbeat loop only.
+final class HostSpeaker {
+  let link: SpeakerLink = SpeakerLink()
+  /// One for each of this node's peers.
+  private(set) var sessions: [BGPSessionStatus] = []
+  /// Why no speaker runs.
+  private(set) var problem: String?
+  private let program: Program
+  private let journal: JournalService
+  /// Nil until there have been peers.
+  private var timer: LeaseTimer?
+  private var leaseEnds: Instant?
+  private var hasRoutes: Bool = false
+  /// What the node was told last.
+  private var families: Set<IPAddress.Family> = []
+
+  /// How long sessions without routes outlast the lease. They mislead nobody, and an agent that was only late needs them.
+  private static let grace: Duration = .seconds(2)
+
+  init(_ program: Program, _ journal: JournalService) { (self.program, self.journal) = (program, journal) }
+
+  /// Takes a configuration that has come into force.
+  ///
+  /// - Parameter plan: Nil when this node has no peers.
+  func configure(_ plan: SpeakerPlan?, virtual: Set<IPAddress>, for driver: NodeDriver) {
+    if plan == nil { problem = nil }
+    if plan != nil, timer == nil { begin(for: driver) }
+    if timer != nil {
+      link.change { ($0.plan, $0.virtual, $0.addressesVersion) = (plan, virtual, $0.addressesVersion + 1) }
+    }
+    let ids: [String] = plan?.settings.peers.map(\.id) ?? []
+    show(ids.map { id in sessions.first { $0.peer == id } ?? BGPSessionStatus(peer: id) }, for: driver)
+  }
+
+  private func begin(for driver: NodeDriver) {
+    let new: LeaseTimer
+    do throws(SystemError) { new = try LeaseTimer() } catch {
+      return fail("\(error); reload batond to try again")
+    }
+    let bound = NIOLoopBound((speaker: self, driver: driver), eventLoop: driver.eventLoop)
+    let start: SpeakerLink.Start = { [program] () throws(Errno) in try program.startSpeaker(timer: new.descriptor) }
+    guard link.begin(start, report: { news in bound.execute { $0.speaker.take(news, for: $0.driver) } }) else {
+      return fail("out of threads or descriptors; reload batond to try again")
+    }
+    timer = new
+    if let leaseEnds { renew(until: leaseEnds) }
+  }
+
+  private func fail(_ cause: String) {
+    if cause != problem { journal.note(.bgp(.speakerFailed(cause))) }
+    problem = cause
+  }
+
+  // MARK: What the node wants
+
+  /// Lets the sessions live as long as the lease, and as the gate.
+  func renew(until end: Instant) {
+    leaseEnds = end
+    timer?.set(until: end + (hasRoutes ? Timing.kernelTick : Self.grace))
+  }
+
+  func announce(_ addresses: [VirtualAddress], of group: WireID, term: UInt64?, for driver: NodeDriver) {
+    let communities: [BGPCommunity] = driver.settings(of: group)?.bgp?.communities ?? []
+    let preference: UInt32? = term.map { min(UInt32(clamping: $0), BGPRoute.highestPreference) }
+    if !hasRoutes {
+      hasRoutes = true
+      if let end = driver.leaseEnds { renew(until: end) }
+    }
+    link.change { wishes in
+      for virtual in addresses {
+        let network: IPNetwork = IPNetwork(of: virtual.address, prefixLength: virtual.address.width)
+        wishes.routes[virtual.address] = BGPRoute(network: network, preference: preference, communities: communities)
+      }
+      wishes.routesVersion += 1
+    }
+  }
+
+  func withdraw(_ addresses: [VirtualAddress]) {
+    guard hasRoutes else { return }
+    link.change { wishes in
+      for virtual in addresses { wishes.routes[virtual.address] = nil }
+      wishes.routesVersion += 1
+      hasRoutes = !wishes.routes.isEmpty
+    }
+  }
+
+  // MARK: What happens
+
+  func changed(_ events: [NetworkEvent]) {
+    guard !sessions.isEmpty else { return }
+    let matters: Bool = events.contains { (event: NetworkEvent) in
+      switch event {
+      case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
+      case .link, .linkRemoved, .overflow: true
+      case .routingRemoved: false
+      }
+    }
+    if matters { link.change { $0.addressesVersion += 1 } }
+  }
+
+  private func take(_ news: SpeakerLink.News, for driver: NodeDriver) {
+    guard !sessions.isEmpty else { return }
+    if case .lost(let cause) = news { fail(cause) } else { problem = nil }
+    let new: [BGPSessionStatus] = sessions.map { (former: BGPSessionStatus) in
+      switch news {
+      // A report may be from before a reload.
+      case .sessions(let all): return all.first { $0.peer == former.peer } ?? former
+      case .lost(let cause):
+        var status: BGPSessionStatus = BGPSessionStatus(peer: former.peer)
+        status.since = former.state == .established ? BootClock.now : former.since
+        status.lastError = former.state == .established ? BGPFailure(.local, cause) : former.lastError
+        return status
+      }
+    }
+    show(new, for: driver)
+  }
+
+  private func show(_ new: [BGPSessionStatus], for driver: NodeDriver) {
+    for former in sessions where former.state == .established && !new.contains(where: { $0.peer == former.peer }) {
+      journal.note(.bgp(.down(peer: former.peer, nil)))
+    }
+    for status in new {
+      for event in BGPEvent.changes(from: sessions.first { $0.peer == status.peer }, to: status) {
+        journal.note(.bgp(event))
+      }
+    }
+    sessions = new
+    let carried: Set<IPAddress.Family> = Set(new.filter { $0.state == .established }.flatMap(\.families))
+    guard carried != families else { return }
+    families = carried
+    driver.handle(.bgpSessions(carried))
+  }
+}
+
+extension SpeakerPlan {
+  /// Nil for a node without peers.
+  init?(_ settings: ClusterSettings, _ passwords: BGPPasswords) {
+    guard let bgp: BGPSettings = settings.bgp, !bgp.peers.isEmpty else { return nil }
+    var byFile: [String: [UInt8]] = [:]
+    for peer in bgp.peers { if let file: String = peer.passwordFile { byFile[file] = passwords[peer] } }
+    let announced: [VirtualAddress] = settings.ownGroups.filter { $0.bgp != nil }.flatMap(\.virtualAddresses)
+    self.init(bgp, node: settings.node.name, passwords: byFile, families: Set(announced.map(\.address.family)))
+  }
+}

@@ -1,0 +1,39 @@
+// The lease as the speaker knows it: one timer of the kernel, which the agent sets and the speaker watches (timerfd_create(2)). A renewal
+// is one system call that cannot block, passes through no queue or thread, and wakes nobody.
+
+import Base
+import CLinux
+import Glibc
+import System
+
+/// A timer that two processes share. It has run out until it is first set.
+package final class LeaseTimer: Sendable {
+  /// Readable for as long as the timer has run out. Nobody reads it, and setting it takes that back.
+  package let descriptor: Int32
+
+  package init(owning descriptor: Int32) { self.descriptor = descriptor }
+
+  package convenience init() throws(SystemError) {
+    let number: Int32 = timerfd_create(CLOCK_BOOTTIME, O_CLOEXEC | O_NONBLOCK)
+    guard number >= 0 else { throw .last("make the BGP speaker's timer") }
+    self.init(owning: number)
+    set(until: Instant(nanoseconds: 0))
+  }
+
+  deinit { close(descriptor) }
+
+  package func set(until end: Instant) {
+    // Zero would switch it off.
+    let (seconds, rest) = max(end.nanoseconds, 1).quotientAndRemainder(dividingBy: 1_000_000_000)
+    var time: itimerspec = itimerspec(
+      it_interval: timespec(),
+      it_value: timespec(tv_sec: Int(seconds), tv_nsec: Int(rest))
+    )
+    timerfd_settime(descriptor, Int32(TFD_TIMER_ABSTIME), &time, nil)
+  }
+
+  package var hasRunOut: Bool {
+    var look: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    return poll(&look, 1, 0) > 0
+  }
+}

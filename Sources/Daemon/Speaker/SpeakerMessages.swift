@@ -1,0 +1,118 @@
+// What agent and speaker say to each other. Both are of one release, so nothing here needs a version. Each message replaces the last one
+// of its kind, so a new speaker is told all in three. Clients wait for the routes, which are therefore a few bytes; the rest is JSON.
+
+import BGP
+import Base
+import FoundationEssentials
+
+/// What a speaker needs of the configuration.
+package struct SpeakerPlan: Hashable, Codable, Sendable {
+  package let settings: BGPSettings
+  package let node: String
+  /// By the paths of their files.
+  package let passwords: [String: [UInt8]]
+  /// The families of the VIPs that may have to be announced.
+  package let families: Set<IPAddress.Family>
+
+  package init(_ settings: BGPSettings, node: String, passwords: [String: [UInt8]], families: Set<IPAddress.Family>) {
+    (self.settings, self.node, self.passwords, self.families) = (settings, node, passwords, families)
+  }
+
+  func password(of peer: BGPPeer) -> [UInt8]? { peer.passwordFile.flatMap { passwords[$0] } }
+}
+
+/// A message to the speaker.
+package enum SpeakerOrder: Hashable, Codable, Sendable {
+  case configure(SpeakerPlan)
+  /// The host's own addresses, by the interfaces that have a carrier. The speaker may not ask the kernel.
+  case addresses([String: [IPAddress]])
+  /// All routes that the routers are to have.
+  case routes([BGPRoute])
+  /// End the sessions with this text for the routers' logs, and exit.
+  case stop(String)
+
+  /// No JSON begins with it.
+  private static let routesMark: UInt8 = 0
+
+  package var bytes: [UInt8] {
+    guard case .routes(let routes) = self else { return (try? JSONEncoder().encode(self)).map(Array.init) ?? [] }
+    var bytes: [UInt8] = [Self.routesMark]
+    for route in routes {
+      let communities: [UInt8] = Array(route.attributes.communities.map(\.description).joined(separator: " ").utf8)
+      let address: [UInt8] = route.network.address.bytes
+      bytes += [UInt8(address.count), UInt8(route.network.prefixLength)] + address
+      for number in [route.attributes.preference ?? .max, UInt32(communities.count)] {
+        withUnsafeBytes(of: number.bigEndian) { bytes += $0 }
+      }
+      bytes += communities
+    }
+    return bytes
+  }
+
+  package init?(_ bytes: [UInt8]) {
+    guard bytes.first == Self.routesMark else {
+      guard let order = try? JSONDecoder().decode(Self.self, from: Data(bytes)) else { return nil }
+      self = order
+      return
+    }
+    var (routes, rest): ([BGPRoute], ArraySlice<UInt8>) = ([], bytes.dropFirst())
+    while !rest.isEmpty {
+      guard let route = Self.route(&rest) else { return nil }
+      routes.append(route)
+    }
+    self = .routes(routes)
+  }
+
+  private static func route(_ rest: inout ArraySlice<UInt8>) -> BGPRoute? {
+    func take(_ count: Int) -> ArraySlice<UInt8>? {
+      defer { rest = rest.dropFirst(count) }
+      return rest.count >= count ? rest.prefix(count) : nil
+    }
+    func number(_ size: Int) -> Int? { take(size)?.reduce(0) { $0 << 8 | Int($1) } }
+    guard let size = number(1), let length = number(1), let address = take(size).flatMap({ IPAddress(bytes: $0) }),
+      let preference = number(4).map({ UInt32($0) }), let text = number(4).flatMap(take)
+    else { return nil }
+    let words: [Substring] = String(decoding: text, as: UTF8.self).split(separator: " ")
+    return BGPRoute(
+      network: IPNetwork(of: address, prefixLength: length),
+      preference: preference == .max ? nil : preference,
+      communities: words.compactMap { try? BGPCommunity(String($0)) }
+    )
+  }
+}
+
+/// A message to the agent.
+package enum SpeakerReport: Hashable, Sendable {
+  /// Nothing has changed.
+  case alive
+  case sessions([BGPSessionStatus])
+
+  /// How often a speaker says something at least.
+  package static let interval: Duration = .milliseconds(500)
+
+  package var bytes: [UInt8] {
+    guard case .sessions(let all) = self else { return [] }
+    return (try? JSONEncoder().encode(all)).map(Array.init) ?? []
+  }
+
+  package init?(_ bytes: [UInt8]) {
+    guard !bytes.isEmpty else {
+      self = .alive
+      return
+    }
+    guard let all = try? JSONDecoder().decode([BGPSessionStatus].self, from: Data(bytes)),
+      all.allSatisfy(Self.isPossible)
+    else { return nil }
+    self = .sessions(all)
+  }
+
+  /// The agent calculates with the numbers and prints the text, and a speaker may have been taken over.
+  private static func isPossible(_ status: BGPSessionStatus) -> Bool {
+    let counts: [Int] = [status.announced, status.establishments] + status.withheld.map(\.count)
+    let text: String = status.lastError?.description ?? ""
+    return counts.allSatisfy((0...Int(Int32.max)).contains) && status.withheld.count <= 2 && status.families.count <= 2
+      && status.holdTime.map((Duration.zero...BGPPeer.holdTimes.upperBound).contains) ?? true
+      && status.since.map { (0...Int64.max / 4).contains($0.nanoseconds) } ?? true
+      && text.utf8.count <= 4096 && text.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control }
+  }
+}

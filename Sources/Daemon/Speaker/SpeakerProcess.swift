@@ -1,0 +1,123 @@
+// The speaker: a process without key or capabilities that holds the BGP sessions. What routers send is read here and nowhere else.
+// It is not the prober, because that is replaced whenever a probe hangs. Docs/Design/BGP.md explains the whole.
+
+import BGP
+import Base
+import CLinux
+import Glibc
+import System
+
+/// A speaker at work: one thread around poll(2).
+package final class SpeakerProcess {
+  /// What `ps -e` and `top` show.
+  package static let name: String = "baton-speaker"
+
+  private let agent: MessageStream
+  private let lease: LeaseTimer
+  private var links: [RouterLink] = []
+  private var families: Set<IPAddress.Family> = []
+  private var addresses: [String: [IPAddress]] = [:]
+  private var routes: [BGPRoute] = []
+  /// Whether the lease lived when it was last looked at. Only then are there sessions.
+  private var isLeased: Bool = false
+  private var reported: [BGPSessionStatus] = []
+  private var reportAt: Instant = BootClock.now
+
+  /// How soon a new lease is noticed, which wakes nobody.
+  private static let leaseCheck: Duration = .milliseconds(50)
+
+  package init(agent: MessageStream, lease: LeaseTimer) { (self.agent, self.lease) = (agent, lease) }
+
+  /// Is the speaker until the agent is gone. The process has given up its rights before.
+  package static func run(stream: Int32, timer: Int32) {
+    set_thread_name(name)
+    SideThread.start {
+      sleep(1)
+      Memory.releaseProgramText()
+    }
+    SpeakerProcess(agent: MessageStream(owning: stream), lease: LeaseTimer(owning: timer)).run()
+  }
+
+  /// Returns when the agent has said so, or is gone.
+  package func run() {
+    while true {
+      var polls: [pollfd] = [
+        agent.interest, pollfd(fd: isLeased ? lease.descriptor : -1, events: Int16(POLLIN), revents: 0),
+      ]
+      polls += links.map(\.interest)
+      let latest: Instant = isLeased ? reportAt : min(reportAt, BootClock.now + Self.leaseCheck)
+      polls.wait(until: links.compactMap(\.session.deadline).reduce(latest, min))
+      // Before anything that could replace a socket.
+      for (link, poll) in zip(links, polls.dropFirst(2)) where poll.revents != 0 { link.advance() }
+      if polls[0].revents != 0, let farewell = obey() { return tellAll(.stop(farewell)) }
+      followLease()
+      for link in links where link.session.deadline.map({ $0 <= BootClock.now }) ?? false { link.handle(.timer) }
+      report()
+    }
+  }
+
+  private func tellAll(_ input: BGPSession.Input) {
+    for link in links { link.handle(input) }
+  }
+
+  private func followLease() {
+    guard lease.hasRunOut == isLeased else { return }
+    isLeased.toggle()
+    tellAll(isLeased ? .start : .stop("the lease of Baton's agent has expired"))
+  }
+
+  /// Does what the agent has said. Returns the text for the routers if that is to end.
+  private func obey() -> String? {
+    guard let messages = agent.receive() else { return "Baton's agent has ended" }
+    var hasNewRoutes: Bool = false
+    for message in messages {
+      switch SpeakerOrder(message) {
+      case .configure(let plan): configure(plan)
+      case .addresses(let new):
+        addresses = new
+        for link in links { link.take(new, needing: families) }
+      case .routes(let new): (routes, hasNewRoutes) = (new, true)
+      case .stop(let text): return text
+      case nil: return "Baton's agent and speaker are of different releases"
+      }
+    }
+    if hasNewRoutes { tellAll(.announce(routes)) }
+    return nil
+  }
+
+  /// Keeps the sessions whose settings are the same.
+  private func configure(_ plan: SpeakerPlan) {
+    families = plan.families
+    var kept: [String: RouterLink] = [:]
+    for link in links {
+      let id: String = link.session.peer.id
+      if link.matches(plan) {
+        kept[id] = link
+      } else {
+        link.handle(
+          .stop(plan.settings.peers.contains { $0.id == id } ? "the settings have changed" : "the peer was removed")
+        )
+      }
+    }
+    links = plan.settings.peers.map { kept[$0.id] ?? begin($0, plan) }
+  }
+
+  private func begin(_ peer: BGPPeer, _ plan: SpeakerPlan) -> RouterLink {
+    let link: RouterLink = RouterLink(peer, plan)
+    link.take(addresses, needing: families)
+    link.handle(.announce(routes))
+    if isLeased { link.handle(.start) }
+    return link
+  }
+
+  private func report() {
+    let (sessions, now): ([BGPSessionStatus], Instant) = (links.map(\.status), BootClock.now)
+    // Nothing is piled up for an agent that does not read.
+    if agent.isFlushed, sessions != reported || now >= reportAt {
+      agent.queue((sessions == reported ? SpeakerReport.alive : .sessions(sessions)).bytes)
+      reported = sessions
+    }
+    if now >= reportAt { reportAt = now + SpeakerReport.interval }
+    agent.flush()
+  }
+}
