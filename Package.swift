@@ -228,7 +228,7 @@ let package = Package(
       [
         "Agent", "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian", "Health",
         "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation",
-        "Sodium", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 

@@ -53,6 +53,8 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case helperRequest = "helper-request"
   /// The stream between agent and prober.
   case proberMessages = "prober-messages"
+  /// What the BGP speaker tells the agent.
+  case speakerReport = "speaker-report"
   /// What a hook or a check writes.
   case programOutput = "program-output"
   /// ARP, a neighbour advertisement or an IPv4 packet: whoever is on the link.
@@ -98,6 +100,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .certificate: try Certificates.feed(bytes)
     case .helperRequest: try OtherProcesses.feed(helperRequest: bytes)
     case .proberMessages: try OtherProcesses.feed(prober: bytes)
+    case .speakerReport: try OtherProcesses.feed(speaker: bytes)
     case .programOutput: try OtherProcesses.feed(output: bytes)
     case .linkPacket: try Packets.feed(link: bytes)
     case .netlink: try Packets.feed(netlink: bytes)

@@ -1,12 +1,14 @@
 // What comes from other processes of this host. The helper has rights that those who ask it lack, and the agent has rights
 // that the prober lacks: neither may rely on the other side.
 
+import BGP
 import Base
 import Election
 import Health
 import NIOCore
 import NIOEmbedded
 import Probes
+import Speaker
 import System
 
 enum OtherProcesses {
@@ -56,6 +58,17 @@ enum OtherProcesses {
       var written = ByteBuffer()
       try? message.write(into: &written)
       try promise(expected, readsBackAs: try? ProberMessage(&written))
+    }
+    return true
+  }
+
+  /// Promises that a report is written as something that reads the same, and that its words can do no harm in a log.
+  static func feed(speaker bytes: [UInt8]) throws(BrokenPromise) -> Bool {
+    guard let report = SpeakerReport(bytes) else { return false }
+    try promise(report, readsBackAs: SpeakerReport(report.bytes))
+    guard case .sessions(let all) = report else { return true }
+    for text in all.compactMap(\.lastError?.description) + all.flatMap(\.withheld).map(\.description) {
+      try promise(text.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control }, text.debugDescription)
     }
     return true
   }

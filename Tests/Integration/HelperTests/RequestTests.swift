@@ -141,7 +141,7 @@ private final class Harness: Sendable {
 
   @Test func `a request survives its way`() {
     let requests: [HelperRequest] = [
-      .open("/a b"), .look("/"), .connect("/run/x"), .prober, .leave, .raise(thread: 7),
+      .open("/a b"), .look("/"), .connect("/run/x"), .prober, .speaker, .leave, .raise(thread: 7),
       .share(path: "/run/y", group: 4),
       .run(arguments: ["/a", "", "b c"], user: "u", variables: ["BATON_A=", "BATON_B=x y"]),
       .run(arguments: ["/a"], user: "1:2", variables: []),
