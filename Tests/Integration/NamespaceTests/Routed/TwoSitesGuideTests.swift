@@ -1,0 +1,154 @@
+// Docs/Guide/TwoSites.md: its file with the lab's addresses, its table of failures, and its steps.
+
+import Control
+import Drill
+import Testbed
+import Testing
+
+@Suite("The guide to two sites", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
+struct TwoSitesGuideTests {
+  @Test("East is lost, the operator moves to west, and later back")
+  func loseSite() throws {
+    try Sites.inLab { sites in
+      let bench: RoutedBench = sites.bench
+      try sites.lose([bench.alpha])
+      try bench.awaitService(by: bench.beta)
+      try sites.lose([bench.beta])
+      try sites.expectWaitingMove()
+      try sites.run("baton handover web --to gamma", on: sites.gamma)
+      try bench.awaitService(by: sites.gamma)
+
+      for host in sites.west + [sites.witness] {
+        try sites.write(on: host, isWestActive: true)
+        try sites.run("baton reload", on: host)
+      }
+      try bench.lab.heal()
+      for host in sites.east {
+        try sites.write(on: host, isWestActive: true)
+        try bench.start(on: host)
+      }
+      try sites.awaitEverybody()
+      try bench.expectToLast("west serves") { sites.masters == [sites.gamma] }
+      try sites.lose([sites.gamma])
+      try bench.awaitService(by: sites.delta)
+
+      try bench.baton(bench.alpha, "handover", "web", "--to", "alpha")
+      try bench.awaitService(by: bench.alpha)
+    }
+  }
+
+  @Test("East serves while it reaches the witness, and does not take the VIP back after a partition")
+  func partitions() throws {
+    try Sites.inLab { sites in
+      let bench: RoutedBench = sites.bench
+      for host in sites.east { try bench.lab.cut(host, from: sites.west) }
+      try bench.expectToLast("east serves", for: .seconds(3)) { sites.masters == [bench.alpha] }
+      #expect(throws: DrillError.self) { try sites.run("baton handover web --to gamma", on: sites.gamma) }
+      #expect(sites.masters == [bench.alpha])
+
+      for host in sites.east { try bench.lab.cut(host, from: [sites.witness]) }
+      try sites.expectWaitingMove()
+      try sites.run("baton handover web --to gamma", on: sites.gamma)
+      try bench.awaitService(by: sites.gamma)
+
+      try bench.lab.heal()
+      try sites.awaitEverybody()
+      try bench.expectToLast("west serves", for: .seconds(3)) { sites.masters == [sites.gamma] }
+    }
+  }
+
+  @Test("Without a majority the operator cannot move the VIP")
+  func loseTwoSites() throws {
+    try Sites.inLab { sites in
+      try sites.lose(sites.east + [sites.witness])
+      try sites.bench.wait(for: "west to notice") { sites.liveNodes(seenBy: sites.gamma) == 2 }
+      #expect(throws: DrillError.self) { try sites.run("baton handover web --to gamma", on: sites.gamma) }
+      try sites.bench.expectToLast("nobody serves") { sites.masters.isEmpty }
+    }
+  }
+}
+
+/// Five hosts that are set up as the guide says.
+private struct Sites {
+  let bench: RoutedBench
+  let guide: Guide
+
+  var gamma: Host { bench.lab.hosts[2] }
+  var delta: Host { bench.lab.hosts[3] }
+  var witness: Host { bench.lab.hosts[4] }
+  var east: [Host] { [bench.alpha, bench.beta] }
+  var west: [Host] { [gamma, delta] }
+  var masters: [Host] { (east + west).filter { bench.status(of: $0)?.groups.first?.state == .master } }
+
+  /// Gives a lab to a test in which alpha serves.
+  static func inLab(_ body: (Sites) throws -> Void) throws {
+    var plan: RoutedPlan = RoutedPlan()
+    (plan.size, plan.hasWitness, plan.virtualAddresses) = (5, true, [RoutedLab.virtualAddresses[0]])
+    try RoutedBench.run(plan) { bench in
+      let sites: Sites = Sites(bench: bench, guide: try Guide("TwoSites.md"))
+      for host in bench.lab.hosts { try sites.write(on: host, isWestActive: false) }
+      try bench.startAgents()
+      try sites.awaitEverybody()
+      // Without preemption, beta stays master if it was ready first.
+      try bench.wait(for: "alpha to be master") {
+        if sites.masters == [bench.beta] { _ = try? bench.baton(bench.alpha, "handover", "web") }
+        return sites.masters == [bench.alpha]
+      }
+      try bench.awaitService(by: bench.alpha)
+      try body(sites)
+    }
+  }
+
+  func write(on host: Host, isWestActive: Bool) throws {
+    var lines: [String] = try guide.block(with: "cluster:").split(separator: "\n").map(String.init)
+    for (index, node) in bench.lab.hosts.enumerated() {
+      let (site, number): (Int, Int) = (index / 2 + 1, index % 2 + 11)
+      let line: Int = try #require(lines.firstIndex { $0.hasPrefix("  \(node.name):") })
+      lines[line] = lines[line].replacing("10.\(site).0.\(number),", with: node.addresses[0] + ",")
+        .replacing("10.\(site).0.1,", with: bench.lab.gateways(of: node)[0] + ",")
+    }
+    if isWestActive {
+      let changed: String = try guide.block(with: "handover-only: [alpha")
+      let line: Int = try #require(lines.firstIndex { $0.contains("handover-only") })
+      lines[line] = "    " + changed.drop { $0 == " " }.prefix { $0 != "\n" }
+    }
+    let text: String = (["node: \(host.name)"] + lines).joined(separator: "\n") + "\n"
+    try bench.write(text: text.replacing("/etc/baton/key", with: "key"), on: host)
+  }
+
+  /// Runs one of the guide's commands.
+  @discardableResult
+  func run(_ command: String, on host: Host) throws -> String {
+    try #require(guide.text.contains("    \(command)\n"), "the guide has no \(command)")
+    let place: String = " --runtime-directory " + bench.agent.runtimeDirectory(of: host)
+    return try bench.lab.shell(on: host, bench.agent.tool + command.dropFirst("baton".count) + place)
+  }
+
+  /// Takes their power.
+  func lose(_ hosts: [Host]) throws {
+    for host in hosts {
+      try bench.lab.powerOff(host)
+      bench.agents[host]?.end()
+    }
+  }
+
+  func liveNodes(seenBy host: Host) -> Int { bench.status(of: host)?.nodes.count { $0.state == .alive } ?? 0 }
+
+  /// Waits until all hear each other, and the servers have their sessions.
+  func awaitEverybody() throws {
+    try bench.wait(for: "all nodes and sessions", within: .seconds(40)) {
+      bench.lab.hosts.allSatisfy { liveNodes(seenBy: $0) == 5 }
+        && (east + west).allSatisfy { bench.status(of: $0)?.bgp?.sessions.map(\.isUp) == [true] }
+    }
+  }
+
+  /// Checks that nobody serves, and that the status tells the operator what to do.
+  func expectWaitingMove() throws {
+    try bench.wait(for: "the warning") { bench.status(of: gamma)?.groups.first?.pendingMove?.node == "gamma" }
+    try bench.expectToLast("nobody serves") { masters.isEmpty }
+    #expect(bench.server(at: RoutedLab.virtualAddresses[0]) == nil)
+    let place: String = bench.agent.runtimeDirectory(of: gamma)
+    let status: String = try DaemonPair.baton(["status", "web", "--runtime-directory", place]).output
+    #expect(status.contains("baton handover web --to gamma"), "\(status)")
+  }
+}
