@@ -153,8 +153,8 @@ struct RoutedHolderTests {
     (measurement.routers, measurement.interval, measurement.slack) = ([router], BatonTests.interval, BatonTests.slack)
     if router == .frr { measurement.rows = [.powerOff, .drain, .routerRestart] }
     measurement.giveUp = .seconds(1)
-    let findings: [Finding] = try measurement.run(workspace: workspace) { _ in }
+    let findings: [Drill.Finding] = try measurement.run(workspace: workspace) { _ in }
     #expect(findings.count == measurement.rows.count)
-    #expect(findings.allSatisfy { $0.passed != false }, "\(Finding.text(findings, of: "routed"))")
+    #expect(findings.allSatisfy { $0.passed != false }, "\(Drill.Finding.text(findings, of: "routed"))")
   }
 }
