@@ -21,7 +21,7 @@ package struct BGPFailure: Error, Hashable, Codable, Sendable, CustomStringConve
     case closed
     /// One side did not understand the other.
     case protocolError
-    /// The socket failed on this host.
+    /// This host ended the session, or its socket failed.
     case local
   }
 

@@ -9,7 +9,8 @@ package struct BGPSession: Sendable {
   package enum Input: Hashable, Sendable {
     /// Connect, and do so again after each failure. Does nothing to a session that has been started.
     case start
-    /// End the session with this text for the router's log. The wanted routes are kept for the next `start`.
+    /// End the session with this text for the router's log, which is the last error if the session was established.
+    /// The wanted routes are kept for the next `start`.
     case stop(String)
     /// All routes that the router is to have.
     case announce([BGPRoute])
@@ -124,7 +125,7 @@ package struct BGPSession: Sendable {
   }
 
   private mutating func stop(_ text: String, at now: Instant) -> [Action] {
-    if isEstablished { since = now }
+    if isEstablished { (since, lastError) = (now, (BGPFailure(.local, printable(text)), now)) }
     defer { state = .stopped }
     switch state {
     case .stopped, .waiting: return []

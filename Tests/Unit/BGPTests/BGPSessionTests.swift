@@ -72,7 +72,7 @@ struct BGPSessionTests {
     var bench: Bench = Bench()
     bench.establish()
     #expect(bench.handle(.stop("bye")) == [.send(frame("03 06 02 03 627965")), .close])
-    #expect(bench.session.deadline == nil && bench.status.lastError == nil && bench.handle(.timer).isEmpty)
+    #expect(bench.session.deadline == nil && bench.error == "bye" && bench.handle(.timer).isEmpty)
     bench.establish()
     let sent: [UInt8] = bench.sent(.stop(String(repeating: "€", count: 100)))
     #expect(sent == frame("03 06 02 7e" + String(repeating: "e282ac", count: 42)))
