@@ -55,11 +55,71 @@ groups:
           description: "A master needs a majority. Find the missing voter: baton status {{ $labels.group }}"
 
       - alert: BatonFlapping
-        expr: sum by (cluster, group) (increase(baton_group_transitions_total{to="master"}[15m])) > 4
+        expr: >-
+          sum by (cluster, group) (increase(baton_group_transitions_total{to="master"}[15m])) > 4
+          unless on (cluster, group) baton_anycast_nodes
         labels: { severity: warning }
         annotations:
           summary: "group {{ $labels.group }} of {{ $labels.cluster }} is flapping"
           description: "Run: baton why {{ $labels.group }}"
+
+      - alert: BatonMoveWaits
+        expr: max by (cluster, group, to) (baton_group_move_pending{cause!="failback"})
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: "the move of group {{ $labels.group }} of {{ $labels.cluster }} to {{ $labels.to }} waits for the operator"
+          description: "It has no master, or an unfit one. To move it, run: baton handover {{ $labels.group }} --to {{ $labels.to }}"
+
+      - alert: BatonBGPSessionDown
+        expr: baton_bgp_session_up == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the BGP session of {{ $labels.instance }} with {{ $labels.router }} is down"
+          description: "Run there for the cause: baton status"
+
+      - alert: BatonBGPSessionFlapping
+        expr: increase(baton_bgp_session_establishments_total[15m]) > 4
+        labels: { severity: warning }
+        annotations:
+          summary: "the BGP session of {{ $labels.instance }} with {{ $labels.router }} is flapping"
+          description: "Run there: baton events --since 15m --kind bgp"
+
+      - alert: BatonNotAnnounced
+        expr: >-
+          max by (cluster, group) (baton_group_addresses_announced) < max by (cluster, group) (baton_group_addresses_present)
+          and on (cluster, group) max by (cluster, group) (baton_group_has_master) == 1
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: "VIPs of group {{ $labels.group }} of {{ $labels.cluster }} are announced to no router"
+          description: "Clients cannot reach them. Run on a node that holds them: baton status {{ $labels.group }}"
+
+      - alert: BatonAnycastDown
+        expr: max by (cluster, group) (baton_anycast_nodes) == 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: "no node serves anycast group {{ $labels.group }} of {{ $labels.cluster }}"
+          description: "The VIPs are down. Run on any node: baton status {{ $labels.group }}"
+
+      - alert: BatonAnycastNodeOut
+        expr: baton_anycast_serving == 0 unless on (instance, cluster) baton_maintenance == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not serve anycast group {{ $labels.group }}"
+          description: "The other nodes carry its share. Run there: baton why {{ $labels.group }}"
+
+      - alert: BatonAnycastFlapping
+        expr: >-
+          sum by (cluster, group, instance) (increase(baton_group_transitions_total{to="master"}[15m])) > 4
+          and on (cluster, group) baton_anycast_nodes
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps leaving and joining anycast group {{ $labels.group }}"
+          description: "Each time the routers spread clients anew. Run there: baton why {{ $labels.group }}"
 
       - alert: BatonNearFalseAlarm
         expr: baton_peer_longest_silence_ratio > 0.95

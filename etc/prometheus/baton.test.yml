@@ -246,3 +246,96 @@ tests:
             exp_annotations:
               summary: "the configuration or key file on alpha is not in force (unsafe)"
               description: "The next restart would load it. Run there: baton reload --check"
+
+  - name: anycast nodes restart in turn, one stays out, one is in maintenance, and at last none serves
+    interval: 5s
+    input_series:
+      - { series: 'baton_anycast_nodes{cluster="shop",group="dns",instance="alpha"}', values: "3x12 1x108 0x24" }
+      - { series: 'baton_anycast_serving{cluster="shop",group="dns",instance="alpha"}', values: "1x121 0x24" }
+      - { series: 'baton_anycast_serving{cluster="shop",group="dns",instance="beta"}', values: "1x12 0x132" }
+      - { series: 'baton_anycast_serving{cluster="shop",group="dns",instance="gamma"}', values: "1x12 0x132" }
+      - { series: 'baton_maintenance{cluster="shop",instance="gamma"}', values: "0x12 1x132" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="dns",instance="alpha",to="master"}', values: "0x4 2x140" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="dns",instance="beta",to="master"}', values: "0x4 2x140" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="dns",instance="gamma",to="master"}', values: "0x4 2x140" }
+    alert_rule_test:
+      - { eval_time: 8m, alertname: BatonFlapping }
+      - { eval_time: 8m, alertname: BatonAnycastFlapping }
+      - { eval_time: 8m, alertname: BatonAnycastDown }
+      - eval_time: 8m
+        alertname: BatonAnycastNodeOut
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: dns, instance: beta }
+            exp_annotations:
+              summary: "beta does not serve anycast group dns"
+              description: "The other nodes carry its share. Run there: baton why dns"
+      - eval_time: 11m
+        alertname: BatonAnycastDown
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: dns }
+            exp_annotations:
+              summary: "no node serves anycast group dns of shop"
+              description: "The VIPs are down. Run on any node: baton status dns"
+
+  - name: an anycast node and its session come and go
+    interval: 5s
+    input_series:
+      - { series: 'baton_anycast_nodes{cluster="shop",group="dns",instance="alpha"}', values: "2x60" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="dns",instance="alpha",to="master"}', values: "0+1x60" }
+      - { series: 'baton_bgp_session_establishments_total{cluster="shop",instance="alpha",router="192.0.2.1"}', values: "0+1x60" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BatonAnycastFlapping
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: dns, instance: alpha }
+            exp_annotations:
+              summary: "alpha keeps leaving and joining anycast group dns"
+              description: "Each time the routers spread clients anew. Run there: baton why dns"
+      - eval_time: 2m
+        alertname: BatonBGPSessionFlapping
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, instance: alpha, router: 192.0.2.1 }
+            exp_annotations:
+              summary: "the BGP session of alpha with 192.0.2.1 is flapping"
+              description: "Run there: baton events --since 15m --kind bgp"
+
+  - name: the master loses its only router
+    interval: 5s
+    input_series:
+      - { series: 'baton_bgp_session_up{cluster="shop",instance="alpha",router="192.0.2.1"}', values: "1x12 0x48" }
+      - { series: 'baton_group_addresses_announced{cluster="shop",group="web",instance="alpha"}', values: "1x12 0x48" }
+      - { series: 'baton_group_addresses_announced{cluster="shop",group="web",instance="beta"}', values: "0x60" }
+      - { series: 'baton_group_addresses_present{cluster="shop",group="web",instance="alpha"}', values: "1x60" }
+      - { series: 'baton_group_has_master{cluster="shop",group="web",instance="alpha"}', values: "1x60" }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: BatonNotAnnounced }
+      - { eval_time: 1m, alertname: BatonBGPSessionDown }
+      - eval_time: 3m
+        alertname: BatonBGPSessionDown
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, instance: alpha, router: 192.0.2.1 }
+            exp_annotations:
+              summary: "the BGP session of alpha with 192.0.2.1 is down"
+              description: "Run there for the cause: baton status"
+      - eval_time: 3m
+        alertname: BatonNotAnnounced
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: web }
+            exp_annotations:
+              summary: "VIPs of group web of shop are announced to no router"
+              description: "Clients cannot reach them. Run on a node that holds them: baton status web"
+
+  - name: a move waits for the operator, and a failback may
+    interval: 5s
+    input_series:
+      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="gamma",to="gamma",cause="noMaster"}', values: "1x60" }
+      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="witness",to="gamma",cause="noMaster"}', values: "1x60" }
+      - { series: 'baton_group_move_pending{cluster="shop",group="web",instance="gamma",to="gamma",cause="failback"}', values: "1x60" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BatonMoveWaits
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: db, to: gamma }
+            exp_annotations:
+              summary: "the move of group db of shop to gamma waits for the operator"
+              description: "It has no master, or an unfit one. To move it, run: baton handover db --to gamma"

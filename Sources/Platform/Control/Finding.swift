@@ -61,7 +61,7 @@ extension StatusReport {
     }
     findings += [unappliedFile?.note, maintenanceNote, disagreementNote, stateNote, journal?.note].compactMap(\.self)
       .map { Finding(gravity: .warning, text: $0) }
-    findings += nodeNotes.map { Finding(gravity: .warning, text: $0) }
+    findings += (nodeNotes + (bgp?.notes ?? [])).map { Finding(gravity: .warning, text: $0) }
     // A witness answers for nothing.
     guard let lease, !isOfWitness else { return findings }
     switch lease.gate {
@@ -121,13 +121,20 @@ extension GroupReport {
   /// What is wrong with it; the texts do not name it, so that they are the same for many groups.
   package func findings(on node: String) -> [Finding] {
     var bad = misplacements(on: node)
-    let masters = nodes.filter { $0.state == .master }.map(\.node)
-    if master == nil { bad.insert("no master", at: 0) }
-    if masters.count > 1 { bad.insert("split brain: \(masters.joined(separator: " and ")) are master", at: 0) }
+    if isAnycast ? servers.isEmpty : master == nil { bad.insert(isAnycast ? servedText : "no master", at: 0) }
+    if servers.count > 1, !isAnycast {
+      bad.insert("split brain: \(servers.joined(separator: " and ")) are master", at: 0)
+    }
     var warnings = [sicknessNote].compactMap(\.self) + disagreementNotes + self.warnings
-    if master != nil, standbys.isEmpty { warnings.insert("no standby", at: 0) }
+    if hasNoOtherNode { warnings.insert(lastNodeNote, at: 0) }
+    if isAnycast {
+      warnings += nodes.filter { $0.state == .fault && $0.node != node }.map {
+        "\($0.node) does not serve: \($0.noStandbyReason ?? "not eligible")"
+      }
+    }
     if state == .fault { warnings.append("\(node) is in fault state: \(sickness ?? reason)") }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
-    return bad.map { Finding(gravity: .bad, text: $0) } + warnings.map { Finding(gravity: .warning, text: $0) }
+    return bad.map { Finding(gravity: .bad, text: $0) } + [pendingFinding].compactMap(\.self) + routeFindings
+      + warnings.map { Finding(gravity: .warning, text: $0) }
   }
 }

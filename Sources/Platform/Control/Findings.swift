@@ -11,8 +11,13 @@ package enum Presence {
 extension GroupReport {
   /// The nodes that would take the group over, best first.
   package var standbys: [GroupNodeReport] {
-    nodes.filter { $0.node != master && $0.eligible == true && $0.state == .backup }
-      .sorted { ($0.effectivePriority ?? 0) > ($1.effectivePriority ?? 0) }
+    nodes.filter { !isAnycast && $0.node != master && $0.eligible == true && $0.state == .backup }
+      .sorted { ($1.unrouted ?? 0, $0.effectivePriority ?? 0) > ($0.unrouted ?? 0, $1.effectivePriority ?? 0) }
+  }
+
+  /// Whether one node serves it, and no other does or could, not even by a handover.
+  package var hasNoOtherNode: Bool {
+    isAnycast ? servers.count == 1 : master != nil && standbys.isEmpty && manualStandbys.isEmpty
   }
 
   /// Compares what the kernel of the reporting node has with what its state calls for.
@@ -27,7 +32,7 @@ extension GroupReport {
   /// That the service is sick wherever it runs, and what has become of the group; nil while a live node may hold it.
   package var sicknessNote: String? {
     let live = nodes.filter { $0.eligible != nil }
-    guard !live.isEmpty, live.allSatisfy({ $0.eligible == false }) else { return nil }
+    guard !live.isEmpty, manualStandbys.isEmpty, live.allSatisfy({ $0.eligible == false }) else { return nil }
     let holder = live.first { $0.state == .master }
     return "no reachable node is eligible" + (holder.map { ", so \($0.node) stays master" } ?? "")
   }
@@ -71,6 +76,8 @@ extension StatusReport {
     let reason: String = group.reason.isEmpty ? "" : ": \(group.reason)"
     return switch group.state {
     case .witness: "\(node) is a witness: it votes, but holds no VIPs"
+    case .master where group.isAnycast: "\(node) has been serving for \(span)"
+    case .backup where group.isAnycast: "\(node) does not serve\(maintenance.on ? ": in maintenance" : reason)"
     case .backup where maintenance.on: "\(node) is backup: in maintenance"
     case .backup, .master: "\(node) has been \(group.state.rawValue) for \(span)\(reason)"
     case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
@@ -80,9 +87,11 @@ extension StatusReport {
   /// The answer of `baton why` in one sentence.
   package func headline(of group: GroupReport) -> String {
     let span: String = (time - group.since).readable
+    if group.isAnycast { return "\(group.name) (anycast): \(group.servedText); \(localState(in: group, for: span))." }
     if group.master == node { return "\(node) has been master of \(group.name) for \(span): \(group.reason)." }
     let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
-    return "\(master); \(localState(in: group, for: span))."
+    let move: String = group.pendingMove.map { "; \($0.note(group: group.name))" } ?? ""
+    return "\(master); \(localState(in: group, for: span))\(move)."
   }
 
   /// That the reporting node is in maintenance, and until when.
@@ -97,24 +106,34 @@ extension StatusReport {
 extension StatusReport {
   /// Whether nobody would take a group over if the node that holds it died now.
   package func hasNoSuccessor(_ group: GroupReport) -> Bool {
+    if group.isAnycast { return group.reachableServers.count == 1 }
     guard let master = group.master else { return false }
-    return group.standbys.isEmpty || group.votes?.hasMajority(without: master) == false
+    let isRouted: Bool = (group.standbys + group.manualStandbys).contains { $0.unrouted ?? 0 == 0 }
+    return !isRouted || group.votes?.hasMajority(without: master) == false
   }
 
   /// What would happen to a group if the node that holds it died now.
   package func forecast(for group: GroupReport) -> String {
+    if group.isAnycast { return group.anycastForecast }
     if group.heartbeatsBlocked == true {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }
     guard let master = group.master else { return "no master, so the VIPs are down" }
-    guard let next = group.standbys.first else {
+    guard let next = group.standbys.first ?? group.manualStandbys.max(by: { $0.priority < $1.priority }) else {
       return "if \(master) fails now, the VIPs go down: there is no standby"
     }
     guard group.votes?.hasMajority(without: master) ?? true else {
       return "if \(master) fails now, the VIPs go down: quorum would be lost"
     }
+    if group.standbys.isEmpty {
+      return "if \(master) fails now, the VIPs are down until you run `baton handover \(group.name) --to \(next.node)`"
+    }
+    if next.unrouted ?? 0 > 0 {
+      return "if \(master) fails now, VIPs go down: \(next.node) has no BGP session for them"
+    }
     return "if \(master) fails now, \(next.node) takes over"
       + (takeoverTime(of: group).map { " within \($0.readable)" } ?? "")
+      + (group.usesBGP ? ", plus the routers' delay" : "")
       + (group.asksBeforePromotion ? ", plus the run time of its before-promote hook" : "")
       + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
   }

@@ -8,13 +8,14 @@ extension GroupReport {
 
   /// The standbys that a handover, maintenance or failback may go to, since they would serve all that the master does.
   package var successors: [GroupNodeReport] {
-    let lacking: Int = nodes.first { $0.node == master }?.lacking ?? 0
-    return standbys.filter { $0.missingAddresses == nil && $0.lacking ?? 0 <= lacking }
+    let lacking: (GroupNodeReport) -> Int = { ($0.lacking ?? 0) + ($0.unrouted ?? 0) }
+    let ofMaster: Int = nodes.first { $0.node == master }.map(lacking) ?? 0
+    return standbys.filter { $0.missingAddresses == nil && lacking($0) <= ofMaster }
   }
 
   /// The VIPs that nobody serves, and those that a failover would lose.
   package var addressNotes: [String] {
-    guard let master else { return [] }
+    guard let master, !isAnycast else { return [] }
     var notes: [String] = []
     let unserved: [String] = virtualAddresses.filter { $0.unserved == true }.map(\.address)
     if !unserved.isEmpty {
@@ -40,7 +41,8 @@ extension GroupReport {
 
   /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
   package var failbackNotes: [String] {
-    nodes.filter { $0.failbackHeld == true }.map { node in
+    if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] }
+    return nodes.filter { $0.failbackHeld == true }.map { node in
       let way: String =
         safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
       return "failback to \(node.node) is held after a manual handover; \(way) moves it back"

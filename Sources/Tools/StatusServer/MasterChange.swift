@@ -26,7 +26,7 @@ struct MasterChange: Hashable, Sendable {
   static func latest(in records: [EventRecord], of status: StatusReport, _ availability: [AvailabilityReport])
     -> [MasterChange]
   {
-    var reader: Reader = Reader(node: status.node, groups: Set(status.groups.map(\.name)))
+    var reader: Reader = Reader(node: status.node, groups: Set(status.groups.filter { !$0.isAnycast }.map(\.name)))
     for record in records { reader.take(record) }
     let outages: [String: [AvailabilityReport.Outage]] = Dictionary(availability.map { ($0.group, $0.outages) }) { $1 }
     var latest: [MasterChange] = []

@@ -96,7 +96,8 @@ struct Responder: Sendable {
       throw Refusal(.notFound, .unknownGroup(name, known: status.groups.map(\.name)))
     }
     guard group.state == state else {
-      let holder = group.master.map { "the master is \($0)" } ?? "there is no master"
+      let holder =
+        group.isAnycast ? group.servedText : group.master.map { "the master is \($0)" } ?? "there is no master"
       let message = "\(status.node) is \(group.state.rawValue) in \(name); \(holder)"
       throw Refusal(.serviceUnavailable, Failure(.otherRole, message))
     }

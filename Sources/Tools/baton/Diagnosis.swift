@@ -33,9 +33,13 @@ struct Diagnosis {
     // What the disk refused earlier is no fault of today.
     let over: String? = status.journal?.problem == nil ? status.journal?.note : nil
     // That there is no standby is a failure here, with its consequence.
-    for finding in status.findings where finding.text != over && finding.text != "no standby" {
+    let lastNodeNotes: Set<String> = Set(status.groups.map(\.lastNodeNote))
+    for finding in status.findings where finding.text != over && !lastNodeNotes.contains(finding.text) {
       let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
       add(finding.gravity == .bad ? .bad : .warning, groups + finding.text)
+    }
+    for session in status.bgp?.sessions ?? [] where session.isUp {
+      add(.good, "BGP session with \(session.title) is established, \(session.announcedText) announced")
     }
     let exposed: [GroupReport] = status.groups.filter(status.hasNoSuccessor)
     for (forecast, groups) in Dictionary(grouping: exposed, by: status.forecast(for:)).sorted(by: { $0.key < $1.key }) {

@@ -8,8 +8,8 @@ struct IsMaster: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Test whether this node is a group's master.",
     discussion: """
-      Exits with 0 if it is, 1 if it is not, and another status if the state is unknown. Prints only errors. To run a \
-      cron job on one host only:
+      Exits with 0 if it is, 1 if it is not, and another status if the state is unknown. Prints only errors. In an \
+      anycast group every serving node is master. With any other, this runs a cron job on one host only:
 
         baton is-master web && /usr/local/bin/nightly-report
       """

@@ -141,6 +141,8 @@ private let hostEvents: [HostEvent] = [
   .service(service(.quorumRegained(weight: 1, of: 1))),
   .service(service(.drainBegan(server, for: nil))),
   .shortage("EMFILE"),
+  .bgp(.established(peer: "192.0.2.1", families: [.v4])), .bgp(.down(peer: "192.0.2.1", nil)),
+  .bgp(.announced(peer: "192.0.2.1", prefixes: 1)), .bgp(.speakerFailed("killed by signal 9")),
   outage(until: nil, isPlanned: false), outage(until: moment, isPlanned: false), outage(until: moment, isPlanned: true),
   .reset(group: "web", ResetCount(aborted: 1)),
   .started(version: "0.1.0", after: nil),

@@ -30,6 +30,10 @@ struct DescriptionTests {
         peers: ProbePeersReport(rule: "both", verdict: .passing, found: [.init(node: "beta", outcome: "passed")])
       )
     ]
+    var session: BGPSessionReport = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
+    session.lastError = .init(kind: "refused", message: "connection refused")
+    status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])
+    status.groups[0].pendingMove = PendingMoveReport(node: "beta", cause: .failback)
     var event = Sample.event(1, "web: backup -> master")
     event.groups = ["web", "mail"]
     try check(status, is: "Status")

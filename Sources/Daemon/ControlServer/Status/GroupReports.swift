@@ -20,43 +20,56 @@ extension Snapshot {
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
     let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
     let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
-    return GroupReport(
+    var report: GroupReport = GroupReport(
       name: name,
       state: isWitness(in: group) ? .witness : GroupReport.State(group.state),
       master: master ?? unheard,
       term: group.term,
       priority: group.settings.priorities[settings.here] ?? 0,
       effectivePriority: group.effectivePriority,
-      virtualAddresses: group.settings.virtualAddresses.map { address in
-        VirtualAddressReport(
-          address: "\(address.address)",
-          prefixLength: address.prefixLength,
-          interface: address.interface,
-          present: present.contains(address),
-          virtualMAC: group.settings.virtualInterface(of: address).map { "\($0.hardwareAddress)" },
-          unserved: group.unserved.contains(address.address)
-        )
-      },
+      virtualAddresses: addresses(of: group),
       reason: "\(group.reason)",
       since: wallClock(group.since),
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
-      votes: group.votes.map(report(votes:)),
+      votes: group.votes.map(self.report(votes:)),
       nodes: accounts.indices.compactMap { index in
-        report(node: index, in: group).map { accounts[index].completing($0, in: group) }
+        self.report(node: index, in: group).map { accounts[index].completing($0, in: group) }
       },
       warnings: blocked + ofHost + ofHooks
         + group.claims.map { "address conflict: \($0)" }
         + RealServerCheck.problems(of: group.settings, in: settings, quiet: quietAddresses)
         .map { "\($0): \(RealServerCheck.suggestion)" } + ofRouters,
       probes: group.health.probes.map { probe in
-        report(probe, since: probeChanges[ProbeName(group: name, probe: probe.specification.name)])
+        self.report(probe, since: probeChanges[ProbeName(group: name, probe: probe.specification.name)])
       },
       hooks: hooks[name],
       availabilityTarget: group.settings.availabilityTarget,
       heartbeatsBlocked: unheard != nil,
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
+    report.mode = group.settings.isAnycast ? .anycast : .failover
+    if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
+    report.pendingMove = group.pendingMove.map {
+      PendingMoveReport(node: $0.node, cause: .init(rawValue: $0.cause.rawValue) ?? .standIn)
+    }
+    return report
+  }
+
+  private func addresses(of group: GroupStatus) -> [VirtualAddressReport] {
+    let announced: Set<VirtualAddress>? = BGPAccount(self).announced(in: group)
+    return group.settings.virtualAddresses.map { address in
+      var report: VirtualAddressReport = VirtualAddressReport(
+        address: "\(address.address)",
+        prefixLength: address.prefixLength,
+        interface: address.interface,
+        present: present.contains(address),
+        virtualMAC: group.settings.virtualInterface(of: address).map { "\($0.hardwareAddress)" },
+        unserved: group.unserved.contains(address.address)
+      )
+      report.announced = announced?.contains(address)
+      return report
+    }
   }
 
   /// The election and the wire call it `fault` when a node has no priority.
@@ -206,7 +219,7 @@ extension Snapshot {
       priority: priority,
       effectivePriority: record.map { Int($0.effectivePriority) },
       eligible: record?.isEligible,
-      lacking: record.map { Int($0.lacking) },
+      lacking: record.map { max(Int($0.lacking) - Int($0.unrouted), 0) },
       term: record?.term,
       probes: zip(group.settings.probes, verdicts).map { PeerProbeReport(name: $0.name, outcome: "\($1)") },
       found: found(of: settings.nodes[index].name, in: group),

@@ -49,6 +49,8 @@ struct HostAccount {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }
     }
     report.noStandbyReason = noStandbyReason(in: group)
+    report.unrouted = group.settings.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
+    report.awaitsHandover = group.records[index]?.awaitsOperator
     report.failedHooks = failedHooks(in: group)?.map(\.rawValue)
     return report
   }
@@ -73,7 +75,7 @@ struct HostAccount {
     guard let record = group.records[index] else {
       return session?.isAlive == true ? "it does not report on this group" : "not heard"
     }
-    if record.state == .master { return nil }
+    if record.state == .master || record.awaitsOperator { return nil }
     guard record.isEligible else { return Reason.text(code: record.reason) ?? "not eligible" }
     return record.state == .backup ? nil : "starting"
   }

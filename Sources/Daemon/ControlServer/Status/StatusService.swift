@@ -86,6 +86,7 @@ package final class StatusService: Sendable {
     }
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
     report.actions = actions.isEnabled
+    report.bgp = BGPAccount(snapshot).report
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = files.value

@@ -46,7 +46,8 @@ package enum BGPEvent: Hashable, Sendable {
         + (families.isEmpty ? "no address family" : families.map { "IPv\($0.rawValue)" }.joined(separator: " and "))
     case .down(let peer, let failure): "BGP session with \(peer) is down: \(failure?.description ?? Self.closedHere)"
     case .announced(let peer, 0): "withdrew all prefixes from BGP router \(peer)"
-    case .announced(let peer, let count): "announcing \(count) \(count == 1 ? "prefix" : "prefixes") to BGP router \(peer)"
+    case .announced(let peer, let count):
+      "announcing \(counted(count, "prefix", plural: "prefixes")) to BGP router \(peer)"
     case .speakerFailed(let cause): "the BGP speaker is not running, so nothing is announced: \(cause)"
     }
   }

@@ -8,8 +8,13 @@ extension Metrics {
       "This node's state: 0 init, 1 backup, 2 master, 3 fault, 4 witness.",
       labels: ["group"]
     ) { $0.groups { Double($0.state.number) } },
-    Definition("baton_group_master", .gauge, "Whether this node is the group's master.", labels: ["group"]) {
-      $0.groups { $0.state == .master ? 1 : 0 }
+    Definition(
+      "baton_group_master",
+      .gauge,
+      "Whether this node is the group's master. Absent with anycast.",
+      labels: ["group"]
+    ) {
+      $0.elected { $0.state == .master ? 1 : 0 }
     },
     Definition(
       "baton_group_has_master",
@@ -26,9 +31,9 @@ extension Metrics {
     Definition(
       "baton_group_standbys",
       .gauge,
-      "Live backup nodes that are eligible to take over.",
+      "Live backup nodes that are eligible to take over, by themselves or by a handover. Absent with anycast.",
       labels: ["group"]
-    ) { $0.groups { Double($0.standbys.count) } },
+    ) { $0.elected { Double($0.standbys.count + $0.manualStandbys.count) } },
     Definition(
       "baton_group_changed_timestamp_seconds",
       .gauge,
@@ -173,6 +178,11 @@ extension StatsReport {
   /// A sample of each group, from this node's drain in it.
   fileprivate func draining(_ value: (DrainingReport?) -> Double) -> [Metrics.Definition.Sample] {
     groups { value($0.draining(on: status.node)) }
+  }
+
+  /// A sample of each group that is to have one master. Alerts that count masters, also older ones, thus leave anycast alone.
+  fileprivate func elected(_ value: (GroupReport) -> Double) -> [Metrics.Definition.Sample] {
+    status.groups.filter { !$0.isAnycast }.map { .init($0.name, value: value($0)) }
   }
 
   /// A sample of each group.

@@ -30,11 +30,12 @@ struct ActionsPart {
   }
 
   private func handovers(_ group: GroupReport) -> [HTML] {
-    guard let master: String = group.master else { return [] }
-    return group.standbys.map { standby in
+    // Without a master the others take the group by themselves.
+    let source: String = group.master.map { " from \($0)" } ?? ""
+    return ((group.master == nil ? [] : group.standbys) + group.manualStandbys).map { standby in
       Self.button(
         "Hand \(group.name) over to \(standby.node)",
-        effect: "The VIPs of \(group.name) move from \(master) to \(standby.node).",
+        effect: "The VIPs of \(group.name) move\(source) to \(standby.node).",
         .handover,
         ["group": group.name, "to": standby.node]
       )

@@ -34,15 +34,20 @@ struct GroupsPart {
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {
     let gravity = findings.map(\.gravity).max()
     let addresses = group.listedAddresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: ", ")
-    let next = group.standbys.map(\.node).joined(separator: ", ")
+    let next = group.standbyNames.joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
+    let holder: HTML =
+      group.isAnycast
+      ? "anycast, <b>\(group.servedText)</b>" : group.master.map { "master <b>\($0)</b>" } ?? "<b>no master</b>"
+    let announced: Int = group.virtualAddresses.count { $0.announced == true }
     let notes = findings.map { "<li class=\"\($0.gravity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
     return """
       <li id="group-\(group.name)" class="\(gravity == nil ? "good" : gravity == .bad ? "bad" : "warning")">\
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
-      <p class="holder">\(group.master.map { "master <b>\($0)</b>" as HTML } ?? "<b>no master</b>")\
+      <p class="holder">\(holder)\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
+      \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\
       \((group.drainingNotes + group.failbackNotes).map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
@@ -56,7 +61,7 @@ struct GroupsPart {
       let priority = node.effectivePriority.map { $0 == node.priority ? "\($0)" : "\($0) of \(node.priority)" }
       let failing = node.probes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
       return """
-        <tr><th scope="row">\(node.node)</th><td>\(node.state?.rawValue ?? "unreachable")</td>\
+        <tr><th scope="row">\(node.node)</th><td>\(node.state.map(group.word) ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\
         <td>\(node.probes.isEmpty ? "none" : failing.isEmpty ? "all passed" : failing.joined(separator: ", "))</td></tr>
         """

@@ -23,7 +23,9 @@ struct HostCard {
     let faulted: [String] = parts.filter { $0.member.state == .fault && !node.maintenance }.map(\.group.name)
     let isWell: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
     let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isWell ? "good" : "warning"
-    let held: [String] = status.groups.filter { $0.master == node.name }.map(\.name)
+    let held: [String] = status.groups.filter { $0.master == node.name && !$0.isAnycast }.map(\.name)
+    let served: [String] = parts.filter { $0.group.isAnycast && $0.member.state == .master }.map(\.group.name)
+    let manual: [String] = parts.filter { $0.member.awaitsHandover == true }.map(\.group.name)
     let next: [String] = status.groups.filter { $0.standbys.contains { $0.node == node.name } }.map(\.name)
     let items: [HTML] = Self.shortened(notes).map { "<li>\($0)</li>" }
     let keys: String = (node.keyIDs ?? []).map { "\($0)" }.joined(separator: ", ")
@@ -33,7 +35,8 @@ struct HostCard {
       <div id="host-\(node.name)" class="host \(tone)\(node.role == .witness ? " witness" : "")">\
       <h3>\(node.name) <span class="state">\(state)</span></h3>\
       \(node.role == .witness ? "<p><b>witness</b>: votes, holds no VIPs</p>" : "" as HTML)\
-      \(list("master", "of", held))\(list("standby", "for", next))\(list("fault", "in", faulted))\(probeList)\
+      \(list("master", "of", held))\(list("serves", "anycast", served))\(list("standby", "for", next))\
+      \(list("standby", "by handover for", manual))\(list("fault", "in", faulted))\(probeList)\
       \(items.isEmpty ? "" : "<ul class=\"notes\">\(items)</ul>" as HTML)\
       \(showsKeys ? "<p class=\"faint\">key ids \(keys)</p>" : "" as HTML)</div>
       """
@@ -99,10 +102,13 @@ struct HostCard {
     }
     if node.configurationMatches == false { notes.append("runs another configuration") }
     if node.conflictingKeyIDs?.isEmpty == false { notes.append("has another key under the same id") }
+    if parts.contains(where: { $0.member.unrouted ?? 0 > 0 }) { notes.append("lacks a BGP session") }
     for (group, member) in parts where member.state != nil {
       let place: String = parts.count > 1 ? " (\(group.name))" : ""
       notes += (member.failedHooks ?? []).map { "hook \($0) failed\(place)" }
-      if let reason = member.noStandbyReason, !node.maintenance { notes.append("no standby\(place): \(reason)") }
+      if let reason = member.noStandbyReason, !node.maintenance {
+        notes.append("\(group.isAnycast ? "does not serve" : "no standby")\(place): \(reason)")
+      }
     }
     return notes
   }

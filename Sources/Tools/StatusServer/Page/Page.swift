@@ -42,6 +42,7 @@ struct Page: Sendable {
       Part(name: "findings", html: Self.list(findings, isStale: stale != nil)),
       Part(name: "hosts", html: HostsPart(status).html),
       Part(name: "groups", html: GroupsPart(status, view.availability).html),
+      Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
       Part(name: "actions", html: ActionsPart(status: status, services: view.services, isStale: stale != nil).html),
       Part(name: "events", html: EventsPart(view.history).html),
@@ -114,10 +115,14 @@ struct Page: Sendable {
 
   /// What it means that all is well.
   private static func summary(_ groups: [GroupReport]) -> String {
-    guard groups.count == 1, let group = groups.first, let standby = group.standbys.first else {
+    if groups.contains(where: \.isAnycast) {
+      guard groups.count == 1 else { return "All \(groups.count) groups are served, and can lose a node." }
+      return "\(groups[0].name) is \(groups[0].servedText)."
+    }
+    guard groups.count == 1, let group = groups.first, let standby = group.standbyNames.first else {
       return "All \(groups.count) groups have a master and a standby."
     }
-    return "\(group.master ?? "No node") is master of \(group.name), and \(standby.node) is ready to take over."
+    return "\(group.master ?? "No node") is master of \(group.name), and \(standby) is ready to take over."
   }
 
   private static func clock(_ status: StatusReport) -> Substring { "\(status.time)".dropFirst(11).prefix(8) }

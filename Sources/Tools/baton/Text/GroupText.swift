@@ -8,6 +8,7 @@ func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = fa
   var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
   blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
+  if group.usesBGP, report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
   let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
@@ -25,13 +26,16 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
     }
   let age = (report.time - group.since).readable
   let state: String = report.localState(in: group, for: age)
-  var lines = ["\(name): \(holder), term \(group.term)", canvas.paint(state, group.state == .fault ? .bad : .plain)]
+  let served: String = canvas.paint(group.servedText, group.servers.isEmpty ? .bad : .good)
+  let title: String = group.isAnycast ? "anycast, \(served)" : "\(holder), term \(group.term)"
+  var lines = ["\(name): \(title)", canvas.paint(state, group.state == .fault ? .bad : .plain)]
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
+  lines += ([group.pendingFinding].compactMap(\.self) + group.routeFindings).map { canvas.paint($0.text, $0.style) }
   lines += group.drainingNotes + group.failbackNotes
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
-  guard verbose else { return lines }
+  guard verbose, !group.isAnycast else { return lines }
   if let connections = group.connections {
     lines.append(canvas.paint("\(counted(connections.listed, "connection")) listed, to be reset after a move", .faint))
   }
@@ -48,6 +52,8 @@ private func addressTable(_ group: GroupReport, on node: String) -> Table {
   for address in group.listedAddresses {
     let here =
       switch group.presence(of: address, on: node) {
+      case .expected where address.present && address.announced != nil:
+        address.announced == true ? Cell("present, announced", .good) : Cell("present, not announced", .bad)
       case .expected: address.present ? Cell("present", .good) : Cell("absent", .faint)
       case .missing: Cell("missing", .bad)
       case .draining: Cell("draining")
@@ -62,7 +68,7 @@ private func addressTable(_ group: GroupReport, on node: String) -> Table {
 private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
   var table = Table("NODE", "STATE", "PRIORITY", "ELIGIBLE", ">TERM", "PROBES")
   if !verbose {
-    if group.nodes.allSatisfy({ $0.term ?? group.term == group.term }) { table.hide("TERM") }
+    if group.isAnycast || group.nodes.allSatisfy({ $0.term ?? group.term == group.term }) { table.hide("TERM") }
     if group.nodes.allSatisfy(\.probes.isEmpty) { table.hide("PROBES") }
   }
   for node in group.nodes {
@@ -75,13 +81,16 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
         : Cell(outcomesText(failing), .warning)
     table.add(
       Cell(node.node, .title),
-      node.state.map(stateCell) ?? Cell("unreachable", .faint),
+      node.state.map { stateCell($0, in: group) } ?? Cell("unreachable", .faint),
       priorityCell(node.effectivePriority, of: node.priority),
-      node.eligible.map { eligibilityCell($0, lacking: node.lacking ?? 0) } ?? .none,
+      node.awaitsHandover == true
+        ? Cell("by handover") : node.eligible.map { eligibilityCell($0, lacking: node.lacking ?? 0) } ?? .none,
       node.term.map { Cell("\($0)") } ?? .none,
       node.state == nil ? .none : probes
     )
-    if node.state != nil, let reason = node.noStandbyReason { table.note("↳ no standby: \(reason)", .warning) }
+    if node.state != nil, let reason = node.noStandbyReason {
+      table.note("↳ \(group.isAnycast ? "does not serve" : "no standby"): \(reason)", .warning)
+    }
     addFindings(node.found, to: &table)
   }
   return table

@@ -10,6 +10,12 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
   let warnings = report.groups.flatMap { group in group.warnings.map { "\(group.name): \($0)" } }
   if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
+  // The command at the end must not be cut off, as a table's note may be.
+  let moves: [String] = report.groups.compactMap { group in
+    group.pendingFinding.map { canvas.paint("\(group.name): \($0.text)", $0.style) }
+  }
+  if !moves.isEmpty { blocks.append(moves) }
+  if report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
   let reset: [ConnectionsReport] = report.groups.compactMap(\.connections)
   let total: ConnectionsReport = ConnectionsReport(
     listed: 0,
@@ -196,10 +202,10 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       standbyCell(group),
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
-      stateCell(group.isOnlyVotedFor ? .witness : group.state),
+      stateCell(group.isOnlyVotedFor ? .witness : group.state, in: group),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
-      Cell(group.safety)
+      Cell(group.isAnycast ? "-" : group.safety)
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
     if !group.reason.isEmpty, !group.isOnlyVotedFor { table.note("↳ \(group.reason)") }
@@ -208,19 +214,27 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       table.note("↳ \(note)", .warning)
     }
     for note in group.misplacements(on: report.node) { table.note("↳ \(note)", .bad) }
+    for finding in group.routeFindings { table.note("↳ \(finding.text)", finding.style) }
   }
   return table
 }
 
 /// Who holds a group.
 func masterCell(_ group: GroupReport) -> Cell {
-  group.master.map { Cell($0, .good) } ?? Cell("none", .bad)
+  guard let master = group.master else { return Cell(group.isAnycast ? "anycast: none" : "none", .bad) }
+  return Cell(group.isAnycast ? "anycast: \(group.servers.joined(separator: ", "))" : master, .good)
 }
 
 /// Who would take the group over, best first.
 private func standbyCell(_ group: GroupReport) -> Cell {
-  let ready = group.standbys
-  return ready.isEmpty ? Cell("none", .warning) : Cell(ready.map(\.node).joined(separator: ", "))
+  guard !group.isAnycast else { return .none }
+  let ready: [String] = group.standbyNames
+  return ready.isEmpty ? Cell("none", .warning) : Cell(ready.joined(separator: ", "))
+}
+
+/// A state in a group's words: nobody is master or backup of an anycast group.
+func stateCell(_ state: GroupReport.State, in group: GroupReport) -> Cell {
+  Cell(group.word(for: state), stateCell(state).style)
 }
 
 /// A state in its colour.

@@ -1,0 +1,35 @@
+// How the sessions with routers read.
+
+import Base
+import Control
+
+/// The reporting node's sessions; without rows where it has no routers. An error that is over appears only if `verbose`.
+func sessionTable(_ report: StatusReport, verbose: Bool) -> Table {
+  var table: Table = Table("BGP ROUTER", ">AS", "SESSION", "FOR", ">ANNOUNCED", ">HOLD TIME", "FAMILIES")
+  guard let bgp = report.bgp else { return table }
+  if !verbose { table.hide("HOLD TIME") }
+  for session in bgp.sessions {
+    table.add(
+      Cell(session.peer, .title),
+      Cell("\(session.autonomousSystem)"),
+      session.isUp ? Cell("established", .good) : Cell(verbose ? "down (\(session.state.rawValue))" : "down", .bad),
+      session.since.map { Cell(max(report.time - $0, .zero).readable) } ?? .none,
+      session.isUp ? Cell("\(session.announced)") : .none,
+      session.holdTimeSeconds.map { Cell("\($0) s") } ?? .none,
+      session.families.isEmpty ? .none : Cell(session.families.joined(separator: ", "))
+    )
+    if verbose, session.isUp, let error = session.lastError { table.note("↳ last error: \(error.message)") }
+  }
+  return table
+}
+
+/// The table, and below it what is wrong. Those lines end with the remedy, so a narrow terminal must not cut them.
+func sessionLines(_ report: StatusReport, verbose: Bool, on canvas: Canvas) -> [String] {
+  sessionTable(report, verbose: verbose).lines(on: canvas)
+    + (report.bgp?.notes ?? []).map { canvas.paint($0, .warning) }
+}
+
+extension Finding {
+  /// How it is painted.
+  var style: Style { gravity == .bad ? .bad : .warning }
+}
