@@ -106,8 +106,9 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isRouted: Bool { bgp != nil || isAnycast }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
-  /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master.
-  package var isResetting: Bool { resetsConnections && !isDirectReturn }
+  /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master. With anycast,
+  /// another node may carry a connection on.
+  package var isResetting: Bool { resetsConnections && !isDirectReturn && !isAnycast }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
   /// The interface that carries an address for its virtual MAC address; nil when it has none.

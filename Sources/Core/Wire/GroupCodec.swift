@@ -45,6 +45,8 @@ enum BlockType: UInt8, CaseIterable {
   case manual = 33
   /// The receiver was the last master.
   case lastMaster = 34
+  /// The sender runs the group with `mode: anycast`.
+  case anycast = 40
 }
 
 extension ByteWriter {
@@ -91,6 +93,7 @@ extension ByteWriter {
       if record.unrouted > 0 { writer.writeBlock(BlockType.unrouted.rawValue) { $0.write(record.unrouted) } }
       if record.awaitsOperator { writer.writeBlock(BlockType.manual.rawValue) { _ in } }
       if record.namesLastMaster { writer.writeBlock(BlockType.lastMaster.rawValue) { _ in } }
+      if record.isAnycast { writer.writeBlock(BlockType.anycast.rawValue) { _ in } }
     }
   }
 
@@ -209,6 +212,7 @@ extension ByteReader {
     case .digest:
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
+    case .anycast: record.isAnycast = true
     case .held: record.holdsFailback = true
     case .unrouted:
       guard let unrouted = read(UInt16.self) else { return false }

@@ -14,7 +14,7 @@ extension Reason {
     case .stoodStill, .noMajority: .environment
     case .tookPrecedence: .people
     // A host that is silent may have lost its power, its kernel or its network.
-    case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .masterReleased,
+    case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,
       .successorFailed, .yielded,
       .yieldedToIncumbent, .yieldedUnheard:
       .unknown

@@ -169,6 +169,8 @@ package enum Command: Hashable, Sendable {
     case groups(Int)
     /// The groups have the plan's `drain`, or none.
     case drain(Bool)
+    /// The groups have `mode: anycast`, or `mode: failover`.
+    case anycast(Bool)
     /// The groups get other names, or their first ones again.
     case names(areNew: Bool)
     /// An address of each group goes to the next one, or back.

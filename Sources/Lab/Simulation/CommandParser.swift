@@ -244,6 +244,7 @@ extension Command.Change {
     case "groups": guard let count = words.number() else { return nil }; self = .groups(count)
     case "quorum": guard let isOn = words.isOn() else { return nil }; self = .quorum(isOn)
     case "drain": guard let isOn = words.isOn() else { return nil }; self = .drain(isOn)
+    case "anycast": guard let isOn = words.isOn() else { return nil }; self = .anycast(isOn)
     case "new-names": guard let isOn = words.isOn() else { return nil }; self = .names(areNew: isOn)
     case "moved-addresses": guard let isOn = words.isOn() else { return nil }; self = .moved(isOn)
     case "node":

@@ -91,6 +91,7 @@ extension Command.Change: CustomStringConvertible {
     case .groups(let count): "groups \(count)"
     case .quorum(let isOn): "quorum \(isOn ? "on" : "off")"
     case .drain(let isOn): "drain \(isOn ? "on" : "off")"
+    case .anycast(let isOn): "anycast \(isOn ? "on" : "off")"
     case .names(let areNew): "new-names \(areNew ? "on" : "off")"
     case .moved(let areMoved): "moved-addresses \(areMoved ? "on" : "off")"
     case .node(let host, let isKnown): "node \(Plan.names[host]) \(isKnown ? "on" : "off")"

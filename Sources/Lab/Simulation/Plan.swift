@@ -43,6 +43,8 @@ package struct Plan: Hashable, Sendable {
   package var isDrainOn: Bool = true
   /// Whether the addresses are on `lo`, and announced by BGP.
   package var isRouted: Bool = false
+  /// Whether every healthy host serves; it needs `isRouted`.
+  package var isAnycast: Bool = false
   /// The hosts that get a group only by a manual handover.
   package var manual: [Int] = []
   /// Whether a master needs a majority of the hosts, and whether the last of them is a mere witness.
@@ -144,16 +146,16 @@ package struct Plan: Hashable, Sendable {
         "  \(name(of: group)):",
         "    virtual-addresses: [\(addresses)]",
         "    priority: { \(priorities) }",
-        "    preempt: \(preempt)",
-        "    preempt-delay: \(preemptDelay.spelled)",
       ]
+      lines +=
+        isAnycast ? ["    mode: anycast"] : ["    preempt: \(preempt)", "    preempt-delay: \(preemptDelay.spelled)"]
       if isMixed, hasQuorum(group) { lines.append("    safety: quorum") }
       if isRouted { lines.append("    bgp: true") }
       if !manual.isEmpty {
         lines.append("    handover-only: [\(manual.map { name(of: $0, for: host) }.joined(separator: ", "))]")
       }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
-      if whenAllFail != .keep { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
+      if whenAllFail != .keep, !isAnycast { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
       if hasHooks {
         let hooks = Hook.allCases.map { "\($0.rawValue): /bin/hook" }.joined(separator: ", ")
         lines.append("    hooks: { \(hooks), timeout: \(Self.hookTimeout.spelled) }")
@@ -164,7 +166,7 @@ package struct Plan: Hashable, Sendable {
       lines += [
         "    probes:",
         "      http: { tcp: 127.0.0.1:80, \(rhythm) }",
-        "      load: { tcp: 127.0.0.1:81, \(rhythm), weight: -80 }",
+        "      load: { tcp: 127.0.0.1:81, \(rhythm)\(isAnycast ? "" : ", weight: -80") }",
       ]
     }
     return lines.joined(separator: "\n") + "\n"
@@ -179,6 +181,7 @@ package struct Plan: Hashable, Sendable {
     case .addresses(let count): addresses = min(max(count, 1), 3)
     case .groups(let count): groups = min(max(count, 1), 4)
     case .quorum(let isOn): hasQuorum = isOn
+    case .anycast(let isOn): isAnycast = isOn
     case .drain(let isOn): isDrainOn = isOn
     case .names(let areNew): hasNewNames = areNew
     case .moved(let areMoved): hasMovedAddresses = areMoved

@@ -76,6 +76,7 @@ package struct Scenario: Hashable, Sendable {
     case "startup-delay": plan.startupDelay = words.span() ?? plan.startupDelay
     case "drain": plan.drain = words.span() ?? plan.drain
     case "bgp": plan.isRouted = words.isOn() ?? plan.isRouted
+    case "anycast": plan.isAnycast = words.isOn() ?? plan.isAnycast
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
@@ -111,6 +112,7 @@ package struct Scenario: Hashable, Sendable {
     if plan.startupDelay != standard.startupDelay { lines.append("startup-delay \(plan.startupDelay.spelled)") }
     if let drain = plan.drain { lines.append("drain \(drain.spelled)") }
     if plan.isRouted { lines.append("bgp on") }
+    if plan.isAnycast { lines.append("anycast on") }
     if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }

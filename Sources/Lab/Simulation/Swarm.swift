@@ -27,6 +27,8 @@ package struct Swarm {
     case arbiter
     /// As ordinary, with clients, groups that drain, and more planned moves.
     case drain
+    /// As ordinary, with anycast groups behind routers, which may change their mode.
+    case anycast
   }
 
   /// The climate of a seed where nobody asks for one: one in eight is hostile, and one in sixteen has voters.
@@ -228,6 +230,7 @@ package struct Swarm {
     drawDisagreement()
     var drains: DrainDraw = DrainDraw(scenario)
     if climate == .drain { drains.mix(into: &scenario.commands) }
+    if climate == .anycast { AnycastDraw.mix(into: &scenario) }
     drawCalm(size)
     if climate == .drain { scenario.commands += drains.peace() }
     drawSickness()
@@ -260,6 +263,10 @@ package struct Swarm {
     if climate == .drain {
       scenario.plan.nodes = max(plan.nodes, dice.pick([2, 2, 3, 3, 4], else: 2))
       scenario.plan.drain = .seconds(dice.pick([1, 1, 2, 5], else: 1))
+    }
+    if climate == .anycast {
+      scenario.plan.nodes = max(plan.nodes, dice.pick([2, 3, 3, 4], else: 2))
+      (scenario.plan.isRouted, scenario.plan.isAnycast) = (true, true)
     }
     if climate == .hostile { scenario.plan.hasGate = dice.chance(0.6) }
   }

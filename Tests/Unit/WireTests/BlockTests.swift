@@ -118,6 +118,14 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(32, [1]))) }
 }
 
+@Test func `anycast is a block of its own`() throws {
+  var record: GroupRecord = plainRecord()
+  record.isAnycast = true
+  let bytes: [UInt8] = block(1, plain + block(40, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}
+
 // MARK: Later versions
 
 @Test func `blocks that this version does not know are skipped, wherever they are`() throws {

@@ -11,6 +11,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case catchUp, rankDelay, reports, damping, timeout, ping
   // By VRRP.
   case masterDown, advertisement
+  // Before joining an anycast group.
+  case servers
   // Before a promotion.
   case promotionHook, promotionPause
   // As master.

@@ -61,6 +61,8 @@ package struct Context: Sendable {
   package var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   package var routedFamilies: Set<IPAddress.Family> = []
+  /// The anycast groups whose real servers all have a verdict.
+  package var probedGroups: Set<WireID> = []
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

@@ -275,6 +275,6 @@ extension Group {
 
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.
   private func mayHaveSuccessor(_ context: Context) -> Bool {
-    if case .vrrp = election { true } else { peers.bestSuccessor(context) != nil }
+    if case .vrrp = election { true } else { isServedElsewhere || peers.bestSuccessor(context) != nil }
   }
 }

@@ -65,6 +65,7 @@ extension Group {
       switch election {
       case .native: concludeBackup(context, &outbox)
       case .vrrp: concludeRouterBackup(context, &outbox)
+      case .anycast: concludeAnycastBackup(context, &outbox)
       }
     case .master(let mastership): concludeMaster(mastership.phase, context, &outbox)
     case .fault(let former): concludeFault(former, context, &outbox)
@@ -200,7 +201,9 @@ extension Group {
   /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its routes meanwhile.
   private mutating func reviewRoutes(_ context: Context, _ outbox: inout Outbox) {
     guard settings.bgp != nil else { return announcer = Announcer() }
-    if let holding = state.holding {
+    if election.isWithdrawing {
+      announcer.withdraw(announcer.addresses, settings, &outbox)
+    } else if let holding = state.holding {
       let new: Set<VirtualAddress> = holding.repairs.missing.subtracting(announcer.addresses)
       let term: UInt64? = if case .native = election { terms.current } else { nil }
       announcer.announce(
@@ -239,6 +242,9 @@ extension Group {
     case .vrrp(var vrrp):
       vrrp.observe(isWatching: isWatching, settings.name, term: terms.current, context, &alarms, &outbox)
       election = .vrrp(vrrp)
+    case .anycast(var anycast):
+      anycast.observe(isWatching: isWatching, settings.name, peers, context, &alarms, &outbox)
+      election = .anycast(anycast)
     }
   }
 

@@ -30,7 +30,7 @@ extension Group {
 
   // MARK: Hooks that are waited for
 
-  /// The hook that a planned release waits for. It ends with the offer, or under VRRP with the holding.
+  /// The hook that a planned release waits for. It ends with the offer, or without one with the holding.
   var releaseHook: AwaitedHook? { handover?.hook ?? state.holding?.releaseHook }
 
   /// Runs the hook before a planned release. Whether it has ended, or was waited for in vain.
@@ -42,7 +42,7 @@ extension Group {
     let hook: AwaitedHook = AwaitedHook(operation: nextOperation(), until: context.now + command.timeout)
     switch election {
     case .native: handovers.current?.await(hook)
-    case .vrrp: state.updateHolding { $0.releaseHook = hook }
+    case .vrrp, .anycast: state.updateHolding { $0.releaseHook = hook }
     }
     let transition: Transition = Transition(from: .master, to: .backup, term: terms.current, reason: reason)
     hooks.run(.beforeRelease, hook.operation, transition, of: id, &outbox)
@@ -112,14 +112,14 @@ extension Group {
   ///   - end: By that node's clock.
   ///   - local: The same by this node's.
   mutating func hear(hookEndedAt end: Instant, local: Instant, on node: Int) {
-    guard peers[node].hookEndedAt != end else { return }
+    guard !settings.isAnycast, peers[node].hookEndedAt != end else { return }
     peers[node].hookEndedAt = end
     if let run = state.mastership?.hookRun, local >= run.at { repeatMasterHook() }
   }
 
   /// Takes that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
   mutating func noteLostPromotion(of node: Int, isSilent: Bool) {
-    guard isMaster, settings.hooks[.beforePromote] != nil, let record = peers[node].record else { return }
+    guard isMaster, !settings.isAnycast, settings.hooks[.beforePromote] != nil, let record = peers[node].record else { return }
     if record.isClaiming { repeatMasterHook() }
     peers[node].mayPromoteUnheard = isSilent
   }

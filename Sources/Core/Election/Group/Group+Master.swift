@@ -29,6 +29,7 @@ extension Group {
         return true
       }
       if case .vrrp = election { return considerGivingUp(context, &outbox) }
+      if case .anycast = election { return considerWithdrawing(context, &outbox) }
       return considerYielding(context, &outbox) || considerRivals(context, &outbox)
         || considerLettingGo(context, &outbox)
     }

@@ -26,6 +26,7 @@ extension Group {
       let end: Instant = deadline + vrrp.router.settings.interval * 5
       handovers.accept(OperatorRequest(id: request, target: context.here, deadline: end))
       state.updateHolding { $0.isReleaseRequested = true }
+    case .anycast: break
     }
     evaluate(context, &outbox)
   }
@@ -41,13 +42,16 @@ extension Group {
     let busy: String = "a handover of \(name) is already in progress; try again when it has finished"
     if handovers.request != nil { return busy }
     if case .native = election, let handover, handover.phase != .request { return busy }
-    if isMaster, !isHolding { return "\(name) is changing master; try again" }
+    if isMaster, !isHolding, !settings.isAnycast { return "\(name) is changing master; try again" }
     switch election {
     case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
     case .vrrp:
       guard isHolding else { return "VRRP cannot request \(name) from its master; run the handover on the master" }
       guard target == nil else { return "VRRP elects the next master of \(name); do not name a node" }
       return peers.bestSuccessor(context).flatMap { loss(on: $0, inPlaceOf: context.here, context) }
+    case .anycast:
+      return "\(name) is an anycast group, which every healthy node serves; "
+        + "to take a node out, run `baton maintenance on` there"
     }
   }
 
@@ -156,6 +160,7 @@ extension Group {
       } else if isHolding || !alarms.wait(for: .request, until: request.deadline, context) {
         handovers.answer(.refused("no other router took \(settings.name) over; this node is master again"), &outbox)
       }
+    case .anycast: break
     }
   }
 }

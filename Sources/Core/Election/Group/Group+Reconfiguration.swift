@@ -30,7 +30,7 @@ extension Group {
       endDrain(.aborted("the group was changed by a reload"), at: context.now, &outbox)
     }
     if old != new { announcer.outdate() }
-    if old.vrrp != new.vrrp { changeProtocol(host, context, &outbox) }
+    if old.vrrp != new.vrrp || old.isAnycast != new.isAnycast { changeProtocol(host, context, &outbox) }
     // Who serves goes on, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { voting.activation = .incomplete }
     if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&outbox) }
@@ -111,6 +111,8 @@ extension Group {
       if needsLease { $0.router.becomeMaster(at: context.now) }
     }
     if case (.vrrp, .vrrp) = (former, election) { return }
+    // The other masters that anycast leaves behind are no split brain.
+    if case .anycast = former { state.updateMastership { $0.hasRival = true } }
     if case .native(var native) = former { native.stopPinging(id, &outbox) }
     handovers.answer(.refused("the configuration has changed, and the group has another protocol"), &outbox)
     abandonMove()

@@ -27,6 +27,7 @@ extension Group {
     record.lacking = UInt16(clamping: addresses.availability.gaps.count + unrouted)
     record.unrouted = UInt16(clamping: unrouted)
     record.awaitsOperator = ineligibility == .awaitsOperator
+    record.isAnycast = settings.isAnycast
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     record.drain = drainRecord(context)
@@ -65,7 +66,7 @@ extension Group {
     let master: Int? =
       switch election {
       case _ where isMaster: context.here
-      case .native: peers.newest(of: peers.masters(context))
+      case .native, .anycast: peers.newest(of: peers.masters(context))
       case .vrrp: router.flatMap(context.addresses.firstIndex)
       }
     var unheard: [Int] = []
@@ -88,7 +89,7 @@ extension Group {
       missing: master.map { missingAddresses(of: $0, context) } ?? [:],
       unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),
-      drain: drain?.stage == .switching ? nil : drain?.status,
+      drain: election.anycast?.drain(settings) ?? (drain?.stage == .switching ? nil : drain?.status),
       forwardsTo: forwarder.chain.map(\.node),
       announced: announcer.addresses,
       pendingMove: manualMoves.pending,
@@ -134,7 +135,7 @@ extension Group {
   var isMoving: Bool {
     switch phase {
     case .acquiring, .releasing: true
-    case .holding(let holding): handover != nil || promotion.isPaced || holding.releaseHook != nil
+    case .holding(let holding): handover != nil || promotion.isPaced || holding.releaseHook != nil || election.isWithdrawing
     case nil: handover?.phase == .release
     }
   }

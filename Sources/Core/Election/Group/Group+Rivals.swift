@@ -47,6 +47,7 @@ extension Group {
     state.updateMastership { $0.hasRival = true }
     // It may be waiting for what this node says now.
     if settings.keepsMaster { outbox.isDirty = true }
+    guard peers[rival].record?.isAnycast != true else { return }
     outbox.journal(.rivalSeen(group: settings.name, node: context.names[rival]))
   }
 

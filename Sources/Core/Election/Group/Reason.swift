@@ -14,6 +14,8 @@ package enum Reason: Hashable, Codable, Sendable {
   case listened
   /// No live node holds the group, and this one ranks highest.
   case noMaster
+  /// Other nodes serve the anycast group, and this one is fit to as well.
+  case joined
   /// The master fell silent.
   case masterDead(node: String, silence: Duration, challenges: Int)
   /// The master's guardian said that the agent is gone and its addresses released.
@@ -75,6 +77,7 @@ extension Reason: CustomStringConvertible {
     case .peersHeard: "startup complete, all peers are up"
     case .listened: "startup complete, not all peers answered"
     case .noMaster: "the group had no master"
+    case .joined: "joined the other nodes that serve the anycast group"
     case .masterDead(let node, let silence, let challenges):
       "master \(node) is dead: silent for \(silence.readable), \(challenges) liveness checks unanswered"
     case .masterDied(let node): "the agent on master \(node) died or hung, and its guardian released the group"
@@ -129,6 +132,7 @@ extension Reason: CustomStringConvertible {
     case .masterSilent: 32
     case .tookPrecedence: 33
     case .givenUp: 34
+    case .joined: 40
     case .ineligible(let ineligibility):
       switch ineligibility {
       case .notParticipating: 20
@@ -200,6 +204,7 @@ extension Reason: CustomStringConvertible {
     case 36: "own address lost"
     case 37: "VRRP unavailable"
     case 38: "manual handover only"
+    case 40: "joined"
     default: nil
     }
   }

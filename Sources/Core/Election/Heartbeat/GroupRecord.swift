@@ -70,6 +70,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var addressDigest: UInt64?
   /// Whether the sender does not preempt, because an operator has moved the group away from it.
   package var holdsFailback: Bool = false
+  /// Whether the sender runs the group with `mode: anycast`, and so is master beside others.
+  package var isAnycast: Bool = false
 
   package init(
     id: WireID,

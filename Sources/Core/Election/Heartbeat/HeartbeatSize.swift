@@ -63,6 +63,7 @@ extension GroupRecord {
     if holdsFailback { size += Self.blockSize }
     if unrouted > 0 { size += Self.blockSize + 2 }
     if awaitsOperator { size += Self.blockSize }
+    if isAnycast { size += Self.blockSize }
     if namesLastMaster { size += Self.blockSize }
     return size
   }

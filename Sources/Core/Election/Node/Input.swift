@@ -65,6 +65,8 @@ package enum Input: Hashable, Codable, Sendable {
   /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that
   /// of thousands of groups takes longer than a lease can wait.
   case reconfigure(ClusterSettings, fingerprint: UInt64)
+  /// All anycast groups whose real servers all have a verdict, whenever that has changed.
+  case serversProbed(Set<WireID>)
   /// Something has changed that the peers show of this host.
   case host(HostNews)
   /// The agent is asked to stop: hand everything over, then say so.

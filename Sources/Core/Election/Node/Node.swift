@@ -29,6 +29,8 @@ package struct Node: Hashable, Codable, Sendable {
   package internal(set) var lease: Lease = Lease()
   var links: HostLinks
   var host: HostFacts = HostFacts()
+  /// The anycast groups whose real servers all have a verdict.
+  private var probedGroups: Set<WireID> = []
   var schedule: HeartbeatSchedule
   var quorumState: QuorumState
   var budgets: Budgets = Budgets()
@@ -221,6 +223,9 @@ package struct Node: Hashable, Codable, Sendable {
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news): if host.take(news), !schedule.isMute { repeatSoon(at: turn.now) }
+    case .serversProbed(let probed):
+      let new: Set<WireID> = probed.subtracting(exchange(&probedGroups, with: probed))
+      update(new.compactMap(index).sorted(), &turn)
     case .leave: leave(isHurried: false, &turn)
     case .leaveNow: leave(isHurried: true, &turn)
     case .hardwareAddresses(let all): links.hardwareAddresses = all
@@ -299,7 +304,8 @@ package struct Node: Hashable, Codable, Sendable {
       suspects: suspects,
       isHurried: shutdown.isHurried,
       hardwareAddresses: links.hardwareAddresses,
-      routedFamilies: links.routedFamilies
+      routedFamilies: links.routedFamilies,
+      probedGroups: probedGroups
     )
   }
 

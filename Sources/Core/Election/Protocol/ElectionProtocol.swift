@@ -1,5 +1,5 @@
-// Who elects a group's master: the nodes by their heartbeats, or routers by VRRP. Addresses, probes, hooks, permits and the guards of
-// the start are the same for both, and stand outside.
+// Who elects a group's master: the nodes by their heartbeats, routers by VRRP, or with anycast nobody. Addresses, probes, hooks, permits
+// and the guards of the start are the same for all, and stand outside.
 
 import Base
 import Settings
@@ -9,19 +9,31 @@ import VRRP
 enum ElectionProtocol: Hashable, Codable, Sendable {
   case native(NativeElection)
   case vrrp(VRRPElection)
+  case anycast(AnycastElection)
 
   /// - Parameter observed: What the journal was told before a reload, which is not told again.
   init(_ settings: GroupSettings, observed: ObservedMaster = .unknown) {
-    self =
-      settings.vrrp.map { .vrrp(VRRPElection($0, observed: observed)) } ?? .native(NativeElection(observed: observed))
+    if let vrrp = settings.vrrp {
+      self = .vrrp(VRRPElection(vrrp, observed: observed))
+    } else if settings.isAnycast {
+      self = .anycast(AnycastElection(observed: observed))
+    } else {
+      self = .native(NativeElection(observed: observed))
+    }
   }
 
   var observed: ObservedMaster {
     switch self {
     case .native(let native): native.observed
     case .vrrp(let vrrp): vrrp.observed
+    case .anycast(let anycast): anycast.observed
     }
   }
+
+  var anycast: AnycastElection? { if case .anycast(let anycast) = self { anycast } else { nil } }
+
+  /// Whether a master has withdrawn its routes, and is about to let go.
+  var isWithdrawing: Bool { anycast?.isWithdrawing ?? false }
 
   /// Changes a VRRP election; nil for another kind.
   @discardableResult
@@ -48,6 +60,9 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   /// Takes that the addresses are gone.
   mutating func stop(_ settings: GroupSettings, at now: Instant, _ outbox: inout Outbox) {
     updateVRRP { $0.stop(settings, at: now, &outbox) }
+    guard var anycast else { return }
+    anycast.stop()
+    self = .anycast(anycast)
   }
 }
 

@@ -31,6 +31,17 @@ struct BalancedGroups: Sendable {
     }
   }
 
+  /// The anycast groups whose servers all have a verdict, or no probe.
+  var probed: Set<WireID> {
+    let known: [Group] = groups.filter { group in
+      group.settings.isAnycast
+        && group.services.allSatisfy { service in
+          service.servers.allSatisfy { $0.specification.probe == nil || $0.judgement.state != .unknown }
+        }
+    }
+    return Set(known.map { WireID(name: $0.settings.name) })
+  }
+
   /// The service with this name; nil when there is none.
   func service(_ name: ServiceName) -> Balancer? { places[name].map { groups[$0.group].services[$0.service] } }
 

@@ -34,6 +34,9 @@ final class BalancingService: BalancerAccess {
     var timer: RepeatedTask?
     /// What an earlier incarnation was told, until its services are configured.
     var remembered: [DrainMemory]
+    /// Who hears which anycast groups have verdicts on all servers, and what it has heard last.
+    var whenProbed: (@Sendable (Set<WireID>) -> Void)?
+    var probed: Set<WireID> = []
   }
 
   private let eventLoop: any EventLoop
@@ -63,6 +66,14 @@ final class BalancingService: BalancerAccess {
     eventLoop.execute { [self] in
       state.value.kernel = kernel
       if let sync = state.value.sync { kernel.synchronize(sync) }
+      settle([])
+    }
+  }
+
+  /// Reports the anycast groups whose servers all have a verdict, whenever they change.
+  func watchVerdicts(_ report: @escaping @Sendable (Set<WireID>) -> Void) {
+    eventLoop.execute { [self] in
+      state.value.whenProbed = report
       settle([])
     }
   }
@@ -100,6 +111,11 @@ final class BalancingService: BalancerAccess {
     if events.contains(where: \.change.isOfDrain) { keep(state.value.services.drains(at: BootClock.now)) }
     guard let kernel = state.value.kernel, !state.value.services.isEmpty || state.value.timer != nil else { return }
     kernel.balance(state.value.services.table(at: BootClock.now))
+    // The kernel's thread works in order, so it has this table before the addresses of a group that waited for it.
+    let probed: Set<WireID> = state.value.services.probed
+    guard probed != state.value.probed, let report = state.value.whenProbed else { return }
+    state.value.probed = probed
+    report(probed)
   }
 
   /// Only a host with services has anything to do here.

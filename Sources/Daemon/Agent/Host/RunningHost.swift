@@ -31,6 +31,7 @@ struct RunningHost {
     // Not before the node runs: an agent that could not start is not to be restarted.
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
+    services.balancing.watchVerdicts { groups in node.execute { $0.driver.handle(.serversProbed(groups)) } }
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
       try program.startProber()
     }

@@ -87,6 +87,10 @@ final class NodeDriver: HeartbeatReceiver {
   func holds(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
   }
+  /// Whether a group is an anycast group that another node serves.
+  func isServedElsewhere(_ group: WireID) -> Bool {
+    ask { node in node.index(of: group).map { node.groups[$0].isServedElsewhere } ?? false }
+  }
   /// What the configuration says of a group; nil when it is not configured (any more).
   func settings(of group: WireID) -> GroupSettings? {
     ask { node in node.index(of: group).map { node.settings.groups[$0] } }

@@ -79,7 +79,8 @@ struct OperatorRequests {
     guard !done.isEmpty else { return }
     settlings.removeAll(where: isDone)
     let maintenance = node.maintenance
-    let held: [GroupStatus] = maintenance.isOn ? node.groups.filter { $0.state == .master } : []
+    // A master that drains has withdrawn from an anycast group.
+    let held: [GroupStatus] = maintenance.isOn ? node.groups.filter { $0.state == .master && $0.drain == nil } : []
     let obstacles: [String] = held.flatMap { group in
       group.missing.sorted { $0.key < $1.key }
         .map { $1.refusal(toMove: group.settings.name, to: node.settings.nodes[$0].name) }

@@ -48,7 +48,12 @@ final class OutageExchange {
   /// Takes what has happened to the node.
   func note(_ event: Event, for driver: NodeDriver) {
     if case .reconfigured = event { forgetRemoved(driver) }
-    ledger.note(event, at: BootClock.now) { driver.health(of: WireID(name: $0)) }
+    ledger.note(
+      event,
+      at: BootClock.now,
+      isServedElsewhere: { driver.isServedElsewhere(WireID(name: $0)) },
+      health: { driver.health(of: WireID(name: $0)) }
+    )
     if !ledger.found.isEmpty { setTimer(for: driver) }
   }
 

@@ -2,6 +2,7 @@
 //
 // The old master measures a move that it made on purpose: it alone knows since when its service had failed, and it hears the
 // successor begin. The new master measures all others, since the old one is dead or out of hearing. No clock and no I/O.
+// An anycast group has an outage only while no node serves it.
 
 import Base
 import Control
@@ -52,9 +53,21 @@ package struct OutageLedger {
 
   /// Takes what has happened to the node.
   ///
-  /// - Parameter health: What the probes of a group say now.
-  package mutating func note(_ event: Event, at now: Instant, health: (String) -> GroupHealth?) {
+  /// - Parameters:
+  ///   - isServedElsewhere: Whether a group is an anycast group that another node serves now.
+  ///   - health: What the probes of a group say now.
+  package mutating func note(
+    _ event: Event,
+    at now: Instant,
+    isServedElsewhere: (String) -> Bool = { _ in false },
+    health local: (String) -> GroupHealth?
+  ) {
+    // A service that fails here is no outage then.
+    func health(_ group: String) -> GroupHealth? { isServedElsewhere(group) ? nil : local(group) }
     switch event {
+    case .transition(let group, from: .master, _, _, _) where isServedElsewhere(group):
+      end(group, at: now)
+      standings[group] = Standing(holder: .nobody)
     case .transition(let group, _, to: .master, let term, let reason):
       take(group, term: term, because: reason, at: now)
       review(group, health, at: now)
@@ -103,6 +116,8 @@ package struct OutageLedger {
   private mutating func take(_ group: String, term: UInt64, because reason: Reason, at now: Instant) {
     var standing: Standing = standings[group] ?? Standing()
     if case .handedOverBy = reason {
+      standing.outage = nil
+    } else if reason == .joined {
       standing.outage = nil
     } else if standing.holder == .unknown, term > 1, now - started < .seconds(60) {
       // The group has had a master before, and this agent has listened for one in vain.

@@ -166,7 +166,7 @@ final class AnswerCheck {
     }
     if notedExcuse != excuse { world.transcript.note("(\(excuse))", at: "", world.now) }
     notedExcuse = excuse
-    guard overlapLook <= world.now else { return }
+    guard overlapLook <= world.now, !world.checks.anycast.isInPlay else { return }
     overlapLook = world.now + max(world.plan.interval / 16, .milliseconds(1)).nanoseconds
     world.queue.schedule(.look, at: overlapLook)
   }
@@ -178,6 +178,7 @@ final class AnswerCheck {
 
   /// Why several hosts may answer for a group just now; nil when nothing allows it for some pair of them.
   func excuse(for answering: [Int], of group: Int, _ world: World) -> String? {
+    if world.checks.anycast.isInPlay { return "anycast" }
     var excuse: String?
     for (position, one) in answering.enumerated() {
       for other in answering[(position + 1)...] {

@@ -24,6 +24,7 @@ struct Checks {
   let blocked = BlockedCheck()
   let drains: DrainCheck = DrainCheck()
   let routes: RouteCheck = RouteCheck()
+  let anycast: AnycastCheck = AnycastCheck()
   let manual: ManualCheck = ManualCheck()
   let authenticity = AuthenticityCheck()
 
@@ -39,6 +40,7 @@ struct Checks {
   /// Somebody is about to do something to the world.
   func willApply(_ command: Command, _ world: World) {
     drains.willApply(command, world)
+    anycast.look(world)
     // A client excuses nothing.
     if case .connect = command { return }
     promises.willDisturb(world)

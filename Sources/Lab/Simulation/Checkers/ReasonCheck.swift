@@ -43,6 +43,10 @@ final class ReasonCheck {
   {
     let words = world.checks.wire
     let place = WireLog.Place(host: host, group: group)
+    // It waits for nobody, and may have heard of masters that have left since.
+    if world.checks.anycast.isInPlay, reason == .joined || reason == .noMaster {
+      return reason == .joined && !words.knowsMaster.contains(place) ? "it has heard of no master" : nil
+    }
     if let unheard = unheard(reason, group, host, world) {
       return "\(Plan.names[unheard]) is heard, knows the group, and has not said how it stands"
     }
@@ -172,12 +176,13 @@ final class ReasonCheck {
       // What was decided before a reload may only just be over.
       let isOld = world.now - state.neededMajorityAt < 1_000_000_000
       return world.plan.hasQuorum || state.plan.hasQuorum || isOld ? nil : "it needs none"
+    case .ineligible(.maintenance) where world.checks.anycast.isInPlay: return nil
     case .ineligible(let ineligibility): return complaint(ineligibility, name, host, world)
     case .recovered(let ineligibility): return complaintOfEnd(ineligibility, name, host, world)
     // The configuration may have lost the host that the group was on its way to.
     case .noMaster where state.agent?.node.settings.nodes.count != world.plan.nodes: return nil
     case .masterDead, .masterDied, .masterReleased, .masterRestarted, .handedOverBy, .successorFailed, .noMaster,
-      .started, .keptThough, .masterSilent, .tookPrecedence, .givenUp:
+      .started, .joined, .keptThough, .masterSilent, .tookPrecedence, .givenUp:
       return "that is no reason to let go"
     }
   }
@@ -265,7 +270,7 @@ extension Reason {
       .handedOverBy(let node, _), .handedOverTo(let node, _), .successorFailed(let node), .yielded(let node),
       .yieldedToIncumbent(let node), .yieldedUnheard(let node), .masterSilent(let node, _), .tookPrecedence(let node):
       node
-    case .givenUp, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,
+    case .givenUp, .joined, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,
       .ineligible,
       .recovered, .keptThough:
       nil

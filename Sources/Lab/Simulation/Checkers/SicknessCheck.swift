@@ -18,7 +18,7 @@ final class SicknessCheck {
       // Each host in turn may be handed the group before its own probe fails.
       let verdict = world.hosts.map { $0.plan.probeInterval }.max() ?? .zero
       let hooks = world.plan.hasHooks ? Plan.hookTimeout * 4 : .zero
-      let turn = verdict * 4 + world.plan.interval * 4 + hooks + .milliseconds(600)
+      let turn = verdict * 4 + world.plan.interval * 4 + hooks + .milliseconds(world.plan.isAnycast ? 1600 : 600)
       let rest = Promise.sickness(group: group, since: world.now, answering: nil)
       world.schedule(.due(rest), in: turn * world.hosts.count)
     }
@@ -29,7 +29,7 @@ final class SicknessCheck {
     guard isIll(group, world), isPeaceful(since: since, world) else { return }
     let answering = world.answering(group: group)
     let name = Plan.groupName(group)
-    switch world.plan.whenAllFail {
+    switch world.plan.isAnycast ? .drop : world.plan.whenAllFail {
     case .keep where answering.count != 1:
       return world.violate("Sickness", "\(name) is ill on every host, and nobody keeps it")
     case .drop where !answering.isEmpty:

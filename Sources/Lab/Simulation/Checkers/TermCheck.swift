@@ -88,7 +88,7 @@ final class TermCheck {
 
   /// Who stays master has a greater term than any rival that it has heard.
   private func outlasts(_ record: GroupRecord, _ group: Int, _ host: Int, _ world: World) {
-    guard let rival = heardTerms[host][record.id], record.term <= rival else { return }
+    guard !record.isAnycast, let rival = heardTerms[host][record.id], record.term <= rival else { return }
     let node = world.hosts[host].agent?.node
     let isHolding = node?.index(of: record.id).map { node?.groups[$0].isHolding == true } ?? false
     if isHolding, world.answering(group: group) == [host] {

@@ -73,6 +73,7 @@ extension World {
   }
 
   private func complaintOfUnrest(_ group: Int, best: Bool) -> String? {
+    if plan.isAnycast { return checks.anycast.complaintOfUnrest(group, self) }
     let found = answering(group: group)
     guard found.count == 1, let master = found.first else {
       return "\(names(found)) answers for \(Plan.groupName(group)), though all is well"

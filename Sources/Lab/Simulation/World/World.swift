@@ -148,6 +148,7 @@ package final class World {
   /// Looks who answers for what now: after everything that may have changed it.
   func look() {
     expireAddresses()
+    if scenario.plan.isRouted { checks.anycast.look(self) }
     checks.answers.look(self)
     if scenario.plan.drain != nil { lookAtConnections() }
     if scenario.plan.isRouted { lookAtRoutes() }

@@ -1,0 +1,152 @@
+// In an anycast group nobody is elected: each node decides from its own health whether it serves, and the routers spread the clients.
+// Peers' reports matter only for whether another node serves. Docs/Design/Election.md, "Anycast".
+
+import Base
+import Settings
+
+/// When this node joins an anycast group, and when it leaves.
+struct AnycastElection: Hashable, Codable, Sendable {
+  /// What a node that serves is to do.
+  enum Course: Equatable {
+    case serve
+    /// It serves in spite of maintenance, since no other node would.
+    case keep
+    /// Its routes are withdrawn, and it answers whatever the routers still send.
+    case linger(Ineligibility)
+    case release(Ineligibility)
+  }
+
+  /// When this node withdrew its routes; nil while it wants them announced.
+  private var withdrawnAt: Instant?
+  private(set) var observed: ObservedMaster
+
+  /// The time that routers get to follow a withdrawal, unless `drain` says otherwise.
+  private static let routerDelay: Duration = .seconds(1)
+  /// How long the first verdicts on real servers are waited for at most.
+  private static let longestWarmUp: Duration = .seconds(10)
+
+  init(observed: ObservedMaster) { self.observed = observed }
+
+  var isWithdrawing: Bool { withdrawnAt != nil }
+
+  /// The withdrawal as a drain, whose connections are not counted.
+  func drain(_ settings: GroupSettings) -> DrainStatus? {
+    withdrawnAt.map { DrainStatus(since: $0, deadline: $0 + Self.lingerTime(settings), connections: nil) }
+  }
+
+  /// Where another daemon exports the VIPs, their removal is the withdrawal.
+  private static func lingerTime(_ settings: GroupSettings) -> Duration {
+    settings.bgp == nil ? .zero : settings.drain ?? routerDelay
+  }
+
+  /// Whether a report is that of a node which serves and is not about to stop.
+  static func isServing(_ record: GroupRecord?) -> Bool {
+    guard let record, record.state == .master else { return false }
+    return record.isEligible || record.reason == Reason.ineligible(.maintenance).code
+  }
+
+  // MARK: Joining
+
+  /// Why an eligible backup begins to serve now; nil while it waits. It waits only while clients have another node.
+  ///
+  /// - Parameter start: Since when it has been a backup.
+  static func reasonToJoin(
+    since start: Instant,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms
+  ) -> Reason? {
+    if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return nil }
+    let masters: [Int] = peers.masters(context)
+    // A master whose file still says `failover` counts on being the only one.
+    if peers.incumbent(context) != nil, !masters.contains(where: { peers[$0].record?.isAnycast == true }) { return nil }
+    guard masters.contains(where: { isServing(peers[$0].record) }) else { return .noMaster }
+    // Each lost lease has made the routers rehash twice.
+    if alarms.wait(for: .damping, until: start + context.dampingTime, context) { return nil }
+    // With a dead server in its table, this balancer would hash connections differently from the others.
+    if settings.probesServers, !context.probedGroups.contains(WireID(name: settings.name)),
+      alarms.wait(for: .servers, until: start + longestWarmUp, context)
+    {
+      return nil
+    }
+    return .joined
+  }
+
+  // MARK: Leaving
+
+  /// Begins, follows or cancels the withdrawal of a node that serves.
+  ///
+  /// - Parameter lacking: How many VIPs clients cannot reach on this node.
+  mutating func course(
+    for ineligibility: Ineligibility?,
+    lacking: Int,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms
+  ) -> Course {
+    guard let cause = ineligibility, cause != .selfDoubt else {
+      withdrawnAt = nil
+      return .serve
+    }
+    if cause == .maintenance, Self.isLast(lacking: lacking, settings, peers, context) {
+      withdrawnAt = nil
+      return .keep
+    }
+    let start: Instant = withdrawnAt ?? context.now
+    withdrawnAt = start
+    if cause.isImmediate || context.isHurried { return .release(cause) }
+    return alarms.wait(for: .routes, until: start + Self.lingerTime(settings), context)
+      ? .linger(cause) : .release(cause)
+  }
+
+  /// Whether no other member would serve what this one does. Of several in maintenance, the greatest address stays. A group's only
+  /// member shares its VIPs with other clusters, of which nothing is known.
+  private static func isLast(lacking: Int, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
+    !peers.members(of: settings, context).isEmpty
+      && !peers.masters(context).contains { node in
+        guard let record = peers[node].record, isServing(record), Int(record.lacking) <= lacking else { return false }
+        return record.isEligible || Int(record.lacking) < lacking
+          || context.addresses[node] > context.addresses[context.here]
+      }
+  }
+
+  /// Takes that the VIPs are gone.
+  mutating func stop() { withdrawnAt = nil }
+
+  // MARK: The journal
+
+  /// Notes one node that serves, for as long as it does, and that none does.
+  ///
+  /// - Parameter isWatching: Whether this node neither listens nor serves.
+  mutating func observe(
+    isWatching: Bool,
+    _ group: String,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard isWatching else { return observed = .unknown }
+    let servers: [Int] = peers.masters(context)
+    if case .held(let node) = observed, servers.contains(node) { return }
+    if let node = servers.first(where: { Self.isServing(peers[$0].record) }) {
+      observed = .held(by: node)
+      return outbox.journal(.masterSeen(group: group, node: context.names[node], term: peers[node].record?.term ?? 0))
+    }
+    var start: Instant = context.now
+    if case .vacant(let since, let isNoted) = observed {
+      if isNoted { return }
+      start = since
+    }
+    let isNoted: Bool = !alarms.wait(for: .vacancy, until: start + Timing.vacancy, context)
+    observed = .vacant(since: start, isNoted: isNoted)
+    if isNoted { outbox.journal(.vacant(group: group, for: context.now - start)) }
+  }
+}
+
+extension GroupSettings {
+  /// Whether any real server of the group's virtual services has a probe.
+  fileprivate var probesServers: Bool { services.contains { $0.servers.contains { $0.probe != nil } } }
+}
