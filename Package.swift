@@ -259,7 +259,10 @@ let package = Package(
         "Guardian", "Health", "Journal", "Probes", "System", "Wire",
       ]
     ),
-    unit.tests("ElectionTests", ["Base", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]),
+    unit.tests(
+      "ElectionTests",
+      ["Base", "Configuration", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]
+    ),
     unit.tests("EtcdTests", ["Base", "Etcd"]),
     unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
     unit.tests("HealthTests", ["Base", "Health", "Protocols"]),

@@ -37,7 +37,10 @@ struct Seeds: ParsableCommand {
   @Option(help: "How many seeds; without a number, until time is up.") var count: UInt64?
   @Option(help: "Take every n-th seed only, so that several processes share the work.") var stride: UInt64 = 1
   @Option(help: "Stop after so many seconds of processor time.") var seconds: Double?
-  @Option(help: "ordinary, hostile, divided, quorum, arbiter, drain or anycast; without it, all but divided, drain and anycast.")
+  @Option(
+    help:
+      "ordinary, hostile, divided, quorum, arbiter, drain or anycast; without it, all but divided, drain and anycast."
+  )
   var climate: String?
   @Flag(help: "Take everything from a failing scenario that it fails without.") var shrink = false
   @Flag(help: "Go on after a failure.") var keepGoing = false

@@ -24,6 +24,8 @@ struct OutageLedgerTests {
         consequence: .ineligible
       )
     ])
+    /// Whether the group is an anycast group that another node serves.
+    var isShared: Bool = false
 
     init() {
       attempt(.passed(.zero), at: 0)
@@ -36,7 +38,9 @@ struct OutageLedgerTests {
     }
 
     mutating func note(_ event: Event, at time: Int64) {
-      ledger.note(event, at: Instant(nanoseconds: time * 1_000_000)) { [health] _ in health }
+      let (health, isShared): (GroupHealth, Bool) = (health, isShared)
+      let now: Instant = Instant(nanoseconds: time * 1_000_000)
+      ledger.note(event, at: now, isServedElsewhere: { _ in isShared }, health: { _ in health })
     }
 
     mutating func attempt(_ outcome: ProbeOutcome, at time: Int64) {
@@ -54,6 +58,24 @@ struct OutageLedgerTests {
     }
 
     mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
+  }
+
+  @Test func `an anycast group has an outage only while no node serves it`() {
+    var stage: Stage = Stage()
+    stage.isShared = true
+    stage.note(.transition(group: "web", from: .backup, to: .master, term: 5, reason: .joined), at: 10)
+    for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
+    stage.release(.ineligible(.probeFailing(name: "app", outcome: .refused)), at: 4_000)
+    stage.seeBeta(at: 4_000)
+    stage.attempt(.passed(.zero), at: 5_000)
+    stage.take(.joined, at: 5_000)
+    #expect(stage.found == [])
+    stage.isShared = false
+    for time: Int64 in [6_000, 7_000, 8_000] { stage.attempt(.refused, at: time) }
+    stage.release(.ineligible(.probeFailing(name: "app", outcome: .refused)), at: 9_000)
+    stage.attempt(.passed(.zero), at: 10_000)
+    stage.take(at: 10_000)
+    #expect(stage.found == [[6_000, -1], [6_000, 4_000]])
   }
 
   @Test(arguments: [(ProbeOutcome.refused, Int64(5_000)), (.timeout(.answer), 4_000)])

@@ -1,7 +1,7 @@
 // Who serves an anycast group, and in which order a node leaves it.
 
-import Balancing
 import Base
+import Configuration
 import Election
 import Health
 import Settings
@@ -45,7 +45,9 @@ extension SmallCluster {
 
   fileprivate var announcers: [Int] { hosts.indices.filter { status(of: $0)?.announced.isEmpty == false } }
 
-  fileprivate var sawRival: Bool { hosts.flatMap(\.events).contains { if case .rivalSeen = $0 { true } else { false } } }
+  fileprivate var sawRival: Bool {
+    hosts.flatMap(\.events).contains { if case .rivalSeen = $0 { true } else { false } }
+  }
 }
 
 extension SmallCluster.Host {
@@ -180,7 +182,7 @@ struct AnycastTests {
           virtual-addresses: [10.2.0.10/32 on lo]
           mode: anycast
           services:
-            SERVICE
+            http: { port: 80, servers: [10.3.0.1], probe: { http: /health } }
       """
     let file: NodeConfiguration = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "a")
     var cluster: SmallCluster = try .started { $0.services = file.settings.groups[0].services }

@@ -25,6 +25,12 @@ struct SwarmTests {
     #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate drain\"")
   }
 
+  @Test("nor does one with anycast", arguments: 1...2 as ClosedRange<UInt64>)
+  func anycast(seed: UInt64) {
+    let violation: Violation? = Swarm.scenario(seed: seed, .anycast).run().violation
+    #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate anycast\"")
+  }
+
   @Test("one seed in eight or so is hostile")
   func climates() {
     let hostile = (1...512 as ClosedRange<UInt64>).count { Swarm.climate(of: $0) == .hostile }

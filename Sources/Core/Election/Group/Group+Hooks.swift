@@ -119,7 +119,9 @@ extension Group {
 
   /// Takes that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
   mutating func noteLostPromotion(of node: Int, isSilent: Bool) {
-    guard isMaster, !settings.isAnycast, settings.hooks[.beforePromote] != nil, let record = peers[node].record else { return }
+    guard isMaster, !settings.isAnycast, settings.hooks[.beforePromote] != nil, let record = peers[node].record else {
+      return
+    }
     if record.isClaiming { repeatMasterHook() }
     peers[node].mayPromoteUnheard = isSilent
   }

@@ -135,7 +135,8 @@ extension Group {
   var isMoving: Bool {
     switch phase {
     case .acquiring, .releasing: true
-    case .holding(let holding): handover != nil || promotion.isPaced || holding.releaseHook != nil || election.isWithdrawing
+    case .holding(let holding):
+      handover != nil || promotion.isPaced || holding.releaseHook != nil || election.isWithdrawing
     case nil: handover?.phase == .release
     }
   }

@@ -26,6 +26,7 @@ package struct DaemonState: Hashable, Sendable {
     var needsThisVote: Bool = false
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
+    var isAnycast: Bool = false
   }
 
   var cluster: String
@@ -43,7 +44,11 @@ package struct DaemonState: Hashable, Sendable {
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
     for (name, group) in groups.sorted(by: { $0.key < $1.key }) where group.master != nil {
-      if group.master == node, group.standbys == [] { return "\(node) is master of \(name), which has no standby" }
+      if group.master == node, group.standbys == [] {
+        return group.isAnycast
+          ? "\(node) is the only healthy node that serves \(name)"
+          : "\(node) is master of \(name), which has no standby"
+      }
       if group.needsThisVote { return "\(name) has no majority without \(node)" }
     }
     return nil
@@ -79,10 +84,21 @@ extension DaemonState {
       groups[group.name] = Group(
         master: group.master,
         isEligible: group.nodes.first { $0.node == report.node }?.eligible,
-        standbys: group.safety == "vrrp" && group.nodes.count == 1 ? nil : group.standbys.map(\.node),
+        standbys: group.safety == "vrrp" && group.nodes.count == 1 ? nil : group.cover(for: report.node),
         needsThisVote: needsThisVote ?? false,
-        present: Set(group.virtualAddresses.filter(\.present).map(\.address))
+        present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
+        isAnycast: group.isAnycast
       )
     }
+  }
+}
+
+extension GroupReport {
+  /// The nodes that would serve without this one. With anycast, only those that do already, and as fully.
+  fileprivate func cover(for node: String) -> [String] {
+    guard isAnycast else { return standbys.map(\.node) }
+    let lacking: Int = nodes.first { $0.node == node }?.lacking ?? 0
+    let others: [GroupNodeReport] = nodes.filter { $0.node != node && $0.state == .master && $0.eligible == true }
+    return others.filter { $0.lacking ?? 0 <= lacking }.map(\.node)
   }
 }

@@ -71,7 +71,7 @@ struct RoundVerification {
     return nil
   }
 
-  /// Each group that had a master must have one, which must hold the VIPs that are new.
+  /// Each group that had a master must have one, and every master must hold the VIPs that are new.
   func shortfall(_ daemons: [String: DaemonState], serving file: ClusterFile) -> String? {
     guard let before,
       round.members.isSuperset(of: file.names.filter { daemons.values.first?.peers[$0]?.isAlive == true })
@@ -80,11 +80,14 @@ struct RoundVerification {
       guard let former = before.master(of: group.name) else { continue }
       let views: [DaemonState] = daemons.values.filter { $0.groups[group.name]?.master != nil }
       guard !views.isEmpty else { return "\(group.name) has no master" }
-      guard let master = views.first(where: { $0.groups[group.name]?.master == $0.node }),
-        let old = before.inForce[former]?.settings.groups.first(where: { $0.name == group.name })
-      else { continue }
+      guard let old = before.inForce[former]?.settings.groups.first(where: { $0.name == group.name }) else { continue }
+      let masters: [DaemonState] = views.filter { $0.groups[group.name]?.master == $0.node }.sorted {
+        $0.node < $1.node
+      }
       for address in group.virtualAddresses where !old.virtualAddresses.contains(address) {
-        if master.groups[group.name]?.present.contains("\(address.address)") == true { continue }
+        guard
+          let master = masters.first(where: { $0.groups[group.name]?.present.contains("\(address.address)") != true })
+        else { continue }
         return "\(master.node) is master of \(group.name), but does not hold \(address)"
       }
     }

@@ -93,9 +93,25 @@ struct PlanText {
       let former: GroupSettings? = before[group.name]
       let gained: [VirtualAddress] = group.virtualAddresses.filter { former?.virtualAddresses.contains($0) != true }
       if !gained.isEmpty { lines.append("\(group.name) gains \(addresses(gained))") }
-      if let former, let line = move(of: group, in: target.settings, from: former, in: old) { lines.append(line) }
+      guard let former else { continue }
+      if former.isAnycast || group.isAnycast {
+        lines +=
+          AnycastMoves(
+            name: group.name,
+            old: AnycastMoves.Side(isAnycast: former.isAnycast, members: Self.ranking(former, old)),
+            new: AnycastMoves.Side(isAnycast: group.isAnycast, members: Self.ranking(group, target.settings)),
+            restarting: nodes(that: .restart).union(nodes(that: .stop)),
+            starting: nodes(that: .start).subtracting(nodes(that: .stop))
+          ).lines
+      } else if let line = move(of: group, in: target.settings, from: former, in: old) {
+        lines.append(line)
+      }
     }
     return lines
+  }
+
+  private func nodes(that action: Step.Action) -> Set<String> {
+    Set(rounds.flatMap(\.steps).filter { $0.action == action }.map(\.node))
   }
 
   private func addresses(_ list: [VirtualAddress]) -> String { list.map(\.description).joined(separator: ", ") }
@@ -108,7 +124,7 @@ struct PlanText {
   ) -> String? {
     guard let master = cluster.master(of: group.name) else { return nil }
     let actions: [Step] = rounds.flatMap(\.steps)
-    let starting: Set<String> = Set(actions.filter { $0.action == .start }.map(\.node))
+    let starting: Set<String> = nodes(that: .start)
     let ranking: [String] = Self.ranking(group, new).filter {
       starting.contains($0) || cluster.hosts[$0]?.daemon.map { $0.groups[group.name]?.isEligible != false } == true
     }
