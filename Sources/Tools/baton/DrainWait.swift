@@ -48,7 +48,7 @@ struct DrainWait {
 
   /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the release.
   private func obstacle(toLeaving report: GroupReport) -> Progress? {
-    guard report.master == node else { return nil }
+    guard report.master == node, !report.isAnycast else { return nil }
     let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
     guard report.successors.isEmpty else { return nil }
