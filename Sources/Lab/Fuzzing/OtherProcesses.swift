@@ -64,7 +64,7 @@ enum OtherProcesses {
 
   /// Promises that a report is written as something that reads the same, and that its words can do no harm in a log.
   static func feed(speaker bytes: [UInt8]) throws(BrokenPromise) -> Bool {
-    guard let report = SpeakerReport(bytes) else { return false }
+    guard !bytes.isEmpty, let report = SpeakerReport(bytes) else { return false }
     try promise(report, readsBackAs: SpeakerReport(report.bytes))
     guard case .sessions(let all) = report else { return true }
     for text in all.compactMap(\.lastError?.description) + all.flatMap(\.withheld).map(\.description) {
