@@ -66,7 +66,8 @@ package final class RoutedBench {
   /// Kills the router's daemon and removes its routes, as a reboot would.
   package func stopRouter() throws(DrillError) {
     router.take()?.end()
-    let script: String = "for p in bird bgp; do ip -4 route flush proto $p; ip -6 route flush proto $p; done"
+    // FRR's routes go with their next hops.
+    let script: String = "ip nexthop flush; ip -4 route flush proto bird; ip -6 route flush proto bird"
     try lab.shell(on: lab.router, script)
   }
 

@@ -67,9 +67,9 @@ struct RoutedHolderTests {
     arguments: [SIGKILL, SIGSTOP, SIGTERM]
   )
   func lease(signal: Int32) throws {
-    var plan: RoutedPlan = Self.plan
-    plan.size = 1
-    try RoutedBench.settled(plan) { bench in
+    try RoutedBench.run(Self.plan) { bench in
+      try bench.start(on: bench.alpha)
+      try bench.awaitRoutes(to: [bench.alpha])
       let daemon: ChildProcess = try #require(bench.agents[bench.alpha])
       // The guardian as well, which would start another agent.
       let victims: [ProcessIdentity] = daemon.processes(.guardian) + daemon.processes(.agent)

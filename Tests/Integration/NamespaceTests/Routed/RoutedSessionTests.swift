@@ -163,7 +163,6 @@ struct RoutedSessionTests {
   @Test("A reload adds and removes a peer, and changes communities, without touching the other session")
   func reload() throws {
     var plan: RoutedPlan = .patient
-    plan.size = 1
     try RoutedBench.run(plan, router: nil) { bench in
       let alpha: Host = bench.alpha
       var second: RoutedPlan = plan
@@ -172,8 +171,8 @@ struct RoutedSessionTests {
         .bird,
         RouterPlan(neighbors: [plan, second].flatMap { $0.router(in: bench.lab).neighbors })
       )
-      try bench.startAgents()
-      try bench.settle()
+      try bench.start(on: alpha)
+      try bench.awaitRoutes(to: [alpha])
       let first: Set<String> = bench.sessions(of: alpha)
       func reload(_ changed: RoutedPlan) throws {
         try bench.write(changed, on: alpha)
