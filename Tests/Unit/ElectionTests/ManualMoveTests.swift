@@ -76,7 +76,7 @@ struct ManualMoveTests {
   @Test func `need a majority`() throws {
     var cluster: SmallCluster = try .sites()
     cluster[2].isDown = true
-    cluster.lose(0, for: .seconds(8))
+    cluster.lose(0, for: .seconds(6))
     #expect(cluster.handover(on: 1)?.refusal.contains("no majority") == true)
     #expect(cluster.masters == [] && cluster.pending(on: 1) == nil)
   }

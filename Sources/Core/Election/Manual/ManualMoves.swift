@@ -22,7 +22,8 @@ struct ManualMoves: Hashable, Codable, Sendable {
   mutating func observeMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
     if isHere { return last = Tenure(node: context.ids[context.here], term: terms.current) }
     guard let master = peers.newest(of: peers.masters(context)), let term = peers[master].record?.term else { return }
-    last = Tenure(node: context.ids[master], term: term)
+    // A witness may hold an earlier master for alive for longer than a later one.
+    if term >= last?.term ?? 0 { last = Tenure(node: context.ids[master], term: term) }
   }
 
   /// Whether a node was master in the highest known term.
