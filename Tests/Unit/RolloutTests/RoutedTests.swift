@@ -1,4 +1,4 @@
-// A wrong BGP peer stops a rollout at the first host.
+// What routed networks and several sites ask of a rollout.
 
 import Base
 import Control
@@ -20,6 +20,20 @@ import Testing
       state.sessions[peer] = BGPSessionReport(peer: peer, autonomousSystem: 65000, state: isUp ? .established : .idle)
     }
     return state
+  }
+
+  @Test func `a site of several nodes comes and goes one node at a time`() throws {
+    let one: String = configuration(witness: "omega")
+    let two: String = configuration(
+      ["alpha", "beta", "gamma", "delta"],
+      witness: "omega",
+      group: "handover-only: [gamma, delta]"
+    )
+    let cluster: FakeCluster = try FakeCluster(running: one)
+    for file in [two, one] {
+      try cluster.apply(file)
+      try cluster.expectInForce(file)
+    }
   }
 
   @Test(arguments: [
