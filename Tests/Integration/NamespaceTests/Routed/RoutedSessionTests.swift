@@ -16,13 +16,15 @@ struct RoutedSessionTests {
       // The peer is the router's loopback address, which BIRD does not accept for a direct neighbor.
       var theirs: RouterPlan = bench.plan.router(in: bench.lab)
       for index in theirs.neighbors.indices { theirs.neighbors[index].isMultihop = router == .bird }
-      try bench.startRouter(router, theirs)
+      // For such a neighbor it looks the next hop up in its own table.
+      try bench.startRouter(router, theirs, adding: router == .bird ? "protocol direct { ipv4; }" : "")
       bench.plan.virtualAddresses = ["203.0.113.10"]
       for host in bench.lab.hosts {
         let text: String = """
           cluster: usual
           node: \(host.name)
           key-file: key
+          heartbeat: { interval: \(DaemonPlan.interval) }
           bgp: { as: 65001, peers: [{ address: 192.0.2.1, as: 65000 }] }
           nodes: { alpha: { address: \(bench.alpha.addresses[0]) }, beta: { address: \(bench.beta.addresses[0]) } }
           groups:
@@ -114,7 +116,7 @@ struct RoutedSessionTests {
       }
       try bench.expectToLast("the session is up") { bench.session(of: bench.alpha)?.isUp == true }
       #expect(try !bench.lab.shell(on: bench.alpha, "ip route show table all").contains("198.51.100."))
-      let capabilities: String = try router.ask(neighbor)
+      let capabilities: String = try router.ask("show bgp neighbors \(bench.alpha.addresses[0])")
       #expect(capabilities.contains("Graceful Restart Capability: advertised\n"), "\(capabilities)")
     }
   }
