@@ -26,8 +26,6 @@ final class RouterLink {
   private let hopLimit: UInt8
   private let password: [UInt8]?
   private var addresses: [String: [IPAddress]] = [:]
-  /// Why this host has ended the session, and the session's last error at that time. A newer one replaces it.
-  private var stopped: (cause: BGPFailure, after: BGPFailure?)?
 
   /// Far more than all routes of any configuration.
   private static let largestBacklog: Int = 32 << 20
@@ -51,14 +49,9 @@ final class RouterLink {
     }
   }
 
-  var status: BGPSessionStatus {
-    var status: BGPSessionStatus = session.status
-    if let stopped, stopped.after == status.lastError { status.lastError = stopped.cause }
-    return status
-  }
+  var status: BGPSessionStatus { session.status }
 
   func handle(_ input: BGPSession.Input) {
-    if case .stop(let text) = input { stopped = (BGPFailure(.local, text), session.status.lastError) }
     let actions: [BGPSession.Action] = session.handle(input, at: BootClock.now)
     for action in actions {
       switch action {
@@ -68,7 +61,6 @@ final class RouterLink {
       }
     }
     guard !actions.isEmpty else { return }
-    if stopped != nil, session.status.state == .established { stopped = nil }
     flush()
   }
 
