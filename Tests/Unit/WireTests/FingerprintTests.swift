@@ -115,16 +115,13 @@ struct FingerprintTests {
       settings(),
       own: ["here", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp"],
       [
-        "cluster": { $0.cluster = "other" },
-        "interval": { $0.interval = .milliseconds(101) },
+        "cluster": { $0.cluster = "other" }, "interval": { $0.interval = .milliseconds(101) },
         "port": { $0.port = 7113 }, "nodes": { $0.nodes[0].name = "gamma" }, "here": { $0.here = 1 },
         "isGated": { $0.isGated = false }, "startupDelay": { $0.startupDelay = .seconds(1) },
-        "carrierDelay": { $0.carrierDelay = .seconds(1) },
-        "pingsVIP": { $0.pingsVIP.toggle() },
+        "carrierDelay": { $0.carrierDelay = .seconds(1) }, "pingsVIP": { $0.pingsVIP.toggle() },
         "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) },
         "bgp": { $0.bgp = BGPSettings(autonomousSystem: 65001) },
-        "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") },
-        "groups": { $0.groups.removeLast() },
+        "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") }, "groups": { $0.groups.removeLast() },
       ],
       { $0 = $1 }
     )
@@ -142,7 +139,7 @@ struct FingerprintTests {
       settings().groups[0],
       own: ["availabilityTarget", "isSafetyDefault"],
       [
-        "availabilityTarget": { $0.availabilityTarget = 99.9 },
+        "availabilityTarget": { $0.availabilityTarget = 99.9 }, "handoverOnly": { $0.handoverOnly = ["beta"] },
         "safety": { $0.safety = .quorum }, "isSafetyDefault": { $0.isSafetyDefault = true },
         "name": { $0.name = "other" }, "virtualAddresses": { $0.virtualAddresses = [] },
         "untracked": { $0.untracked = Set($0.virtualAddresses) },
@@ -155,7 +152,6 @@ struct FingerprintTests {
         "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
         "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = GroupAnnouncement() },
-        "handoverOnly": { $0.handoverOnly = ["beta"] },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],
       { $0.groups[0] = $1 }
