@@ -328,8 +328,8 @@ tests:
   - name: a move waits for the operator, and a failback may
     interval: 5s
     input_series:
-      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="gamma",to="gamma",cause="noMaster"}', values: "1x60" }
-      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="witness",to="gamma",cause="noMaster"}', values: "1x60" }
+      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="gamma",to="gamma",cause="no-master"}', values: "1x60" }
+      - { series: 'baton_group_move_pending{cluster="shop",group="db",instance="witness",to="gamma",cause="no-master"}', values: "1x60" }
       - { series: 'baton_group_move_pending{cluster="shop",group="web",instance="gamma",to="gamma",cause="failback"}', values: "1x60" }
     alert_rule_test:
       - eval_time: 1m

@@ -75,6 +75,6 @@ extension GroupReport {
     guard let first = serving.first else { return "no node serves and announces it, so the VIPs are down" }
     guard serving.count > 1 else { return "if \(first) fails now, the VIPs go down: no other node serves" }
     return "if one of \(serving.count) nodes fails now, the others get its clients once the routers drop its route"
-      + (usesBGP ? ", after a power failure at the end of the hold time" : "")
+      + (usesBGP ? " (after a power failure, that takes the hold time)" : "")
   }
 }

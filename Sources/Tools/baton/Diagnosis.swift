@@ -44,7 +44,11 @@ struct Diagnosis {
     let exposed: [GroupReport] = status.groups.filter(status.hasNoSuccessor)
     for (forecast, groups) in Dictionary(grouping: exposed, by: status.forecast(for:)).sorted(by: { $0.key < $1.key }) {
       let names: String = groups.prefix(8).map(\.name).joined(separator: ", ")
-      add(.bad, "\(names): \(forecast)", "`baton status` shows what keeps the other nodes from taking over")
+      add(
+        .bad,
+        "\(names): \(forecast)",
+        "`baton status` shows what keeps the other nodes from \(groups[0].isAnycast ? "serving" : "taking over")"
+      )
     }
     forecasts = status.groups.map { "\($0.name): \(status.forecast(for: $0))" }
   }

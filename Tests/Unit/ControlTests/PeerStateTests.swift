@@ -45,7 +45,8 @@ struct PeerStateTests {
     stats.status = Self.troubled
     let lines: [Substring] = Metrics.text(stats).split(separator: "\n")
     for line in [
-      #"baton_peer_hears_us{cluster="shop",peer="beta"} 0"#, #"baton_peer_witness{cluster="shop",peer="gamma"} 1"#,
+      #"baton_peer_hears_this_node{cluster="shop",peer="beta"} 0"#,
+      #"baton_peer_witness{cluster="shop",peer="gamma"} 1"#,
       #"baton_peer_configuration_refused{cluster="shop",peer="beta"} 1"#,
       #"baton_peer_key_info{cluster="shop",peer="beta",key="1"} 1"#,
       #"baton_peer_signing_key{cluster="shop",peer="beta"} 1"#,

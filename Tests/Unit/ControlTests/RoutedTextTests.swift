@@ -74,6 +74,7 @@ struct RoutedTextTests {
     #expect(diagnosis(status).items.allSatisfy { $0.grade == .good })
     #expect(statusText(status, on: Canvas()).contains("anycast: alpha, beta"))
     #expect(!groupText(status.groups[0], in: status, verbose: true, on: Canvas()).contains("master"))
+    #expect(!statusText(status, verbose: true, on: Canvas()).contains("master"))
     #expect(!metrics(status).contains("baton_group_master{") && !metrics(status).contains("baton_group_standbys{"))
     #expect(metrics(status).contains(#"baton_anycast_nodes{cluster="shop",group="web"} 2"#))
     status.groups[0].mode = .failover
@@ -99,7 +100,7 @@ struct RoutedTextTests {
     #expect(diagnosis(status).items.contains { $0.grade == .bad && $0.text.hasSuffix(command) })
     #expect(statusText(status, on: Canvas(width: 40)).contains(command))
     #expect(
-      metrics(status).contains(#"baton_group_move_pending{cluster="shop",group="web",to="beta",cause="noMaster"} 1"#)
+      metrics(status).contains(#"baton_group_move_pending{cluster="shop",group="web",to="beta",cause="no-master"} 1"#)
     )
   }
 }

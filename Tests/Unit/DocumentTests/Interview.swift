@@ -12,7 +12,7 @@ final class Interview {
 
   private static let plain: [(kind: String, value: any Sendable)] = [
     ("boolean", true), ("text", ""), ("number", 0.0), ("integer", 0), ("integer", Int64(0)), ("integer", UInt64(0)),
-    ("time", Timestamp(milliseconds: 0)),
+    ("integer", UInt32(0)), ("time", Timestamp(milliseconds: 0)),
   ]
 
   /// The places in the JSON of a type, each with what stands there, such as `text?` for a text or `null`. An object

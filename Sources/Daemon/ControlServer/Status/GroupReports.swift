@@ -50,9 +50,7 @@ extension Snapshot {
     )
     report.mode = group.settings.isAnycast ? .anycast : .failover
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
-    report.pendingMove = group.pendingMove.map {
-      PendingMoveReport(node: $0.node, cause: .init(rawValue: $0.cause.rawValue) ?? .standIn)
-    }
+    report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
     return report
   }
 
@@ -288,6 +286,16 @@ extension GroupReport.State {
     case .backup: self = .backup
     case .master: self = .master
     case .fault: self = .fault
+    }
+  }
+}
+
+extension PendingMoveReport.Cause {
+  fileprivate init(_ cause: PendingMove.Cause) {
+    switch cause {
+    case .noMaster: self = .noMaster
+    case .masterUnfit: self = .masterUnfit
+    case .failback: self = .failback
     }
   }
 }

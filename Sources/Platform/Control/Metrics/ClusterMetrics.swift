@@ -6,7 +6,7 @@ extension Metrics {
       $0.peers { peer in peer.role.map { .init(peer.name, value: $0 == .witness) } }
     },
     Definition(
-      "baton_peer_hears_us",
+      "baton_peer_hears_this_node",
       .gauge,
       "Whether the peer receives this node's heartbeats. Absent while none of its own arrive.",
       labels: ["peer"]

@@ -2,9 +2,9 @@
 package struct PendingMoveReport: Codable, Hashable, Sendable {
   /// Why the group should move.
   package enum Cause: String, LenientWord {
-    case noMaster
-    /// The master is not eligible, or cannot serve all VIPs.
-    case masterUnfit
+    case noMaster = "no-master"
+    /// The master is ineligible, degraded, or can serve fewer VIPs.
+    case masterUnfit = "master-unfit"
     /// The target only ranks higher.
     case failback
 

@@ -14,17 +14,23 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
         verbose || part.noStandbyReason != nil || !part.probes.isEmpty
       else { continue }
       hasProbes = hasProbes || !part.probes.isEmpty
-      table.add(Cell(peer.name, .title), Cell(group.name), roleCell(part), probesCell(part))
+      table.add(Cell(peer.name, .title), Cell(group.name), roleCell(part, in: group), probesCell(part))
     }
   }
   if !hasProbes { table.hide("PROBES") }
   return table
 }
 
-private func roleCell(_ part: GroupNodeReport) -> Cell {
-  if let reason = part.noStandbyReason { return Cell("no standby: \(reason)", part.state == .fault ? .bad : .warning) }
+private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
+  if let reason = part.noStandbyReason {
+    return Cell(
+      "\(group.isAnycast ? "does not serve" : "no standby"): \(reason)",
+      part.state == .fault ? .bad : .warning
+    )
+  }
+  if part.awaitsHandover == true { return Cell("standby by handover") }
   guard let state = part.state else { return .none }
-  return state == .backup && part.eligible == true ? Cell("standby") : stateCell(state)
+  return state == .backup && part.eligible == true && !group.isAnycast ? Cell("standby") : stateCell(state, in: group)
 }
 
 private func probesCell(_ part: GroupNodeReport) -> Cell {

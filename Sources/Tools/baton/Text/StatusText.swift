@@ -208,7 +208,10 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       Cell(group.isAnycast ? "-" : group.safety)
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
-    if !group.reason.isEmpty, !group.isOnlyVotedFor { table.note("↳ \(group.reason)") }
+    // To serve an anycast group needs no reason.
+    if !group.reason.isEmpty, !group.isOnlyVotedFor, !(group.isAnycast && group.state == .master) {
+      table.note("↳ \(group.reason)")
+    }
     for note in group.drainingNotes + group.failbackNotes { table.note("↳ \(note)") }
     for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes {
       table.note("↳ \(note)", .warning)
