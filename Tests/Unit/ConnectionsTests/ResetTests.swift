@@ -56,7 +56,7 @@ struct ResetTests {
     let (first, last): (Duration, Duration) = (try #require(times.first), try #require(times.last))
     #expect(first >= .milliseconds(100) && first < .milliseconds(200) && last > .seconds(39) && last < .seconds(50))
     #expect(zip(times, times.dropFirst()).allSatisfy { $1 - $0 > .milliseconds(500) && $1 - $0 < .seconds(6) })
-    #expect(beta.tracker.takeResets(at: nil) == ["web": ResetCount(tickled: 3)])
+    #expect(beta.tickles.count == times.count * 3 * 4)
   }
 
   @Test func `sockets that the service closes during the release stay in the list`() {
