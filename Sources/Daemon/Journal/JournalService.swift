@@ -115,7 +115,11 @@ package final class JournalService: Sendable {
   /// Learns which groups are counted for.
   package func configure(_ settings: ClusterSettings) {
     let groups = Set(settings.groups.map(\.name))
-    eventLoop.execute { [state] in state.value.tally.keep(groups) }
+    let anycastGroups: Set<String> = Set(settings.groups.filter(\.isAnycast).map(\.name))
+    eventLoop.execute { [state] in
+      state.value.tally.keep(groups)
+      state.value.journal.anycastGroups = anycastGroups
+    }
   }
 
   /// Logs a warning that is no event.

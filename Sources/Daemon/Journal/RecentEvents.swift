@@ -15,13 +15,21 @@ struct RecentEvents {
   private var names = 0
   private static let mostNames = 100_000
   private var repetitions = Repetitions()
+  /// The names of the groups with `mode: anycast`.
+  var anycastGroups: Set<String> = []
 
   /// Whether anything was noted in the present window, which is to be ended then.
   var hasWindow: Bool { !repetitions.isEmpty }
 
   /// Keeps what happened to the node in one moment, but for what only repeats what was said, and is counted.
   mutating func note(_ events: [Event], at time: Timestamp) -> [EventRecord] {
-    EventDigest.all(of: events).compactMap { digest in keep { digest.record(sequence: $0, at: time) } }
+    EventDigest.all(of: events).compactMap { [anycastGroups] digest in
+      keep { sequence in
+        var record: EventRecord = digest.record(sequence: sequence, at: time)
+        if digest.showsOtherServer(of: anycastGroups) { record.fields["anycast"] = "true" }
+        return record
+      }
+    }
   }
 
   /// Keeps an event of the host; nil when it only repeats what was said, and is counted.

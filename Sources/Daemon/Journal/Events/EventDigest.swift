@@ -29,6 +29,17 @@ struct EventDigest {
     return digests.flatMap { $0.events.count > most ? [$0] : $0.events.map { EventDigest(events: [$0]) } }
   }
 
+  /// Whether each event shows that another node serves one of these anycast groups.
+  func showsOtherServer(of groups: Set<String>) -> Bool {
+    events.allSatisfy { event in
+      switch event {
+      case .transition(_, _, .master, _, .joined): true
+      case .masterSeen(let group, _, _): groups.contains(group)
+      default: false
+      }
+    }
+  }
+
   /// The event as a journal record.
   func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     var record = events[0].record(sequence: sequence, at: time)

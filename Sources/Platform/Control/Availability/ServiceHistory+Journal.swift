@@ -41,14 +41,16 @@ extension ServiceHistory {
 extension EventRecord {
   /// What it says of the group that it concerns.
   fileprivate var sightings: [(Sighting, Timestamp)] {
+    let shared: [(Sighting, Timestamp)] = fields["anycast"] == "true" ? [(.shared, time)] : []
     switch kind {
     case "transition":
-      if fields["to"] == "master" { return [(.taken, time)] }
+      if fields["to"] == "master" { return shared + [(.taken, time)] }
       return fields["from"] == "master" ? [(.released(cause), time)] : []
     case "master":
       if let span = microseconds("vacantMicroseconds") { return [(.vacant(for: span), time)] }
       // A rival is no successor.
-      return level == .info ? fields["node"].map { [(.held(by: $0, term: fields["term"]), time)] } ?? [] : []
+      guard level == .info, let node = fields["node"] else { return [] }
+      return shared + [(.held(by: node, term: fields["term"]), time)]
     case "blocked":
       guard let node = fields["node"] else { return [] }
       guard let silence = microseconds("silenceMicroseconds") else { return [(.held(by: node), time)] }

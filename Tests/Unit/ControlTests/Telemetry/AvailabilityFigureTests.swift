@@ -38,6 +38,20 @@ struct AvailabilityTests {
     )
   }
 
+  @Test func `a member of an anycast group is not missed while another serves`() {
+    let member = history(
+      (-10, .held(by: "alpha")),
+      (20, .lost("alpha", silence: .milliseconds(180), silence)),
+      (20, .shared),
+      (20, .held(by: "beta")),
+      (40, .ended(power)),
+      (60, .began),
+      (61, .shared),
+      (61, .taken)
+    )
+    #expect(look(member).outages.isEmpty)
+  }
+
   @Test func `what nobody looked at is neither service nor an outage`() {
     let alone = history((-5, .taken), (40, .ended(power)), (60, .began), (61, .taken))
     let found = look(alone)

@@ -17,6 +17,8 @@ package enum Sighting: Hashable, Sendable {
   case released(OutageCause)
   /// Another node answers for the group.
   case held(by: String, term: String? = nil)
+  /// Another node has answered for an anycast group, whatever has just become of this or a third one.
+  case shared
   /// Nobody has answered for so long.
   case vacant(for: Duration)
   /// Another node is gone. It was last heard so long before.
@@ -53,6 +55,8 @@ package struct ServiceHistory: Sendable {
   private var beganAt: Instant?
   /// The last other node that was seen to be master, and since when it has not been heard.
   private var lastMaster: (node: String, term: String, lostAt: Instant?)?
+  /// When the loss of a master was last noted, and since when that one had not been heard.
+  private var lastLoss: (notedAt: Instant, since: Instant)?
 
   package init() {}
 
@@ -82,6 +86,9 @@ package struct ServiceHistory: Sendable {
       lastMaster = term.map { (node, $0, nil) }
       if holder == .unknown || holder == .nobody || spans.isEmpty { set(.served, since: time) }
       holder = .node(node)
+    case .shared:
+      settle(served: true)
+      if let lastLoss, lastLoss.notedAt == time { set(.served, since: lastLoss.since) }
     case .vacant(let span):
       settle(served: false)
       guard holder != .nobody else { return }
@@ -91,6 +98,7 @@ package struct ServiceHistory: Sendable {
       guard holder == .node(node) else { return }
       set(.unserved(cause), since: time - silence)
       lastMaster?.lostAt = time - silence
+      lastLoss = (time, time - silence)
       holder = .nobody
     }
   }
