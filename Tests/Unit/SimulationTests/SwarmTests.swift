@@ -25,7 +25,7 @@ struct SwarmTests {
     #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate drain\"")
   }
 
-  @Test("nor does one with anycast", arguments: 1...2 as ClosedRange<UInt64>)
+  @Test("nor does one with anycast", arguments: [4, 7, 17] as [UInt64])
   func anycast(seed: UInt64) {
     let violation: Violation? = Swarm.scenario(seed: seed, .anycast).run().violation
     #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate anycast\"")

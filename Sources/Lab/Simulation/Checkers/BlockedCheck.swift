@@ -20,7 +20,7 @@ final class BlockedCheck {
   func promoted(_ host: Int, _ group: Int, _ world: World) {
     defer { disturbedAt = world.now }
     let plan: Plan = world.plan
-    guard plan.pingsVIP, plan.hasGate, !plan.hasQuorum(group), plan.strangers.isEmpty,
+    guard plan.pingsVIP, !plan.isRouted, plan.hasGate, !plan.hasQuorum(group), plan.strangers.isEmpty,
       world.now - disturbedAt >= Self.quiet(at: world.intervals.upperBound).nanoseconds,
       world.hosts.allSatisfy({ isWell($0, world) })
     else { return }

@@ -45,7 +45,10 @@ final class ReasonCheck {
     let place = WireLog.Place(host: host, group: group)
     // It waits for nobody, and may have heard of masters that have left since.
     if world.checks.anycast.isInPlay, reason == .joined || reason == .noMaster {
-      return reason == .joined && !words.knowsMaster.contains(place) ? "it has heard of no master" : nil
+      let hasServer: Bool = world.hosts.indices.contains {
+        words.saidMaster[WireLog.Place(host: $0, group: group)] != nil && $0 != host
+      }
+      return reason == .joined && !hasServer ? "no other host has said that it serves" : nil
     }
     if let unheard = unheard(reason, group, host, world) {
       return "\(Plan.names[unheard]) is heard, knows the group, and has not said how it stands"

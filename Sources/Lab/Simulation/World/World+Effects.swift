@@ -270,7 +270,8 @@ extension World {
   }
 
   private func closeGate(for addresses: [VirtualAddress], _ host: Int) {
-    checks.routes.letsGo(of: addresses, host, self)
+    // Groups that let go in one turn close the gate together, right after the first one's withdrawal.
+    if hosts[host].plan.groups == 1 { checks.routes.letsGo(of: addresses, host, self) }
     hosts[host].kernel.gate.close(addresses)
     look()
   }
