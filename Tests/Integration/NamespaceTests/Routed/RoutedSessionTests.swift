@@ -185,13 +185,13 @@ struct RoutedSessionTests {
       var both: RoutedPlan = plan
       both.peers[alpha.name] = [plan, second].map { $0.routerEntry(for: alpha, in: bench.lab) }
       try reload(both)
-      try bench.wait(for: "the route over the new session") { paths().contains("[n1 ") }
+      try bench.wait(for: "the route over the new session") { paths().contains("[n2 ") }
       #expect(bench.sessionMetrics(of: alpha) == ["1", "1"])
 
       plan.announcement = #"{ communities: ["65000:7"] }"#
       try reload(plan)
       try bench.wait(for: "one route, with the community") {
-        !paths().contains("[n1 ") && paths().contains("(65000,7)")
+        !paths().contains("[n2 ") && paths().contains("(65000,7)")
       }
       #expect(bench.sessions(of: alpha) == first)
       #expect(bench.status(of: alpha)?.bgp?.sessions.map(\.establishments) == [1])
