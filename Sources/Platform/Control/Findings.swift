@@ -143,6 +143,7 @@ extension StatusReport {
   package func takeoverTime(of group: GroupReport) -> Duration? {
     // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
     guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
+    guard group.standbys.first?.unrouted ?? 0 == 0 else { return nil }
     let other = nodes.first { $0.name == (master == node ? next : master) }
     // To the next 10 ms, so that it stays the same while the network is as it is.
     return other?.detectionMilliseconds.map { .milliseconds(Int64(($0 / 10).rounded(.up)) * 10) }

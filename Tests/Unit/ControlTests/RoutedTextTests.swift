@@ -67,6 +67,11 @@ struct RoutedTextTests {
     status.groups[0].nodes[1].unrouted = 1
     #expect(status.findings.map(\.text) == ["beta has no BGP session"])
     #expect(diagnosis(status).isBad && status.groups[0].successors.isEmpty)
+    status.nodes = Samples.nodes
+    status.nodes[1].detectionMilliseconds = 180
+    #expect(status.takeoverTime(of: status.groups[0]) == nil)
+    status.groups[0].nodes[1].unrouted = 0
+    #expect(status.takeoverTime(of: status.groups[0]) == .milliseconds(180))
   }
 
   @Test func `several nodes serve an anycast group without a split brain`() {
