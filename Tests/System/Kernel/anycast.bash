@@ -56,6 +56,7 @@ start_real_servers() {
   done
 }
 
+# Four agents share two emulated processors, so their timers are long and they probe nothing.
 configure_balancer() {
   local port scheduler forwarding
   mkdir -p "$work/$1"
@@ -64,8 +65,8 @@ configure_balancer() {
 node: $1
 cluster: kernel
 key-file: key
-heartbeat: { interval: 2s }
-bgp: { as: 65001, peers: [{ address: 192.0.2.1, as: 65000 }] }
+heartbeat: { interval: 10s }
+bgp: { as: 65001, hold-time: 20s, peers: [{ address: 192.0.2.1, as: 65000 }] }
 nodes:
   alpha: { address: 192.0.2.11 }
   beta: { address: 192.0.2.12 }
@@ -74,12 +75,13 @@ nodes:
 groups:
   web:
     mode: anycast
+    drain: 3s
     bgp: true
     virtual-addresses: [$anycast_address/32 on lo]
     services:
 YAML
   while read -r port scheduler forwarding; do
-    echo "      s$port: { port: $port, servers: [192.0.2.21, 192.0.2.22, 192.0.2.23], scheduler: $scheduler, forwarding: $forwarding }"
+    echo "      s$port: { port: $port, servers: [192.0.2.21, 192.0.2.22, 192.0.2.23], scheduler: $scheduler, forwarding: $forwarding, probe: off }"
   done < <(printf '%s\n' "${anycast_ways[@]}") >>"$work/$1/baton.yaml"
 }
 
@@ -94,12 +96,13 @@ start_balancers() {
     ip netns exec "$host" sysctl -qw "net.ipv4.vs.sloppy_tcp=$1"
     configure_balancer "$host"
     launch "$host"
+    # One at a time: starting is what costs the emulator most.
+    within 90 next_hops $((number - 11))
   done
-  within 90 next_hops 4
 }
 
 # next_hops NUMBER: whether the router spreads clients over so many balancers.
-next_hops() { [ "$(ip -n router route show "$anycast_address" | grep -c via)" = "$1" ]; }
+next_hops() { sleep 0.5 && [ "$(ip -n router route show "$anycast_address" | grep -c via)" = "$1" ]; }
 
 # kept EVENT HOPS COMMAND...: notes how many busy connections outlive the command, after which the router has so many next hops.
 kept() {

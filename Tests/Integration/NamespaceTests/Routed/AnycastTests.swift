@@ -93,7 +93,9 @@ struct AnycastTests {
     holdTime: Duration? = nil,
     _ body: (RoutedBench) throws -> Void
   ) throws {
-    var plan: RoutedPlan = .patient
+    var plan: RoutedPlan = RoutedPlan()
+    // A lease that a busy machine lets expire would close the sessions.
+    plan.interval = .seconds(1)
     (plan.size, plan.holdTime, plan.priorities, plan.group) = (size, holdTime, [], ["mode: anycast", RoutedPlan.probe])
     try RoutedBench.run(plan, router: router) { bench in
       try bench.startAgents()

@@ -61,8 +61,9 @@ struct RoutingDaemonGuideTests {
     _ body: (RoutedBench, [RoutingDaemon]) throws -> Void
   ) throws {
     let guide: Guide = try Guide("RoutingDaemons.md")
-    var plan: RoutedPlan = .patient
-    plan.announces = false
+    var plan: RoutedPlan = RoutedPlan()
+    // The longest interval at which the VIPs still have their shortest lifetime.
+    (plan.announces, plan.interval) = (false, .milliseconds(750))
     try RoutedBench.run(plan, router: nil) { bench in
       var router: RouterPlan = plan.router(in: bench.lab)
       for index in router.neighbors.indices { router.neighbors[index].options = ["bfd on"] }

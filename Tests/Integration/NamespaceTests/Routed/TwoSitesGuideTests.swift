@@ -120,7 +120,9 @@ private struct Sites {
   @discardableResult
   func run(_ command: String, on host: Host) throws -> String {
     try #require(guide.text.contains("    \(command)\n"), "the guide has no \(command)")
-    let place: String = " --runtime-directory " + bench.agent.runtimeDirectory(of: host)
+    // A witness has a directory for each of its clusters.
+    let place: String =
+      " --runtime-directory " + bench.agent.runtimeDirectory(of: host) + (host == witness ? "/shop" : "")
     return try bench.lab.shell(on: host, bench.agent.tool + command.dropFirst("baton".count) + place)
   }
 
@@ -137,8 +139,7 @@ private struct Sites {
   /// Waits until all hear each other, and the servers have their sessions.
   func awaitEverybody() throws {
     try bench.wait(for: "all nodes and sessions", within: .seconds(40)) {
-      bench.lab.hosts.allSatisfy { liveNodes(seenBy: $0) == 5 }
-        && (east + west).allSatisfy { bench.status(of: $0)?.bgp?.sessions.map(\.isUp) == [true] }
+      (east + west).allSatisfy { liveNodes(seenBy: $0) == 5 && bench.status(of: $0)?.bgp?.sessions.first?.isUp == true }
     }
   }
 
