@@ -30,6 +30,8 @@ final class ProberLink {
   private var prober: StartedProber?
   private var pause: TimeAmount = .zero
   private var isStopped = false
+  /// Until when a prober that has said nothing yet may still be starting.
+  private var startsUntil: NIODeadline = .distantPast
   /// What each prober is told of the arbiter, and who hears of it.
   private var arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?
   private var claims: [LockRequest] = []
@@ -37,6 +39,10 @@ final class ProberLink {
   var onState: ((ArbiterState) -> Void)?
 
   private static let longestPause = TimeAmount.seconds(1)
+  private static let longestStart: TimeAmount = .seconds(5)
+
+  /// On a busy host a start can outlast a short probe timeout, and the next prober's would too.
+  var isStarting: Bool { loop.now < startsUntil }
 
   init(on loop: any EventLoop, start: @escaping Start) { (self.loop, self.start) = (loop, start) }
 
@@ -87,6 +93,7 @@ final class ProberLink {
       self?.ended()
     }
     self.stream = stream
+    startsUntil = loop.now + Self.longestStart
     for (number, client) in clients { stream.send(client.opening(number)) }
     if let arbiter {
       stream.send(.arbitrate(arbiter.identity, arbiter.etcd))
@@ -134,6 +141,7 @@ final class ProberLink {
   }
 
   private func take(_ message: ProberMessage) {
+    startsUntil = .distantPast
     switch message {
     case .result(let number, let result):
       pause = .zero
@@ -175,6 +183,7 @@ final class RemoteProbeClient: ProbeClient {
   func ask() {
     // It is asked again only when twice the timeout is over: a prober that hangs.
     if isAsking {
+      if link.isStarting { return report(ProbeResult(outcome: .notAsked("the prober is still starting"))) }
       link.replace()
       return lost("the prober does not answer")
     }
