@@ -5,6 +5,7 @@
 // meanwhile: this process may have been stopped between any two instructions.
 
 import Base
+import Glibc
 import LinuxNetwork
 import NIOCore
 import NIOPosix
@@ -196,6 +197,7 @@ final class Kernel: Sendable {
   private func add(_ addresses: [VirtualAddress], for lifetime: Duration) -> [AddressFailure]? {
     guard isTimely else { return nil }
     let failures = table.add(addresses, lifetime: lifetime)
+    if failures.isEmpty { Self.awaitLocalRoute(addresses) }
     guard isTimely else {
       // Whoever holds the lease now must not find them here.
       _ = table.remove(addresses)
@@ -204,6 +206,16 @@ final class Kernel: Sendable {
       return nil
     }
     return failures
+  }
+
+  /// The kernel adds an IPv6 address's local route later, in a worker and in order. A router that is told of the VIP
+  /// before that would send to a host that does not answer.
+  private static func awaitLocalRoute(_ addresses: [VirtualAddress]) {
+    guard let last = addresses.last(where: { $0.address.family == .v6 && $0.interface == "lo" }) else { return }
+    let limit: Instant = BootClock.now + .milliseconds(50)
+    while (try? Route.find(to: last.address, through: nil))?.isLocal != true, BootClock.now < limit {
+      usleep(200)
+    }
   }
 
   private static func summary(_ failures: [AddressFailure]) -> String? {
