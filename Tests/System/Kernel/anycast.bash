@@ -65,7 +65,7 @@ configure_balancer() {
 node: $1
 cluster: kernel
 key-file: key
-heartbeat: { interval: 10s }
+heartbeat: { interval: 4s }
 bgp: { as: 65001, hold-time: 20s, peers: [{ address: 192.0.2.1, as: 65000 }] }
 nodes:
   alpha: { address: 192.0.2.11 }
