@@ -49,6 +49,7 @@ extension ProbeSpecification.Kind {
     case .tcp(let probe): probe.target.endpoint
     case .redis(let probe): probe.target.endpoint
     case .postgres(let probe): probe.target.endpoint
+    case .mysql(let probe): probe.target.endpoint
     case .grpc(let probe): probe.target.endpoint
     case .http(let probe): probe.listener.endpoint
     case .udp(let probe): probe.endpoint
@@ -71,6 +72,9 @@ extension ProbeSpecification.Kind {
     case .postgres(var probe):
       probe.target = .endpoint(endpoint)
       return .postgres(probe)
+    case .mysql(var probe):
+      probe.target = .endpoint(endpoint)
+      return .mysql(probe)
     case .grpc(var probe):
       probe.target = .endpoint(endpoint)
       return .grpc(probe)

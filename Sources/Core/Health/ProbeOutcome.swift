@@ -28,6 +28,8 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
   case tls(String)
   /// The answer was valid, and not the one that was asked for; carries what is wrong with it.
   case unexpected(String)
+  /// The server said clearly that it does not play the part that was asked for; carries what it is instead.
+  case wrongRole(String)
   /// The command ended with this status, which is not 0, and said this, if anything: one line.
   case exited(Int32, said: String = "")
   /// The command was ended by this signal.
@@ -84,6 +86,7 @@ extension ProbeOutcome: CustomStringConvertible {
     case .malformed(let cause): "malformed answer: \(cause)"
     case .tls(let cause): "TLS failed: \(cause)"
     case .unexpected(let cause): "unexpected answer: \(cause)"
+    case .wrongRole(let found): "wrong role: \(found)"
     case .exited(let status, let said): "exited with status \(status)\(said.isEmpty ? "" : ": \(said)")"
     case .killed(let signal): "killed by signal \(signal)"
     case .unmet(let cause): cause
@@ -123,7 +126,7 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
       case .wrongBody: .wrongBody
       case .malformed: .malformed
       case .tls: .tls
-      case .unexpected: .unexpected
+      case .unexpected, .wrongRole: .unexpected
       case .exited, .killed: .exited
       case .unmet: .unmet
       case .notAsked: .unknown

@@ -14,6 +14,8 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
     case redis(RedisProbe)
     /// A PostgreSQL server begins a session.
     case postgres(PostgresProbe)
+    /// A MySQL or MariaDB server lets a user log in.
+    case mysql(MySQLProbe)
     /// An HTTP/1.1 request is answered as expected.
     case http(HTTPProbe)
     /// A program ends with status 0.
@@ -31,6 +33,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       case .dns: "dns"
       case .redis: "redis"
       case .postgres: "postgres"
+      case .mysql: "mysql"
       case .http: "http"
       case .exec: "exec"
       case .grpc: "grpc"
@@ -45,7 +48,10 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       case .udp(let probe): "\(probe.endpoint)"
       case .dns(let probe): "\(probe.name) \(probe.type) at \(probe.endpoint)"
       case .redis(let probe): "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
-      case .postgres(let probe): "\(probe.target)"
+      case .postgres(let probe): "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
+      case .mysql(let probe):
+        "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
+          + (probe.galera.map { ", Galera \($0.rawValue)" } ?? "")
       case .exec(let probe): probe.arguments.joined(separator: " ")
       case .http(let probe): probe.target
       case .grpc(let probe): probe.question
@@ -58,7 +64,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       switch self {
       case .watch(.interface(let watch)): watch.debounce
       case .watch(.process(let watch)): watch.debounce
-      case .tcp, .udp, .dns, .redis, .postgres, .http, .exec, .grpc, .watch: .zero
+      case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .exec, .grpc, .watch: .zero
       }
     }
 
@@ -67,7 +73,9 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       switch self {
       case .tcp(let probe): probe.isHeld
       case .redis: true
-      case .udp, .dns, .postgres: false
+      case .postgres(let probe): probe.logsIn && probe.isHeld
+      case .mysql(let probe): probe.isHeld
+      case .udp, .dns: false
       case .http: true
       case .exec: false
       case .grpc: true

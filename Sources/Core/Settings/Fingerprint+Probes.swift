@@ -49,7 +49,13 @@ extension ProbeSpecification.Kind: Canonical {
         probe.expectedAddresses
       )
     case .redis(let probe): bytes.write(case: 4, probe.target, probe.user, probe.passwordFile, probe.role?.rawValue)
-    case .postgres(let probe): bytes.write(case: 5, probe.target, probe.user, probe.database)
+    case .postgres(let probe):
+      let login: Fields = Fields(probe.passwordFile, probe.tls, probe.role?.rawValue, probe.isHeld)
+      let isUsed: Bool = probe.logsIn || probe.tls != nil || !probe.isHeld
+      bytes.write(case: 5, probe.target, probe.user, probe.database, OptionalField("login", login, isUsed: isUsed))
+    case .mysql(let probe):
+      bytes.write(case: 10, probe.target, probe.user, probe.passwordFile, probe.tls)
+      bytes.write(probe.role?.rawValue, probe.galera?.rawValue, probe.isHeld)
     case .http(let probe):
       bytes.write(
         case: 6,

@@ -306,6 +306,7 @@ extension ProbeSpecification.Kind {
     case .dns: "DNS \(target)"
     case .redis: "Redis \(target)"
     case .postgres: "PostgreSQL \(target)"
+    case .mysql: "MySQL \(target)"
     case .http(let probe): probe.target
     case .grpc: "gRPC \(target)"
     case .exec(let probe): "\(probe.arguments.joined(separator: " ")) as \(probe.user)"
@@ -322,7 +323,7 @@ extension ProbeSpecification.Kind {
       (watch.debounce == .zero ? "at once" : "\(watch.debounce.readable)") + " after the carrier is lost"
     case .watch(.file(let watch)): watch.rule == .weight ? nil : "at once when the file appears or disappears"
     case .watch(.gateway), .watch(.disk), .watch(.listener), .exec: nil
-    case .tcp, .udp, .dns, .redis, .postgres, .http, .grpc:
+    case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc:
       noticesEnd ? "at once when its persistent connection breaks" : nil
     }
   }

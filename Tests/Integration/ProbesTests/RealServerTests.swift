@@ -71,7 +71,7 @@ extension ProbeTests {
       )
       try await withProbes([probe(.redis(replica))]) { _, results in
         let found = try await results.next().outcome
-        #expect(found == .unexpected("it is a master"))
+        #expect(found == .wrongRole("it is a master"))
       }
     }
 

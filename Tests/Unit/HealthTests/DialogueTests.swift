@@ -99,7 +99,7 @@ private func hear(_ bytes: [UInt8], by dialogue: inout some Dialogue, portion: I
     Talk("+OK\r\n+PONG\r\n" + text(info), good("+PONG")), Talk("+OK\r\n+PONG\r\n", nil),
     Talk(
       "+OK\r\n+PONG\r\n" + text("role:slave\r\nmaster_host:a\r\n"),
-      .complete(fault: .unexpected("it is a replica"), said: "")
+      .complete(fault: .wrongRole("it is a replica"), said: "")
     ),
     Talk("+OK\r\n+PONG\r\n" + text("x:master\r\n"), .complete(fault: .malformed("no role in INFO"), said: "")),
     Talk("+OK\r\n+PONG\r\n$0\r\n\r\n", .complete(fault: .malformed("no role in INFO"), said: "")),

@@ -13,12 +13,35 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
   package var user: String
   /// What for; nil for the database of the user's name.
   package var database: String?
+  /// The file with the password, read for each new connection; nil for no password.
+  package var passwordFile: String?
+  /// How TLS is spoken; nil when it is not.
+  package var tls: TLSSettings?
+  /// The part that the server must play; nil when either will do.
+  package var role: DatabaseRole?
+  /// Whether the session of a probe that logs in stays open between attempts.
+  package var isHeld: Bool
 
-  package init(target: Target, user: String = "postgres", database: String? = nil) {
+  package init(
+    target: Target,
+    user: String = "postgres",
+    database: String? = nil,
+    passwordFile: String? = nil,
+    tls: TLSSettings? = nil,
+    role: DatabaseRole? = nil,
+    isHeld: Bool = true
+  ) {
     self.target = target
     self.user = user
     self.database = database
+    self.passwordFile = passwordFile
+    self.tls = tls
+    self.role = role
+    self.isHeld = isHeld
   }
+
+  /// Whether the server must let the probe in, rather than only answer.
+  package var logsIn: Bool { passwordFile != nil || role != nil }
 }
 
 /// The conversation with a PostgreSQL server, which is over after the first answer.

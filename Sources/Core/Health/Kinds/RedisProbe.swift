@@ -98,7 +98,7 @@ package struct RedisDialogue: Dialogue {
     case (.authenticate, .line("OK")), (.ping, .line("PONG")): return nil
     case (.role, .text(let text)):
       guard let role, let found = Self.role(in: text) else { return .malformed("no role in INFO") }
-      return found == role ? nil : .unexpected("it is a \(found.rawValue)")
+      return found == role ? nil : .wrongRole("it is a \(found.rawValue)")
     case (_, .line), (_, .text): return .unexpected(reply.description)
     }
   }

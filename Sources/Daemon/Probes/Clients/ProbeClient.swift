@@ -33,7 +33,7 @@ func makeClient(
   switch specification.kind {
   case .exec(let probe): return ExecProbeClient(probe, timeout: timeout, on: loop, report: report)
   case .watch(let watch): return watching(watch, timeout, loop, report)
-  case .tcp, .udp, .dns, .redis, .postgres, .http, .grpc:
+  case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc:
     if let prober { return RemoteProbeClient(specification, by: prober, report: report) }
     return makeClient(for: specification.kind, timeout: timeout, on: loop, report: report)
   }
@@ -58,6 +58,7 @@ func makeClient(
   case .tcp(let probe): return stream(Conversation(probe))
   case .redis(let probe): return stream(Conversation(probe))
   case .postgres(let probe): return stream(Conversation(probe))
+  case .mysql(let probe): return stream(Conversation(TCPProbe(target: probe.target)))
   case .dns(let probe):
     return DatagramProbeClient(probe.endpoint, timeout: timeout, on: loop, report: report) { DNSQuestion(probe) }
   case .udp(let probe):

@@ -111,8 +111,8 @@ struct StandingAttempt {
       return .finish(ProbeResult(outcome: outcome, isDecisive: true))
     case .timeout:
       return .finish(timedOut(outcome))
-    case .passed, .unreachable, .wrongStatus, .wrongBody, .malformed, .tls, .unexpected, .exited, .killed,
-      .unmet, .notAsked, .reported:
+    case .passed, .unreachable, .wrongStatus, .wrongBody, .malformed, .tls, .unexpected, .wrongRole, .exited,
+      .killed, .unmet, .notAsked, .reported:
       return .finish(ProbeResult(outcome: outcome))
     }
   }

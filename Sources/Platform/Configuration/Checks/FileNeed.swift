@@ -24,7 +24,7 @@ extension ProbeSpecification.Kind {
     case .watch(.process(let watch)): if case .name(_, let minimum) = watch.source { minimum + 3 } else { 4 }
     case .watch(.gateway(let watch)): watch.targets.count
     // One connection that stands, or a look, and the next one.
-    case .tcp, .udp, .dns, .redis, .postgres, .http, .grpc, .watch: 2
+    case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc, .watch: 2
     }
   }
 }

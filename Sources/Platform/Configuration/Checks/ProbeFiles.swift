@@ -47,7 +47,9 @@ extension ProbeSpecification.Kind {
     case .http(let probe): probe.tls?.files ?? []
     case .grpc(let probe): probe.tls?.files ?? []
     case .redis(let probe): probe.passwordFile.map { [$0] } ?? []
-    case .tcp, .udp, .dns, .postgres, .exec, .watch: []
+    case .postgres(let probe): (probe.passwordFile.map { [$0] } ?? []) + (probe.tls?.files ?? [])
+    case .mysql(let probe): (probe.passwordFile.map { [$0] } ?? []) + (probe.tls?.files ?? [])
+    case .tcp, .udp, .dns, .exec, .watch: []
     }
   }
 
@@ -68,6 +70,7 @@ extension ProbeSpecification.Kind {
       case .tcp(let probe): probe.target
       case .redis(let probe): probe.target
       case .postgres(let probe): probe.target
+      case .mysql(let probe): probe.target
       case .http(let probe): probe.listener
       case .grpc(let probe): probe.target
       case .udp, .dns, .exec, .watch: nil

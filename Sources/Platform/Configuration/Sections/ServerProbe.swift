@@ -39,7 +39,7 @@ struct ServerProbe {
   }
 
   /// The kinds whose main key says where to connect.
-  private static let targets: Set<String> = ["http", "tcp", "grpc", "redis", "postgres", "dns", "udp"]
+  private static let targets: Set<String> = ["http", "tcp", "grpc", "redis", "postgres", "mysql", "dns", "udp"]
 
   private func read(_ entries: [YAMLNode.Entry], for server: RealServer) -> ProbeSpecification? {
     let entries = entries.map { YAMLNode.Entry(key: $0.key, value: filled($0.value, of: $0.key.value, for: server)) }
