@@ -1,8 +1,9 @@
 # Every target installs what it needs first, so a fresh machine with only the Swift toolchain needs nothing else.
 
 PREFIX ?= /usr/local
+UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb format check clean
+.PHONY: build build-tests programs release test test-page test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -33,6 +34,13 @@ test-systemd: $(if $(PACKAGE)$(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies systemd
 	Tests/System/Systemd/run $(SUITE) $(or $(PACKAGE),$(PROGRAMS)) "$(CASES)"
 	$(if $(PACKAGE),Tests/System/Systemd/first-steps $(SUITE) $(PACKAGE))
+
+# Compares the RPM with the Debian package and with `make place`, then installs, upgrades and removes it under systemd, with a failover.
+# RPM=FILE.rpm and PACKAGE=FILE.deb try packages of PROGRAMS that are built already; CASES is as above.
+test-rpm: $(if $(RPM),,rpm) $(if $(PACKAGE),,deb)
+	for part in check rpm systemd; do etc/install-dependencies $$part || exit 1; done
+	Tests/System/Packaging/run $(PROGRAMS) $(or $(RPM),.build/baton-*.rpm) $(or $(PACKAGE),.build/baton_*.deb)
+	Tests/System/Systemd/run $(SUITE) $(or $(RPM),.build/baton-*.rpm) "$(or $(CASES),package)"
 
 # Tries `baton apply` and `baton rotate-key` on two nodes and a witness with systemd and sshd, and prints a table. PACKAGE and CASES
 # are as above.
@@ -77,6 +85,7 @@ test-all: check deb
 	for suite in bookworm trixie; do \
 	  $(MAKE) test-systemd test-apply test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
 	done
+	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
 	$(MAKE) test-upgrade test-page
@@ -131,35 +140,29 @@ sanitize:
 	etc/install-dependencies test
 	for sanitizer in $(SANITIZERS); do etc/sanitize $$sanitizer $(FILTER) || exit 1; done
 
-install: programs place
+# Installs what etc/packaging/files lists, as the packages do.
+install: programs
+	etc/install-dependencies package
+	$(MAKE) place
 
-# Installs programs that are built already, from PROGRAMS.
+# The same with programs that are built already, from PROGRAMS.
 PROGRAMS = .build/release
 
 place:
-	install -D -m 755 $(PROGRAMS)/batond $(DESTDIR)$(PREFIX)/sbin/batond
-	install -D -m 755 $(PROGRAMS)/baton $(DESTDIR)$(PREFIX)/bin/baton
-	install -D -m 755 $(PROGRAMS)/baton-web $(DESTDIR)$(PREFIX)/sbin/baton-web
-	for unit in batond.service baton-helper.service baton-helper.socket baton-web.service baton-witness.service \
-	  baton-witness-helper.service baton-witness-helper.socket \
-	  baton-shutdown.service service.d/baton-shutdown.conf baton-shutdown.service.d/baton-shutdown.conf; do \
-	  install -D -m 644 etc/systemd/$$unit $(DESTDIR)/etc/systemd/system/$$unit || exit 1; \
-	  sed -i 's|@PREFIX@|$(PREFIX)|g' $(DESTDIR)/etc/systemd/system/$$unit; \
-	done
-	install -D -m 644 etc/systemd/baton.sysusers.conf $(DESTDIR)/usr/lib/sysusers.d/baton.conf
+	etc/packaging/place "$(PROGRAMS)" "$(DESTDIR)" "$(PREFIX)" "$(UNITDIR)"
 	[ -n "$(DESTDIR)" ] || ! command -v systemd-sysusers >/dev/null || systemd-sysusers baton.conf
-	install -d -m 755 $(DESTDIR)/etc/baton/witness
-	install -D -m 755 etc/keepalived/keepalived-notify $(DESTDIR)$(PREFIX)/lib/baton/keepalived-notify
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/baton LICENSE NOTICE
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/baton/examples etc/examples/* \
-	  etc/prometheus/baton.rules.yml etc/grafana/baton.json etc/audit/baton-audit.rules
-	sed -i 's|@PREFIX@|$(PREFIX)|g' $(DESTDIR)$(PREFIX)/share/doc/baton/examples/baton-audit.rules
 
 # The Debian package, and the one with the debug symbols, in .build.
 deb:
 	etc/install-dependencies package
 	etc/build
 	etc/debian/build
+
+# The RPM, in .build.
+rpm:
+	etc/install-dependencies rpm
+	etc/build
+	etc/rpm/build
 
 # All files of a release, in .build/release-VERSION. CONTRIBUTING.md says what comes before and after.
 release:

@@ -32,10 +32,21 @@ make_hosts() {
   for host in alpha beta; do lab_on "$host" systemctl --quiet enable --now batond; done
 }
 
+# install_package FILE HOST: leaves what the package manager said in $LAB/installation.
 install_package() {
-  cp "$1" "$LAB/$2/root/baton.deb"
-  lab_on "$2" dpkg --install /baton.deb >"$LAB/dpkg" 2>&1 || { cat "$LAB/dpkg"; return 1; }
-  rm "$LAB/$2/root/baton.deb"
+  local copy=/baton.${1##*.} command=(dpkg --install)
+  # Debian's rpm knows nothing of what dpkg has installed. --reinstall runs the scriptlets as an upgrade does.
+  [[ $1 != *.rpm ]] || command=(rpm --reinstall --nodeps)
+  cp "$1" "$LAB/$2/root$copy"
+  lab_on "$2" "${command[@]}" "$copy" >"$LAB/installation" 2>&1 || { cat "$LAB/installation"; return 1; }
+  rm "$LAB/$2/root$copy"
+  # For rpm this is only a warning.
+  fails grep "scriptlet failed" "$LAB/installation"
+}
+
+# remove_package FILE: from alpha.
+remove_package() {
+  if [[ $1 == *.rpm ]]; then lab_on alpha rpm --erase baton; else lab_on alpha dpkg --remove baton; fi
 }
 
 # configure HOST [LINE...]: writes the configuration that every case begins with, and more lines.

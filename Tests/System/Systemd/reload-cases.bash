@@ -8,7 +8,7 @@ try_reload() {
   try "verdict: a host that is only a witness" is_only_witness "$1"
 }
 
-# try_package_guards FILE.deb
+# try_package_guards PACKAGE
 try_package_guards() {
   try "package: a file that is not in force" keeps_daemon "$1"
   limit=3000 try "package: a master without a standby" warns_of_outage "$1"
@@ -103,8 +103,8 @@ is_only_witness() {
   prints voter "is not in force: cluster cannot change" baton status
   if [ -f "$1" ]; then
     install_package "$1" voter
-    grep "baton-witness was not restarted" "$LAB/dpkg"
-    fails grep "baton init" "$LAB/dpkg"
+    grep "baton-witness was not restarted" "$LAB/installation"
+    fails grep "baton init" "$LAB/installation"
   fi
   [ "$(lab_on voter systemctl show --property MainPID --value baton-witness)" = "$process" ]
   fails prints voter "refused to" journalctl --unit baton-witness-helper
@@ -119,26 +119,26 @@ is_only_witness() {
   done
 }
 
-# keeps_daemon FILE.deb
+# keeps_daemon PACKAGE
 keeps_daemon() {
   local agent
   agent=$(process agent)
   misspell_cluster "$LAB/alpha/root/etc/baton/baton.yaml"
   install_package "$1" alpha
-  grep "cluster cannot change" "$LAB/dpkg"
-  grep "batond was not restarted" "$LAB/dpkg"
+  grep "cluster cannot change" "$LAB/installation"
+  grep "batond was not restarted" "$LAB/installation"
   [ "$(process agent)" = "$agent" ]
   configure alpha
   install_package "$1" alpha
-  fails grep "baton: warning" "$LAB/dpkg"
+  fails grep "baton: warning" "$LAB/installation"
   within 5 is_whole
   [ "$(process agent)" != "$agent" ]
 }
 
-# warns_of_outage FILE.deb
+# warns_of_outage PACKAGE
 warns_of_outage() {
   lab_on beta systemctl stop batond
   install_package "$1" alpha
-  grep "warning: group web has no standby" "$LAB/dpkg"
+  grep "warning: group web has no standby" "$LAB/installation"
   within 5 is_master alpha
 }

@@ -1,0 +1,121 @@
+# shellcheck shell=sh
+# What the Debian package and the RPM do to a host. Their builds put this text into each scriptlet, because some run while the package's
+# files are not there.
+
+# invoke restart|stop UNIT...: a restart starts no unit that is disabled. Debian's way also asks the host's policy.
+invoke() {
+  if [ -n "${DPKG_MAINTSCRIPT_PACKAGE-}" ]; then
+    deb-systemd-invoke "$@"
+  elif [ "$1" = stop ] || systemctl --quiet is-enabled "$2" || systemctl --quiet is-active "$2"; then
+    systemctl "$@"
+  fi >/dev/null || true
+}
+
+configuration=/etc/baton/baton.yaml
+stopped=/run/batond.stopped
+
+# The configurations in which this host is a witness, one a line.
+witness_files() { find /etc/baton/witness -maxdepth 2 -name '*.yaml' ! -name '.*' 2>/dev/null || true; }
+
+# accepts UNIT [OPTION] FILE: whether this version does. Better the old version with the addresses than the new one without.
+accepts() {
+  unit=$1
+  shift
+  mistakes=$(baton check "$@" 2>&1 >/dev/null) && return 0
+  echo "$mistakes" >&2
+  echo "baton: $unit was not restarted, because this version refuses its configuration;" \
+    "correct it, then run \`systemctl restart $unit\`" >&2
+  return 1
+}
+
+# is_in_force UNIT DIRECTORY: whether the daemon runs the files on disk. One that does not answer can only gain by a restart.
+is_in_force() {
+  status=0
+  reason=$(baton reload --check --runtime-directory "$2" 2>&1 >/dev/null) || status=$?
+  [ "$status" = 1 ] || [ "$status" = 5 ] || return 0
+  echo "$reason" >&2
+  echo "baton: $1 was not restarted, because that would load a file that is not in force;" \
+    "reload or restore it, then run \`systemctl restart $1\`" >&2
+  return 1
+}
+
+# warn_of_outage UNIT DIRECTORY: names the groups whose addresses are down while this host restarts.
+warn_of_outage() {
+  baton metrics --runtime-directory "$2" 2>/dev/null | awk -F '"' -v unit="$1" '
+    function warn(cause) { print "baton: warning: " cause ", so its VIPs are down while " unit " restarts" }
+    { value = substr($5, 3) + 0 }
+    /^baton_group_master\{/ { master[$4] = value }
+    /^baton_group_has_master\{/ { served[$4] = value }
+    /^baton_group_standbys\{/ && master[$4] && !value { warn("group " $4 " has no standby"); served[$4] = 0 }
+    /^baton_group_voters\{/ { voters[$4] = value }
+    /^baton_group_majority\{/ && served[$4] && voters[$4] <= value { warn("group " $4 " has no voter to spare") }' >&2
+}
+
+restart_node() {
+  accepts batond "$configuration" || return 0
+  if systemctl --quiet is-active batond.service; then
+    is_in_force batond /run/baton || return 0
+    warn_of_outage batond /run/baton
+    if baton check "$configuration" 2>/dev/null | grep -q '^  drain '; then
+      echo "baton: restarting batond, which first lets open connections finish"
+    fi
+  fi
+  invoke restart batond.service
+}
+
+restart_witness() {
+  witness_files | while read -r file; do accepts baton-witness --without-key "$file" || exit 1; done || return 0
+  is_in_force baton-witness /run/baton-witness || return 0
+  for directory in /run/baton-witness/*; do warn_of_outage baton-witness "$directory"; done
+  invoke restart baton-witness.service
+}
+
+create_users() {
+  if command -v systemd-sysusers >/dev/null; then
+    systemd-sysusers baton.conf
+  elif command -v useradd >/dev/null; then
+    for user in baton baton-prober baton-voter; do
+      getent passwd "$user" >/dev/null || useradd --system --user-group --home-dir / --shell /usr/sbin/nologin "$user"
+    done
+  fi
+}
+
+# Who has stopped batond does not want an upgrade to start it. An upgrade leaves it running until the new version is there.
+before_upgrade() {
+  [ -d /run/systemd/system ] || return 0
+  [ "$(systemctl is-active batond.service)" != inactive ] || touch "$stopped"
+}
+
+# Starts batond, or has a running one replaced by the new version: it hands its addresses over before it ends.
+after_installation() {
+  if [ ! -e "$configuration" ] && [ -z "$(witness_files)" ]; then
+    echo "baton: run \`baton init\` on one node next, as /usr/share/doc/baton/Guide/Pair.md says; for a witness, see Quorum.md there"
+  fi
+  [ -d /run/systemd/system ] || return 0
+  systemctl --system daemon-reload >/dev/null || true
+  if [ -e "$stopped" ]; then
+    rm -f "$stopped"
+  elif [ -e "$configuration" ]; then
+    restart_node
+  fi
+  if systemctl --quiet is-active baton-witness.service; then restart_witness; fi
+  if systemctl --quiet is-active baton-web.service; then invoke restart baton-web.service; fi
+}
+
+# Stops batond while its program is there; it hands its addresses over first.
+before_removal() {
+  [ -d /run/systemd/system ] || return 0
+  invoke stop baton-web.service baton-witness.service batond.service baton-helper.socket \
+    baton-helper.service baton-witness-helper.socket baton-witness-helper.service baton-shutdown.service
+}
+
+after_removal() {
+  # A batond that was killed leaves its gate closed, and nobody would reach the addresses on this host any more. One that
+  # runs all the same puts its gate back.
+  if command -v nft >/dev/null; then
+    nft list tables 2>/dev/null | while read -r _ family name; do
+      case "$name" in baton-*) nft delete table "$family" "$name" || true ;; esac
+    done
+  fi
+  [ ! -d /run/systemd/system ] || systemctl --system daemon-reload >/dev/null || true
+}
