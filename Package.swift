@@ -125,6 +125,7 @@ let package = Package(
     core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("BGP", ["Base"]),
+    core.library("Cloud", ["Base", "Settings"]),
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.
@@ -158,23 +159,23 @@ let package = Package(
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Guardian", "Health",
-        "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
+        "Balancing", "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Guardian",
+        "Health", "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "ControlServer",
       [
-        "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes",
+        "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes",
         "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "BGP", "CLinux", "Configuration", "Connections", "Control", "ControlServer", "Election",
-        "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Speaker",
-        "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
+        "Balancing", "Base", "BGP", "CLinux", "Cloud", "Configuration", "Connections", "Control", "ControlServer",
+        "Election", "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings",
+        "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library("Speaker", ["Base", "BGP", "CLinux", "System"]),
@@ -226,15 +227,16 @@ let package = Package(
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "BGP", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian", "Health",
-        "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings", "Simulation",
-        "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "Agent", "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian",
+        "Health", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings",
+        "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 
     // Unit tests need no daemon.
     unit.tests("BGPTests", ["Base", "BGP"]),
     unit.tests("BalancingTests", ["Balancing", "Base", "Health"]),
+    unit.tests("CloudTests", ["Base", "Cloud", "Settings"]),
     unit.tests(
       "CompatibilityTests",
       [
@@ -255,8 +257,8 @@ let package = Package(
     unit.tests(
       "DocumentTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Configuration", "Connections", "Control", "ControlServer", "Election",
-        "Guardian", "Health", "Journal", "Probes", "System", "Wire",
+        "Agent", "Balancing", "Base", "baton", "Cloud", "Configuration", "Connections", "Control", "ControlServer",
+        "Election", "Guardian", "Health", "Journal", "Probes", "System", "Wire",
       ]
     ),
     unit.tests(

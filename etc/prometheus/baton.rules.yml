@@ -96,6 +96,29 @@ groups:
           summary: "VIPs of group {{ $labels.group }} of {{ $labels.cluster }} are announced to no router"
           description: "Clients cannot reach them. Run on a node that holds them: baton status {{ $labels.group }}"
 
+      - alert: BatonCloudElsewhere
+        expr: baton_provider_in_place == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the cloud does not point at {{ $labels.instance }}, the master of {{ $labels.group }}"
+          description: "Clients may not reach it. Run there: baton status {{ $labels.group }}"
+
+      - alert: BatonProviderFailing
+        expr: baton_provider_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the provider of {{ $labels.group }} fails on {{ $labels.instance }}"
+          description: "The cloud may not follow a failover. Run there: baton status {{ $labels.group }}"
+
+      - alert: BatonCloudContested
+        expr: increase(baton_provider_repairs_total[15m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: "something keeps moving {{ $labels.group }} away from {{ $labels.instance }} in the cloud"
+          description: "Run there: baton events --since 15m --kind provider"
+
       - alert: BatonAnycastDown
         expr: max by (cluster, group) (baton_anycast_nodes) == 0
         for: 10s

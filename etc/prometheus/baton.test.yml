@@ -325,6 +325,38 @@ tests:
               summary: "VIPs of group web of shop are announced to no router"
               description: "Clients cannot reach them. Run on a node that holds them: baton status web"
 
+  - name: the cloud points elsewhere, and repairs do not help
+    interval: 5s
+    input_series:
+      - { series: 'baton_provider_in_place{cluster="shop",group="web",instance="alpha"}', values: "1x12 0x96" }
+      - { series: 'baton_provider_failing{cluster="shop",group="web",instance="alpha"}', values: "0x12 1x96" }
+      - { series: 'baton_provider_repairs_total{cluster="shop",group="web",instance="alpha"}', values: "0x12 1+1x8 9x87" }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: BatonCloudElsewhere }
+      - eval_time: 3m
+        alertname: BatonCloudElsewhere
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: web, instance: alpha }
+            exp_annotations:
+              summary: "the cloud does not point at alpha, the master of web"
+              description: "Clients may not reach it. Run there: baton status web"
+      - { eval_time: 1m, alertname: BatonProviderFailing }
+      - eval_time: 8m
+        alertname: BatonProviderFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: web, instance: alpha }
+            exp_annotations:
+              summary: "the provider of web fails on alpha"
+              description: "The cloud may not follow a failover. Run there: baton status web"
+      - { eval_time: 1m, alertname: BatonCloudContested }
+      - eval_time: 3m
+        alertname: BatonCloudContested
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shop, group: web, instance: alpha }
+            exp_annotations:
+              summary: "something keeps moving web away from alpha in the cloud"
+              description: "Run there: baton events --since 15m --kind provider"
+
   - name: a move waits for the operator, and a failback may
     interval: 5s
     input_series:

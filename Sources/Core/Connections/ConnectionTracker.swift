@@ -22,6 +22,8 @@ package enum ConnectionNotice: Sendable {
   case masterSeen(group: String)
   /// Another node is master of a group, and so is this one.
   case rivalSeen(group: String)
+  /// A cloud is known to send these VIPs here, or that is not known any more.
+  case placement([IPAddress], isConfirmed: Bool)
 }
 
 /// How many connections of a group this node has reset.
@@ -106,6 +108,7 @@ package struct ConnectionTracker {
         }
       case .masterSeen(let group): mastered.insert(group)
       case .rivalSeen(let group): contested.insert(group)
+      case .placement(let addresses, let isConfirmed): takeovers.place(addresses, isConfirmed: isConfirmed)
       }
     }
     if !removed.isEmpty { takeovers.release(removed) }

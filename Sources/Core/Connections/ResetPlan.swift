@@ -13,6 +13,8 @@ package struct ResetPlan: Sendable {
     let balancedPorts: Set<UInt16>?
     /// Whether a hook may have to move the VIP, as in a cloud, so that traffic follows much later.
     let isMovedByHook: Bool
+    /// Whether a provider moves it, which says when the cloud has followed.
+    let isMovedByProvider: Bool
     /// For a VIP that is announced by BGP, how long routers may keep a dead holder's route; nil for one on a LAN.
     let holdTime: Duration?
 
@@ -37,6 +39,7 @@ package struct ResetPlan: Sendable {
           address: virtual,
           balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
           isMovedByHook: group.hooks[.master] != nil,
+          isMovedByProvider: group.provider != nil,
           holdTime: group.isRouted ? holdTime : nil
         )
       }

@@ -22,6 +22,8 @@ struct Takeovers {
   private var tickled: ConnectionList = [:]
   /// The nodes that this host forwards to.
   private var spared: [IPAddress: Set<WireID>] = [:]
+  /// The VIPs that a cloud is known to send here.
+  private var placed: Set<IPAddress> = []
   var queue: TickleQueue = TickleQueue()
 
   /// How long a review leaves the processor to the move, and how long neighbours get to take in the announcement.
@@ -59,6 +61,13 @@ struct Takeovers {
     review(nodes.keys, at: now)
   }
 
+  /// Takes whether a cloud is known to send these VIPs here.
+  mutating func place(_ addresses: [IPAddress], isConfirmed: Bool) {
+    guard isConfirmed else { return placed.subtract(addresses) }
+    placed.formUnion(addresses)
+    queue.restart(Set(addresses))
+  }
+
   /// Sends no more tickles for these VIPs until the next review.
   mutating func stop(_ addresses: Set<IPAddress>) {
     for address in addresses { tickled[address] = nil }
@@ -89,8 +98,11 @@ struct Takeovers {
     }
     let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
-    // Nobody answers ARP for a routed VIP. Its clients are reset only if the routers send them here.
-    let doubtful: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil }
+    // Nobody answers ARP for a routed VIP. Its clients are reset only if the routers send them here. A cloud answers for
+    // any host.
+    let doubtful: [IPAddress] = fresh.keys.filter {
+      holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil && plan.targets[$0]?.isMovedByProvider != true
+    }
     pending = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
     for (address, flows) in fresh where !pending.contains(address) {
@@ -102,6 +114,8 @@ struct Takeovers {
       if let holdTime = target.holdTime {
         let pauses: [Duration] = TickleQueue.pausesForRouters(holdTime: holdTime)
         queue.add(flows, of: address, pauses: pauses, from: host.now + TickleQueue.delayForRouters)
+      } else if target.isMovedByProvider {
+        queue.add(flows, of: address, pauses: TickleQueue.pausesForCloud, awaitsCloud: !placed.contains(address))
       } else {
         queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
       }

@@ -18,6 +18,8 @@ struct TickleQueue {
     let flows: [Flow]
     /// Before each further round.
     var pauses: ArraySlice<Duration>
+    /// Whether the rounds go on until the cloud has moved the address.
+    var awaitsCloud: Bool = false
     var isFirst: Bool = true
     /// The position in `Tickle.all`, and in `flows`.
     var variant: Int = 0
@@ -34,6 +36,8 @@ struct TickleQueue {
   static let pauses: [Duration] = [.milliseconds(600), .seconds(2)]
   /// A cloud takes its time to move an address.
   static let pausesForHook: [Duration] = pauses + [.seconds(5), .seconds(10), .seconds(20)]
+  /// Traffic may follow some seconds after a cloud has reported the move.
+  static let pausesForCloud: [Duration] = pauses + [.seconds(5)]
 
   /// A client's answer goes to the old holder until the routers have followed. Most have by then, and an earlier tickle would use up
   /// the one answer that Linux gives in 500 ms.
@@ -54,14 +58,26 @@ struct TickleQueue {
   /// Whether there is something to send now.
   var isBusy: Bool { !new.isEmpty || !ready.isEmpty }
 
-  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration]) {
-    new.append(Batch(address: address, flows: Array(flows), pauses: pauses[...]))
+  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration], awaitsCloud: Bool = false) {
+    new.append(Batch(address: address, flows: Array(flows), pauses: pauses[...], awaitsCloud: awaitsCloud))
   }
 
   /// The same with a first round that waits until then.
   mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration], from due: Instant) {
     waiting.append((due, Batch(address: address, flows: Array(flows), pauses: pauses[...])))
     nextRound = min(nextRound ?? due, due)
+  }
+
+  /// Begins the rounds anew that have waited for the cloud to move these addresses.
+  mutating func restart(_ addresses: Set<IPAddress>) {
+    let isWaiting: (Batch) -> Bool = { $0.awaitsCloud && addresses.contains($0.address) }
+    for batch in (ready + waiting.map(\.batch)).filter(isWaiting) {
+      ready.append(Batch(address: batch.address, flows: batch.flows, pauses: Self.pausesForCloud[...], isFirst: false))
+    }
+    ready.removeAll(where: isWaiting)
+    waiting.removeAll { isWaiting($0.batch) }
+    nextRound = waiting.lazy.map(\.due).min()
+    for index in new.indices where isWaiting(new[index]) { new[index].awaitsCloud = false }
   }
 
   mutating func cancel(_ addresses: Set<IPAddress>) {
@@ -94,7 +110,7 @@ struct TickleQueue {
     }
     if batch.isFirst { return new.append(batch) }
     if batch.variant < Tickle.all.count { return ready.append(batch) }
-    guard let pause = batch.pauses.popFirst() else { return }
+    guard let pause = batch.pauses.popFirst() ?? (batch.awaitsCloud ? Self.pausesForCloud.last : nil) else { return }
     batch.variant = 0
     waiting.append((now + pause, batch))
     nextRound = min(nextRound ?? now + pause, now + pause)

@@ -59,6 +59,7 @@ extension ClusterSettings {
       OptionalField("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil),
       OptionalField("mode", group.mode.rawValue, isUsed: group.mode != .failover),
       OptionalField("bgp", group.bgp?.communities.map(\.description) ?? [], isUsed: group.bgp != nil),
+      OptionalField("provider", group.provider, isUsed: group.provider != nil),
       OptionalField("handover-only", group.handoverOnly.sorted(), isUsed: !group.handoverOnly.isEmpty)
     )
   }

@@ -25,7 +25,7 @@ package enum ConflictRule: String, Hashable, Sendable, CaseIterable, Codable {
 package struct GroupSettings: Hashable, Codable, Sendable {
   /// The group's name, unique in the cluster.
   package var name: String
-  /// The addresses that the master holds; at least one.
+  /// The addresses that the master holds. Only a group with a provider may have none.
   package var virtualAddresses: [VirtualAddress]
   /// Those of them that count as served even while their interfaces have no carrier.
   package var untracked: Set<VirtualAddress> = []
@@ -83,6 +83,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
   package var hooks: [Hook: HookCommand] = [:]
+  /// The program that moves the addresses in a cloud.
+  package var provider: ProviderSettings?
 
   package init(
     name: String,
@@ -108,7 +110,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
   /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master. With anycast,
   /// another node may carry a connection on.
-  package var isResetting: Bool { resetsConnections && !isDirectReturn && !isAnycast }
+  package var isResetting: Bool { resetsConnections && !isDirectReturn && !isAnycast && !virtualAddresses.isEmpty }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
   /// The interface that carries an address for its virtual MAC address; nil when it has none.

@@ -50,6 +50,8 @@ final class Services: Sendable {
   let router: RequestRouter
   /// Where the control socket is to be served.
   let eventLoop: any EventLoop
+  /// Where hooks and providers are run.
+  let hookLoop: any EventLoop
   private let status: StatusService
   private let watchers: Watchers
   private let writer: DiskWriter
@@ -66,6 +68,7 @@ final class Services: Sendable {
     signOfLife: TimeAmount = JournalService.signOfLife
   ) {
     eventLoop = threads.control
+    hookLoop = threads.hooks
     writer = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
     let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [writer] problem in
       guard let problem else { return writer.log(.notice, "events are written to disk again") }

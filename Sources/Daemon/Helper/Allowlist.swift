@@ -95,7 +95,7 @@ extension Allowlist.Names {
     files.formUnion(configuration.bgpPasswordFiles)
     group = configuration.controlGroup
     probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
-    for program in configuration.programs { programs.insert([program.user] + program.arguments) }
+    for program in configuration.programs { programs.formUnion(program.commandLines.map { [program.user] + $0 }) }
     for probe in configuration.settings.groups.flatMap(\.allProbes) {
       probeFiles.formUnion(probe.kind.files)
       files.formUnion(probe.kind.watchedFiles)

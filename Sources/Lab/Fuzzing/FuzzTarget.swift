@@ -55,7 +55,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case proberMessages = "prober-messages"
   /// What the BGP speaker tells the agent.
   case speakerReport = "speaker-report"
-  /// What a hook or a check writes.
+  /// What a hook, a check or a provider writes.
   case programOutput = "program-output"
   /// ARP, a neighbour advertisement or an IPv4 packet: whoever is on the link.
   case linkPacket = "link-packet"

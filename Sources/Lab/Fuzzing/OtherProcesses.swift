@@ -3,6 +3,7 @@
 
 import BGP
 import Base
+import Cloud
 import Election
 import Health
 import NIOCore
@@ -99,6 +100,15 @@ enum OtherProcesses {
     try promise(whole == cut, "\(whole) became \(cut) in portions of \(Int(first) + 1)")
     try promise(whole.end.count <= Excerpt.capacity, "\(whole.end.count) bytes are kept")
     for line in whole.lastLines(8) + [whole.firstLine ?? ""] { try promise(isOneLine: line) }
+    for status in [0, 75, Int32(first)] {
+      switch ProviderAnswer(to: .locate, status: status, output: whole.firstLine, error: nil) {
+      case .done: throw BrokenPromise("`locate` has succeeded without a view")
+      case .located(let view): try promise(isOneLine: view.holder ?? "")
+      case .failed(let failure):
+        try promise(isOneLine: failure.cause)
+        try promise(failure.retryAfter <= .seconds(ProviderAnswer.longestWait), "a pause of \(failure.retryAfter)")
+      }
+    }
     // No output is refused. Understood is what was text.
     return whole.firstLine != nil && String(validating: bytes.dropFirst(), as: UTF8.self) != nil
   }

@@ -113,6 +113,7 @@ struct DraftGroup {
   var resetsConnections: Bool
   var drain: Located<Duration>?
   var availabilityTarget: Double?
+  var provider: DraftProvider?
   var hooks: [Hook: HookCommand]
 }
 

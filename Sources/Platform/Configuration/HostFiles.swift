@@ -64,10 +64,15 @@ package struct NamedProgram {
   let role: String
   package let arguments: [String]
   package let user: String
+  /// The words of which one is appended to each run; none for a program that runs as it is written.
+  var actions: [String] = []
+
+  /// All that may be run.
+  package var commandLines: [[String]] { actions.isEmpty ? [arguments] : actions.map { arguments + [$0] } }
 }
 
 extension NodeConfiguration {
-  /// Every hook and check.
+  /// Every hook, check and provider.
   package var programs: [NamedProgram] {
     settings.ownGroups.flatMap { group in
       let hooks = Hook.allCases.compactMap { hook in
@@ -81,7 +86,12 @@ extension NodeConfiguration {
         let role = "probe \(quoted(probe.name)) of group \(quoted(group.name))"
         return NamedProgram(role: role, arguments: exec.arguments, user: exec.user)
       }
-      return hooks + checks
+      guard let provider: ProviderSettings = group.provider else { return hooks + checks }
+      let role: String = "the provider of group \(quoted(group.name))"
+      let actions: [String] = ProviderAction.allCases.map(\.rawValue)
+      return hooks + checks + [
+        NamedProgram(role: role, arguments: provider.arguments, user: provider.user, actions: actions)
+      ]
     }
   }
 }

@@ -1,4 +1,4 @@
-// Takes the arguments of `exec` probes and hooks, which may hold passwords, out of what is shown to others.
+// Takes the arguments of `exec` probes, hooks and providers, which may hold passwords, out of what is shown to others.
 
 import Base
 import Health
@@ -8,7 +8,7 @@ package enum ProgramArguments {
   /// The lines of a configuration's report, with programs alone.
   package static func hidden(in lines: [String], of configuration: NodeConfiguration) -> [String] {
     let commands: [[String]] = configuration.settings.groups.flatMap { group -> [[String]] in
-      group.hooks.values.map(\.arguments)
+      group.hooks.values.map(\.arguments) + [group.provider?.arguments ?? []]
         + group.allProbes.compactMap { if case .exec(let probe) = $0.kind { probe.arguments } else { nil } }
     }
     // One command may be the beginning of another.
@@ -65,7 +65,11 @@ package enum ProgramArguments {
       for entry in entries {
         note(entry.key.position, isArgument: false)
         let key: String = entry.key.value
-        collect(entry.value, isCommand: key == "exec" || key == "command" || Hook(rawValue: key) != nil, into: &starts)
+        collect(
+          entry.value,
+          isCommand: ["exec", "command", "provider"].contains(key) || Hook(rawValue: key) != nil,
+          into: &starts
+        )
       }
     case .sequence, .mapping, .empty, .unusable: break
     }

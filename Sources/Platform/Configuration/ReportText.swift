@@ -152,6 +152,17 @@ extension ConfigurationReport.Group {
         ? [] : ["            before-release runs first, and must not stop the service"])
   }
 
+  private var providerLines: [String] {
+    guard let provider: ProviderSettings = settings.resolvedProvider else { return [] }
+    let addresses: String = provider.addresses.map(\.description).joined(separator: ", ")
+    return [
+      "  provider  \(provider.arguments.joined(separator: " ")) as \(provider.user), timeout \(provider.timeout.readable)",
+      "            moves \(addresses)\(settings.virtualAddresses.isEmpty ? " (not on the host)" : ""); its delay adds to every outage",
+      "            the master compares every \(provider.interval.readable); all nodes check their credentials every "
+        + provider.checkInterval.readable,
+    ]
+  }
+
   private var nodeLines: [String] {
     guard !settings.isAnycast else {
       return [
@@ -173,7 +184,7 @@ extension ConfigurationReport.Group {
       if case .service = entry { continue }
       lines.append("  with      \(entry)")
     }
-    lines += nodeLines + routes
+    lines += providerLines + nodeLines + routes
     if let router = settings.vrrp { lines += router.lines }
     if !settings.preempt {
       lines.append("  failback  never: the current master keeps the group (preempt: false)")

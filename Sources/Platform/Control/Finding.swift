@@ -135,6 +135,6 @@ extension GroupReport {
     if state == .fault { warnings.append("\(node) is in fault state: \(sickness ?? reason)") }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
     return bad.map { Finding(gravity: .bad, text: $0) } + [pendingFinding].compactMap(\.self) + routeFindings
-      + warnings.map { Finding(gravity: .warning, text: $0) }
+      + providerFindings(on: node) + warnings.map { Finding(gravity: .warning, text: $0) }
   }
 }

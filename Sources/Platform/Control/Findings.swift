@@ -109,7 +109,8 @@ extension StatusReport {
     if group.isAnycast { return group.reachableServers.count == 1 }
     guard let master = group.master else { return false }
     let isRouted: Bool = (group.standbys + group.manualStandbys).contains { $0.unrouted ?? 0 == 0 }
-    return !isRouted || group.votes?.hasMajority(without: master) == false
+    return !isRouted || group.standbys.first?.providerFails == true
+      || group.votes?.hasMajority(without: master) == false
   }
 
   /// What would happen to a group if the node that holds it died now.
@@ -128,12 +129,16 @@ extension StatusReport {
     if group.standbys.isEmpty {
       return "if \(master) fails now, the VIPs are down until you run `baton handover \(group.name) --to \(next.node)`"
     }
+    if next.providerFails == true {
+      return "if \(master) fails now, \(next.node) takes over, but its provider fails, so the cloud may not follow"
+    }
     if next.unrouted ?? 0 > 0 {
       return "if \(master) fails now, VIPs go down: \(next.node) has no BGP session for them"
     }
     return "if \(master) fails now, \(next.node) takes over"
       + (takeoverTime(of: group).map { " within \($0.readable)" } ?? "")
       + (group.usesBGP ? ", plus the routers' delay" : "")
+      + (group.provider == nil ? "" : ", plus the cloud's delay")
       + (group.asksBeforePromotion ? ", plus the run time of its before-promote hook" : "")
       + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
   }

@@ -41,6 +41,9 @@ struct Diagnosis {
     for session in status.bgp?.sessions ?? [] where session.isUp {
       add(.good, "BGP session with \(session.title) is established, \(session.announcedText) announced")
     }
+    for group in status.groups {
+      if let note = group.providerNote(on: status.node) { add(.good, "\(group.name): \(note)") }
+    }
     let exposed: [GroupReport] = status.groups.filter(status.hasNoSuccessor)
     for (forecast, groups) in Dictionary(grouping: exposed, by: status.forecast(for:)).sorted(by: { $0.key < $1.key }) {
       let names: String = groups.prefix(8).map(\.name).joined(separator: ", ")

@@ -40,6 +40,8 @@ struct DaemonPlan {
   var probes: String?
   /// The mapping behind `hooks:`, likewise.
   var hooks: String?
+  /// The mapping behind `provider:`, likewise.
+  var provider: String?
   /// The mapping behind `services:`, likewise.
   var services: String?
 
@@ -67,7 +69,7 @@ struct DaemonPlan {
       \(nodes.joined(separator: "\n"))
       groups:
         \(group):
-          virtual-addresses: [ \(virtual.joined(separator: ", ")) ]
+          \(virtual.isEmpty ? "" : "virtual-addresses: [ \(virtual.joined(separator: ", ")) ]")
           priority: { \(ranks.joined(separator: ", ")) }
           preempt: \(preempt)
       \(drain.map { "    drain: \($0)\n    safety: available" } ?? "")
@@ -76,7 +78,8 @@ struct DaemonPlan {
       \(virtualRouter.map { "    virtual-mac: true\n    virtual-router: \($0)\n" } ?? "")
       \(probes.map { "    probes: \($0)\n" } ?? "")
       \(hooks.map { "    hooks: \($0)\n" } ?? "")
-      \(services.map { "    services: \($0)\n" } ?? "")
+      \(services.map { "    services: \($0)\n" } ?? "")\
+      \(provider.map { "    provider: \($0)\n" } ?? "")
       """
   }
 }

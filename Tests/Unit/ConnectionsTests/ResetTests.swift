@@ -59,6 +59,22 @@ struct ResetTests {
     #expect(beta.tickles.count == times.count * 3 * 4)
   }
 
+  @Test func `with a provider the tickles ask nobody, go on until the cloud has moved, and begin anew then`() throws {
+    let cloud: ResetPlan = plan { $0.provider = ProviderSettings(arguments: ["/bin/cloud"]) }
+    beta.tracker.configure(cloud)
+    pair.passes = { false }
+    beta.acquire()
+    (beta.holder, beta.isAnsweredElsewhere) = (.hereUnverified, true)
+    pair.run(.seconds(120))
+    let moved: Instant = beta.now
+    #expect(moved - (try #require(beta.tickles.last)).time <= .seconds(5))
+    beta.tracker.follow([.placement(Array(cloud.targets.keys), isConfirmed: true)], at: moved)
+    pair.run(.seconds(60))
+    let times: [Duration] = Set(beta.tickles.map { $0.time - moved }).filter { $0 >= .zero }.sorted()
+    #expect(times.count == 4 && times.first.map { $0 < .milliseconds(50) } == true)
+    #expect(beta.tracker.takeResets(at: nil) == ["web": ResetCount(tickled: 3)])
+  }
+
   @Test func `sockets that the service closes during the release stay in the list`() {
     alpha.release()
     alpha.kernel = []

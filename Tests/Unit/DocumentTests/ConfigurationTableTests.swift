@@ -154,6 +154,10 @@ private enum Example {
         virtual-addresses: [ 203.0.113.10/32 on lo ]
         priority: { alpha: 200, beta: 100 }
         bgp: { <groups.NAME.bgp> }
+      cloud:
+        virtual-addresses: [ 192.0.2.30/24 on eth0 ]
+        priority: { alpha: 200, beta: 100 }
+        provider: { command: [ /bin/true ], <groups.NAME.provider> }
       old:
         virtual-addresses: [ 192.0.2.20/24 on eth0 ]
         priority: { alpha: 200, beta: 100 }

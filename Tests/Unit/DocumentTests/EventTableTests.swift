@@ -2,6 +2,7 @@
 
 import Balancing
 import Base
+import Cloud
 import Connections
 import Control
 import Guardian
@@ -141,6 +142,9 @@ private let hostEvents: [HostEvent] = [
   .service(service(.quorumRegained(weight: 1, of: 1))),
   .service(service(.drainBegan(server, for: nil))),
   .shortage("EMFILE"),
+  .provider(group: "web", .moved(isRepair: false, after: .seconds(1))), .provider(group: "web", .misplaced(.nowhere)),
+  .provider(group: "web", .failed(ProviderFailure(.move, .denied, "bad token"))),
+  .provider(group: "web", .recovered(.check)),
   .bgp(.established(peer: "192.0.2.1", families: [.v4])), .bgp(.down(peer: "192.0.2.1", nil)),
   .bgp(.announced(peer: "192.0.2.1", prefixes: 1)), .bgp(.speakerFailed("killed by signal 9")),
   outage(until: nil, isPlanned: false), outage(until: moment, isPlanned: false), outage(until: moment, isPlanned: true),

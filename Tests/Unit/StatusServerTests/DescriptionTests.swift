@@ -34,6 +34,8 @@ struct DescriptionTests {
     session.lastError = .init(kind: "refused", message: "connection refused")
     status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])
     status.groups[0].pendingMove = PendingMoveReport(node: "beta", cause: .failback)
+    status.groups[0].provider = ProviderReport(program: "/bin/cloud", addresses: ["203.0.113.7"])
+    status.groups[0].provider?.failure = .init(action: "move", kind: "denied", cause: "bad token")
     var event = Sample.event(1, "web: backup -> master")
     event.groups = ["web", "mail"]
     try check(status, is: "Status")

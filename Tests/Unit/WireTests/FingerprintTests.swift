@@ -151,7 +151,7 @@ struct FingerprintTests {
         "whenAllFail": { $0.whenAllFail = .drop }, "isDirectReturn": { $0.isDirectReturn = true },
         "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
-        "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = GroupAnnouncement() },
+        "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = .init() }, "provider": { $0.provider = .init(arguments: []) },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],
       { $0.groups[0] = $1 }

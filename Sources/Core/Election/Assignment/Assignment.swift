@@ -63,6 +63,8 @@ struct Assignment {
     var strays: [WireID: [VirtualAddress]] = [:]
     for group in file.groups {
       let home = WireID(name: group.name)
+      // One whose address only a cloud knows stays in force without any.
+      if group.virtualAddresses.isEmpty { members[home] = members[home] ?? [] }
       var notes = DisagreementNotes(group.name)
       for virtual in group.virtualAddresses {
         let address = virtual.address
@@ -82,7 +84,7 @@ struct Assignment {
       }
       result.disagreements += notes.all
     }
-    // A group is never without addresses. Where others have all of them, it is theirs.
+    // Where others have all addresses of a group, it is theirs.
     for (home, addresses) in strays where members[home] == nil { members[home] = addresses }
     result.holders = result.holders.filter { members[$0.key] == strays[$0.key] }
     for group in file.groups + retained(members) {

@@ -52,14 +52,17 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
   /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
   func index(of record: GroupRecord, from peer: WireID, in groups: [WireID: Int]) -> Int? {
     if let index = groups[record.id] { return isFormerName(record, of: peer) ? nil : index }
-    guard let id = owners[record.addresses], peers[peer]?.entries[id] == nil else { return nil }
+    // Groups without addresses are not the same for that.
+    guard !record.addresses.isEmpty, let id = owners[record.addresses], peers[peer]?.entries[id] == nil else {
+      return nil
+    }
     return groups[id]
   }
 
   /// Whether a peer says that it has a group no more, whose addresses it has under another name.
   private func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {
     guard record.priority == 0, record.addresses.isEmpty, let report = reports[record.id] else { return false }
-    return peers[peer]?.groups(with: report.addresses) ?? 0 > 0
+    return !report.addresses.isEmpty && peers[peer]?.groups(with: report.addresses) ?? 0 > 0
   }
 
   /// How long changes are collected.

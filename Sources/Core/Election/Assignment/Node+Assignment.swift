@@ -73,7 +73,11 @@ extension Node {
     // A new name is news.
     if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
     // Who has the same file and names no addresses has just the groups of that file.
-    let isSettled = heartbeat.fingerprint == settingsIndex.fingerprint && served.contains(where: \.addresses.isEmpty)
+    let isSettled =
+      heartbeat.fingerprint == settingsIndex.fingerprint
+      && served.contains { record in
+        record.addresses.isEmpty && index(of: record.id).map { settings.groups[$0].virtualAddresses.isEmpty } != true
+      }
     return isSettled && peer.forget(allBut: settingsIndex.groups) || isAny
   }
 

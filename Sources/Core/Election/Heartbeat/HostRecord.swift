@@ -45,6 +45,12 @@ package struct HookSet: Hashable, Codable, Sendable {
   /// Those that this version knows.
   package var hooks: [Hook] { Hook.allCases.filter { bits & Self.bit(of: $0) != 0 } }
   package var isEmpty: Bool { bits == 0 }
+  /// The group's provider has a bit beside the hooks.
+  package var hasProvider: Bool { bits & Self.provider != 0 }
+
+  package func with(provider: Bool) -> HookSet { HookSet(bits: bits & ~Self.provider | (provider ? Self.provider : 0)) }
+
+  private static let provider: UInt16 = 256
 
   private static func bit(of hook: Hook) -> UInt16 {
     switch hook {

@@ -11,6 +11,8 @@ package enum HostNews: Hashable, Codable, Sendable {
   case fileRefused(Bool)
   /// The hooks of a group whose last run has failed.
   case failedHooks(group: WireID, HookSet)
+  /// Whether a group's provider fails.
+  case providerFails(group: WireID, Bool)
 }
 
 /// The facts as they stand. A node that was not told its keys says nothing of its host.
@@ -26,9 +28,15 @@ package struct HostFacts: Hashable, Codable, Sendable {
     case .keys(let new): return exchange(&keys, with: new) != new
     case .fileRefused(let new): return exchange(&hasRefusedFile, with: new) != new
     case .failedHooks(let group, let hooks):
-      let new: HookSet? = hooks.isEmpty ? nil : hooks
-      return exchange(&failedHooks[group], with: new) != new
+      return setFailures(hooks.with(provider: failedHooks[group]?.hasProvider ?? false), of: group)
+    case .providerFails(let group, let fails):
+      return setFailures(failedHooks[group, default: HookSet()].with(provider: fails), of: group)
     }
+  }
+
+  private mutating func setFailures(_ hooks: HookSet, of group: WireID) -> Bool {
+    let new: HookSet? = hooks.isEmpty ? nil : hooks
+    return exchange(&failedHooks[group], with: new) != new
   }
 
   /// What a heartbeat says of the host.

@@ -79,6 +79,11 @@ final class ConnectionService: Sendable {
   /// Takes note of the nodes that the kernel forwards to now, by VIP.
   func noteForwarding(_ nodes: [IPAddress: Set<WireID>]) { post { $0.notices.append(.forwarding(nodes)) } }
 
+  /// Takes note of whether a cloud is known to send these VIPs here.
+  func notePlacement(of addresses: [IPAddress], isConfirmed: Bool) {
+    post { $0.notices.append(.placement(addresses, isConfirmed: isConfirmed)) }
+  }
+
   func count(_ census: Census) {
     guard isRunning.load(ordering: .relaxed) else { return census.answer(nil) }
     post { $0.censuses.append(census) }

@@ -27,7 +27,8 @@ final class ConflictWatch: Sendable {
   func configure(_ settings: ClusterSettings) throws(SystemError) {
     // Of another host with an IPv6 address of this one, the kernel tells.
     let own = settings.node.boundAddresses.filter { $0.family == .v4 && !$0.isLoopback }
-    let addresses = settings.ownGroups.filter { !$0.isRouted }.flatMap(\.virtualAddresses).map(\.address) + own
+    let addresses =
+      settings.ownGroups.filter { !$0.isRouted && $0.provider == nil }.flatMap(\.virtualAddresses).map(\.address) + own
     state.withLock { state in
       state.addresses = Set(addresses)
       state.peers = Set(settings.peers.flatMap { settings.nodes[$0].addresses })

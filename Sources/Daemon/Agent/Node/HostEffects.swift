@@ -20,6 +20,7 @@ final class HostEffects {
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
   let drains: HostDrains
+  let providers: HostProviders
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
@@ -46,10 +47,12 @@ final class HostEffects {
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
+    providers = HostProviders(kernel, connections, services)
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     defer { connections.follow(effect) }
+    defer { providers.follow(effect, for: driver) }
     switch effect {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break

@@ -108,6 +108,7 @@ final class LocalNode {
     snapshot.speakerProblem = host.speaker.problem
     snapshot.isRealtime = isRealtime
     snapshot.connections = host.connections.counts
+    snapshot.providers = host.providers.statuses
     snapshot.gate = host.lease.state
     snapshot.renewalProblem = host.lease.renewer.problem
     snapshot.guardian = host.guardian.isAlive ? host.guardian.pid : nil

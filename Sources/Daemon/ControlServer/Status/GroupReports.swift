@@ -50,6 +50,7 @@ extension Snapshot {
     )
     report.mode = group.settings.isAnycast ? .anycast : .failover
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
+    report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
     return report
   }

@@ -51,13 +51,14 @@ struct HostAccount {
     report.noStandbyReason = noStandbyReason(in: group)
     report.unrouted = group.settings.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
     report.awaitsHandover = group.records[index]?.awaitsOperator
-    report.failedHooks = failedHooks(in: group)?.map(\.rawValue)
+    report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
+    report.providerFails = group.settings.provider == nil ? nil : failures(in: group)?.hasProvider
     return report
   }
 
   /// A sentence for each hook of a group whose last run has failed on the node.
   func hookWarnings(in group: GroupStatus) -> [String] {
-    (failedHooks(in: group) ?? []).map { (hook: Hook) in
+    (failures(in: group)?.hooks ?? []).map { (hook: Hook) in
       let name: String = snapshot.settings.nodes[index].name
       let failure: String = "hook \(hook.rawValue) failed on \(name)"
       guard session == nil else { return "\(failure); `baton status` there says how" }
@@ -66,9 +67,9 @@ struct HostAccount {
     }
   }
 
-  private func failedHooks(in group: GroupStatus) -> [Hook]? {
+  private func failures(in group: GroupStatus) -> HookSet? {
     guard let record = group.records[index], host != nil else { return nil }
-    return session == nil ? snapshot.node.host.failedHooks[record.id]?.hooks ?? [] : record.failedHooks.hooks
+    return session == nil ? snapshot.node.host.failedHooks[record.id] ?? HookSet() : record.failedHooks
   }
 
   private func noStandbyReason(in group: GroupStatus) -> String? {

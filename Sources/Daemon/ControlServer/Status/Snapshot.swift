@@ -2,6 +2,7 @@
 
 import BGP
 import Base
+import Cloud
 import Control
 import Election
 import Glibc
@@ -39,6 +40,8 @@ package struct Snapshot: Sendable {
   package var connections: ConnectionCounts = ConnectionCounts()
   /// How the hooks of each group stand, by its name.
   package var hooks: [String: [HookReport]] = [:]
+  /// How the groups stand whose provider runs here.
+  package var providers: [WireID: ProviderStatus] = [:]
   /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.
   package var arbiter: ArbiterState?
   /// What the speaker has last said of each session.

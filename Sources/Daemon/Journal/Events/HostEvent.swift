@@ -3,6 +3,7 @@
 // all that led somewhere.
 
 import Base
+import Cloud
 import Connections
 import Control
 import Guardian
@@ -41,6 +42,8 @@ package enum HostEvent: Sendable {
   case action(ActionEvent)
   /// Something became of a session with a router.
   case bgp(BGPEvent)
+  /// Something became of a group in the cloud.
+  case provider(group: String, ProviderEvent)
   /// An outage that this node or another one has measured, as it is known at some time of this node's clock.
   case outage(MeasuredOutage, by: String, at: Instant)
 
@@ -82,6 +85,7 @@ package enum HostEvent: Sendable {
     case .recorded, .routing(.accepted), .reset: .info
     case .service(let event): event.level
     case .bgp(let event): event.level
+    case .provider(_, let event): event.level
     case .action(let event): event.isAdmitted ? .info : .warning
     case .outage(let outage, _, _): outage.level
     default: .warning
@@ -93,6 +97,7 @@ package enum HostEvent: Sendable {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
     case .service(let event): event.name.group
     case .reset(let group, _): group
+    case .provider(let group, _): group
     case .action(let event): event.group
     case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
     case .strayEndpoints, .bgp: nil
@@ -121,6 +126,7 @@ package enum HostEvent: Sendable {
     case .reset: "reset"
     case .action: "action"
     case .bgp: "bgp"
+    case .provider: "provider"
     case .outage: "outage"
     case .started: "start"
     case .clockSet: "clock"
@@ -149,6 +155,7 @@ package enum HostEvent: Sendable {
     case .service(let event): event.message
     case .action(let event): event.message
     case .bgp(let event): event.message
+    case .provider(let group, let event): "\(group): \(event.message)"
     case .outage(let outage, _, _): outage.message
     case .arbiter(let arbiter):
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
@@ -189,6 +196,7 @@ package enum HostEvent: Sendable {
     case .service(let event): event.fields
     case .action(let event): event.fields
     case .bgp(let event): event.fields
+    case .provider(_, let event): event.fields
     case .outage(let outage, let node, let now): outage.fields(by: node, at: now)
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }

@@ -36,6 +36,7 @@ struct ConsistencyCheck {
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
+    ProviderCheck(draft: draft, diagnostics: diagnostics).check()
     let speakers: SpeakerCheck = SpeakerCheck(draft: draft, diagnostics: diagnostics)
     speakers.check()
     guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
@@ -76,7 +77,7 @@ struct ConsistencyCheck {
     guard !draft.gate || !hasUse else { return }
     diagnostics.warning(
       at: ping.position,
-      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses none of VRRP, BGP, anycast and `direct-return`",
+      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses none of VRRP, BGP, anycast, `provider` and `direct-return`",
       draft.gate ? "remove it" : "remove either it or `gate: off`"
     )
   }
@@ -124,6 +125,7 @@ struct ConsistencyCheck {
     settings.drain = group.drain?.value
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
+    settings.provider = group.provider?.settings
     settings.bgp = group.mode.bgp?.value
     settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
     if group.mode.isAnycast {

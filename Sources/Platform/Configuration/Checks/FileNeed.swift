@@ -8,7 +8,8 @@ extension NodeConfiguration {
   package var openFiles: Int {
     let probes = settings.questions.reduce(0) { $0 + $1.specification.kind.openFiles }
     let hooks = settings.groups.count { !$0.hooks.isEmpty } * Self.filesOfCommand * 2
-    return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks
+    let providers: Int = settings.groups.count { $0.provider != nil } * Self.filesOfCommand
+    return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks + providers
   }
 
   /// Threads with their event queues and timers, the kernel's tables, and 64 clients of the control socket.

@@ -14,11 +14,7 @@ extension Reader where Value == DraftGroup {
     section("a group's settings", example: "{ virtual-addresses: [192.0.2.10/24 on eth0], priority: { alpha: 200 } }") {
       map in
       let interface = map.optional("interface", .interface)
-      let addresses = map.required(
-        "virtual-addresses",
-        .virtualAddresses(on: interface),
-        example: "virtual-addresses: [192.0.2.10/24 on eth0]"
-      )
+      let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
       let probes = map.optional("probes", Reader<[DraftProbe]>.probes(of: name.value).withKeys)
       adviseListener(map)
       map.accept("judge", for: "require")
@@ -28,6 +24,7 @@ extension Reader where Value == DraftGroup {
       let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
       let mode: ModeKeys = ModeKeys(map)
       mode.rejectOthers(in: map, speaksVRRP: electionProtocol?.value == .vrrp, isDirectReturn: isDirectReturn)
+      let provider: DraftProvider? = .read(from: map, mode: mode, speaksVRRP: electionProtocol?.value == .vrrp)
       return DraftGroup(
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
@@ -61,9 +58,17 @@ extension Reader where Value == DraftGroup {
         resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
         availabilityTarget: map.optional("availability-target", .percentage),
+        provider: provider,
         hooks: map.optional("hooks", .hooks) ?? [:]
       )
     }
+  }
+
+  /// A provider may move an address that the host never sees.
+  private static func virtualAddresses(_ map: MappingReader, on interface: String?) -> [DraftAddress]? {
+    let reader: Reader<[DraftAddress]> = .virtualAddresses(on: interface)
+    guard !map.has("provider") else { return map.optional("virtual-addresses", reader) }
+    return map.required("virtual-addresses", reader, example: "virtual-addresses: [192.0.2.10/24 on eth0]")
   }
 
   private static func resetsConnections(_ map: MappingReader, isDirectReturn: Bool) -> Bool {

@@ -12,7 +12,7 @@ package enum Metrics {
 
   /// All metrics but `up`. Each series has the label `cluster`, since groups of several clusters may have the same name.
   package static let all: [Definition] =
-    ofAgent + ofLease + ofPeers + ofCluster + ofGroups + ofMoves + ofRoutes + ofServices + ofBalancing
+    ofAgent + ofLease + ofPeers + ofCluster + ofGroups + ofMoves + ofRoutes + ofProviders + ofServices + ofBalancing
 
   /// Whether the agent answers. It has no label, because a silent agent names no cluster.
   package static let up = Metric<Bool>("baton_up", .gauge, "Whether the agent has answered.") { [.init(value: $0)] }

@@ -71,6 +71,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var mode: Mode? = nil
   /// The move that waits for `baton handover`; nil when there is none.
   @Nullable package var pendingMove: PendingMoveReport? = nil
+  /// The cloud's view; nil without `provider`.
+  @Nullable package var provider: ProviderReport? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -185,6 +187,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var noStandbyReason: String? = nil
   /// The hooks whose last run failed there; nil when it is not heard or does not say.
   @Nullable package var failedHooks: [String]? = nil
+  /// Whether its provider fails; nil without `provider`, and when it is not heard.
+  @Nullable package var providerFails: Bool? = nil
   /// For how many of the addresses it has no BGP session; nil when it is not heard, and in a group without `bgp`.
   @Nullable package var unrouted: Int? = nil
   /// Whether it is fit, and would take the group by `baton handover` alone; nil when it is not heard.

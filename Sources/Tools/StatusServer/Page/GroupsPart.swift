@@ -33,7 +33,7 @@ struct GroupsPart {
 
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {
     let gravity = findings.map(\.gravity).max()
-    let addresses = group.listedAddresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: ", ")
+    let addresses = group.addressTexts.joined(separator: ", ")
     let next = group.standbyNames.joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
     let holder: HTML =
@@ -49,6 +49,7 @@ struct GroupsPart {
       <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
       \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\
       \((group.drainingNotes + group.failbackNotes).map { "<p class=\"resets\">\($0)</p>" as HTML })\
+      \(group.providerNote(on: status.node).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>

@@ -106,6 +106,7 @@ struct HostCard {
     for (group, member) in parts where member.state != nil {
       let place: String = parts.count > 1 ? " (\(group.name))" : ""
       notes += (member.failedHooks ?? []).map { "hook \($0) failed\(place)" }
+      if member.providerFails == true { notes.append("provider fails\(place)") }
       if let reason = member.noStandbyReason, !node.maintenance {
         notes.append("\(group.isAnycast ? "does not serve" : "no standby")\(place): \(reason)")
       }

@@ -6,7 +6,10 @@ import Control
 /// The text of one group.
 func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
   var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
-  blocks.append(addressTable(group, on: report.node).lines(on: canvas))
+  if group.provider == nil || !group.virtualAddresses.isEmpty {
+    blocks.append(addressTable(group, on: report.node).lines(on: canvas))
+  }
+  if let provider = group.provider { blocks.append(providerTable(provider, at: report.time).lines(on: canvas)) }
   blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
   if group.usesBGP, report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
@@ -34,6 +37,8 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   }
   lines += ([group.pendingFinding].compactMap(\.self) + group.routeFindings).map { canvas.paint($0.text, $0.style) }
   lines += group.drainingNotes + group.failbackNotes
+  lines += group.providerFindings(on: report.node).map { canvas.paint($0.text, $0.style) }
+  if let note = group.providerNote(on: report.node) { lines.append(note) }
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose, !group.isAnycast else { return lines }
   if let connections = group.connections {
@@ -62,6 +67,23 @@ private func addressTable(_ group: GroupReport, on node: String) -> Table {
     let interface = address.interface + (address.virtualMAC.map { " as \($0)" } ?? "")
     table.add(Cell("\(address.address)/\(address.prefixLength)", .title), Cell(interface), here)
   }
+  return table
+}
+
+private func providerTable(_ provider: ProviderReport, at now: Timestamp) -> Table {
+  var table: Table = Table("CLOUD ADDRESS", "POINTS", "CREDENTIALS", ">REPAIRS", "NOW")
+  let age: (Timestamp?) -> String = { $0.map { ", \((now - $0).readable) ago" } ?? "" }
+  let view: String = (provider.holder.map { "at \($0)" } ?? provider.view.rawValue) + age(provider.seen)
+  let isGood: Bool = provider.credentials == .good
+  let credentials: String = provider.credentials.rawValue + (isGood ? age(provider.checked) : "")
+  table.add(
+    Cell(provider.addresses.first ?? "", .title),
+    provider.view == .unknown ? .none : Cell(view, provider.view == .here ? .good : .bad),
+    Cell(credentials, isGood ? .good : provider.credentials == .refused ? .bad : .faint),
+    Cell("\(provider.repairs)"),
+    provider.running.map { Cell("\($0) runs") } ?? .none
+  )
+  for address in provider.addresses.dropFirst() { table.add(Cell(address, .title)) }
   return table
 }
 

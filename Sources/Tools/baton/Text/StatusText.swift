@@ -10,9 +10,10 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
   let warnings = report.groups.flatMap { group in group.warnings.map { "\(group.name): \($0)" } }
   if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
-  // The command at the end must not be cut off, as a table's note may be.
-  let moves: [String] = report.groups.compactMap { group in
-    group.pendingFinding.map { canvas.paint("\(group.name): \($0.text)", $0.style) }
+  // The command or cause at the end must not be cut off, as a table's note may be.
+  let moves: [String] = report.groups.flatMap { group in
+    ([group.pendingFinding].compactMap(\.self) + group.providerFindings(on: report.node))
+      .map { canvas.paint("\(group.name): \($0.text)", $0.style) }
   }
   if !moves.isEmpty { blocks.append(moves) }
   if report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
@@ -195,7 +196,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     if report.groups.allSatisfy({ $0.effectivePriority == $0.priority }) { table.hide("PRIORITY") }
   }
   for group in report.groups {
-    let addresses = group.listedAddresses.map { "\($0.address)/\($0.prefixLength)" }
+    let addresses: [String] = group.addressTexts
     table.add(
       Cell(group.name, .title),
       masterCell(group),
@@ -218,6 +219,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     }
     for note in group.misplacements(on: report.node) { table.note("↳ \(note)", .bad) }
     for finding in group.routeFindings { table.note("↳ \(finding.text)", finding.style) }
+    if let note = group.providerNote(on: report.node) { table.note("↳ \(note)") }
   }
   return table
 }

@@ -1,0 +1,72 @@
+// The master's part: what it knows of the cloud's view, and when it moves or looks next.
+//
+// A cloud's API fences nothing. A request of a former master may be carried out after this node's, and nobody tells this node. So
+// each move and each meeting of two masters is followed by several looks.
+
+import Base
+import Settings
+
+/// What the holder of a group has to do about the cloud.
+struct Placement: Sendable {
+  /// A move that is wanted.
+  struct Move: Sendable {
+    let since: Instant
+    let isRepair: Bool
+  }
+
+  private(set) var move: Move?
+  private(set) var view: CloudView?
+  private(set) var seenAt: Instant?
+  var retries: Retries = Retries()
+  /// The looks besides the regular ones, in order.
+  private var looks: [Instant] = []
+  /// When another master was last met, until a run that began afterwards has succeeded.
+  private var doubtedAt: Instant?
+  /// Repairs since the cloud was last found to point here.
+  private var fruitlessRepairs: Int = 0
+
+  /// A peer that flaps must not use up the API's quota.
+  private static let spacing: Duration = .milliseconds(500)
+
+  init(at now: Instant) { move = Move(since: now, isRepair: false) }
+
+  /// Whether the cloud points here, and nothing has happened since that could have changed it.
+  var isConfirmed: Bool { view == .here && doubtedAt == nil }
+
+  func next(_ settings: ProviderSettings) -> (action: ProviderAction, at: Instant)? {
+    if let move { return (.move, retries.notBefore ?? move.since) }
+    guard let seenAt else { return nil }
+    let regular: Instant = seenAt + settings.interval
+    return (.locate, retries.notBefore ?? min(looks.first ?? regular, regular))
+  }
+
+  mutating func doubt(_ settings: ProviderSettings, at now: Instant) {
+    doubtedAt = now
+    looks = [max(now, seenAt.map { $0 + Self.spacing } ?? now)] + laterLooks(settings, from: now)
+  }
+
+  /// - Parameter begun: When the run began.
+  mutating func noteMoved(_ settings: ProviderSettings, begun: Instant, at now: Instant) {
+    if move?.isRepair == true { fruitlessRepairs += 1 }
+    move = nil
+    note(.here, begun: begun, at: now)
+    looks = (doubtedAt == nil ? [] : [now]) + laterLooks(settings, from: now)
+  }
+
+  mutating func noteLocated(_ found: CloudView, begun: Instant, at now: Instant) {
+    note(found, begun: begun, at: now)
+    looks.removeAll { $0 <= begun }
+    if found == .here { fruitlessRepairs = 0 } else { move = Move(since: now, isRepair: true) }
+  }
+
+  private mutating func note(_ found: CloudView, begun: Instant, at now: Instant) {
+    (view, seenAt) = (found, now)
+    if let doubt = doubtedAt, doubt <= begun { doubtedAt = nil }
+  }
+
+  /// Repairs that do not last are checked later each time: a request may be charged for, and the opponent may be a program.
+  private func laterLooks(_ settings: ProviderSettings, from now: Instant) -> [Instant] {
+    let first: Duration = .seconds(2) * (1 << min(max(fruitlessRepairs - 1, 0), 12))
+    return ([first] + [.seconds(10), settings.timeout].filter { $0 > first }.sorted()).map { now + $0 }
+  }
+}

@@ -1,0 +1,46 @@
+// `provider:`, the program that moves a group's addresses in a cloud. Docs/Reference/Providers.md has its contract.
+
+import Base
+
+/// What a provider is asked; the word is its last argument.
+package enum ProviderAction: String, Hashable, Sendable, CaseIterable {
+  /// Where are the addresses?
+  case locate
+  /// Point them at this host.
+  case move
+  /// Are the credentials good?
+  case check
+}
+
+/// The provider of a group.
+package struct ProviderSettings: Hashable, Codable, Sendable {
+  /// The absolute path of the executable, and its arguments.
+  package var arguments: [String]
+  /// Whom it runs as: a name in /etc/passwd, or `UID:GID`.
+  package var user: String = "root"
+  /// What the cloud moves; none for the group's virtual addresses.
+  package var addresses: [IPAddress] = []
+  /// How long one run may take.
+  package var timeout: Duration = .seconds(30)
+  /// Between two runs of `locate` on the master.
+  package var interval: Duration = .seconds(30)
+  /// Between two runs of `check` on every node.
+  package var checkInterval: Duration = .seconds(300)
+
+  package init(arguments: [String]) { self.arguments = arguments }
+}
+
+extension ProviderSettings: Canonical {
+  func write(to bytes: inout CanonicalBytes) {
+    bytes.write(arguments, user, addresses, timeout, interval, checkInterval)
+  }
+}
+
+extension GroupSettings {
+  /// The provider with the addresses that it moves, whether it names them or not.
+  package var resolvedProvider: ProviderSettings? {
+    guard var provider = provider else { return nil }
+    if provider.addresses.isEmpty { provider.addresses = virtualAddresses.map(\.address) }
+    return provider
+  }
+}

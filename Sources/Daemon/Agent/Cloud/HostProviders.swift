@@ -1,0 +1,78 @@
+// The heartbeat loop's end of the providers: it tells the `ProviderService` who holds what, by watching the node's effects. A
+// cluster without providers pays one comparison for each.
+
+import Base
+import Cloud
+import Election
+import Journal
+import NIOCore
+import Settings
+
+/// Has the cloud follow this node. Used on the heartbeat loop only.
+final class HostProviders {
+  private enum Use {
+    /// No configuration has been looked at.
+    case unknown
+    case unused
+    case used(ProviderService)
+  }
+
+  private var use: Use = .unknown
+  private let kernel: Kernel
+  private let connections: ConnectionService
+  private let services: Services
+
+  init(_ kernel: Kernel, _ connections: ConnectionService, _ services: Services) {
+    (self.kernel, self.connections, self.services) = (kernel, connections, services)
+  }
+
+  private var service: ProviderService? { if case .used(let service) = use { service } else { nil } }
+
+  /// How each group with a provider stands.
+  var statuses: [WireID: ProviderStatus] { service?.statuses ?? [:] }
+
+  /// Takes note of what the node wants done. The node is already as the whole turn has left it.
+  func follow(_ effect: Effect, for driver: NodeDriver) {
+    switch (effect, use) {
+    case (.journal(.reconfigured), _), (.removeAddresses, .unknown): configure(for: driver)
+    case (_, .unknown), (_, .unused): break
+    // A master announces anew whenever neighbours may have learnt of another one, even of one that it has never heard.
+    case (.announce(let group, _, true), .used(let service)):
+      service.noteMeeting(in: group)
+      service.follow(group, role(in: group, driver))
+    case (.removeAddresses(let group, _, _), .used(let service)): service.follow(group, role(in: group, driver))
+    case (.journal(.rivalSeen(let group, _)), .used(let service)): service.noteMeeting(in: WireID(name: group))
+    // It may have been master while it was not heard, and have forgotten that.
+    case (.journal(.peerAlive), .used(let service)), (.journal(.peerRestarted), .used(let service)):
+      service.noteMeeting(in: nil)
+    case (.left, .used(let service)): service.configure([:])
+    default: break
+    }
+  }
+
+  private func role(in id: WireID, _ driver: NodeDriver) -> ProviderService.Role? {
+    guard let group = driver.settings(of: id), group.provider != nil, group.priorities[driver.settings.here] != nil
+    else { return nil }
+    return ProviderService.Role(group: group, node: driver.settings.node.name, isHolding: driver.holds(id))
+  }
+
+  private func configure(for driver: NodeDriver) {
+    var roles: [WireID: ProviderService.Role] = [:]
+    for group in driver.settings.groups where group.provider != nil {
+      roles[WireID(name: group.name)] = role(in: WireID(name: group.name), driver)
+    }
+    if service == nil { use = roles.isEmpty ? .unused : .used(makeService(for: driver)) }
+    service?.configure(roles)
+  }
+
+  private func makeService(for driver: NodeDriver) -> ProviderService {
+    let bound: NIOLoopBound<NodeDriver> = driver.bound
+    let outlets: ProviderService.Outlets = ProviderService.Outlets(
+      leaseEnd: { [kernel] in kernel.deadline },
+      note: { [journal = services.journal] in journal.note(.provider(group: $0, $1)) },
+      confirm: { [connections] in connections.notePlacement(of: $0, isConfirmed: $1) },
+      warnPeers: { group, isFailing in bound.execute { $0.handle(.host(.providerFails(group: group, isFailing))) } }
+    )
+    return ProviderService(on: services.hookLoop, outlets)
+  }
+}

@@ -1,0 +1,81 @@
+// `provider:`, the program that moves a group's addresses in a cloud.
+
+import Base
+import Settings
+
+/// `provider:` as written.
+struct DraftProvider {
+  var settings: ProviderSettings
+  var addresses: [Located<IPAddress>] = []
+  /// Whether `addresses` is there, readable or not.
+  var namesAddresses: Bool = false
+
+  /// Reads the key, and reports the group's other keys that could not be honoured with it.
+  static func read(from group: MappingReader, mode: ModeKeys, speaksVRRP: Bool) -> DraftProvider? {
+    let provider: Located<DraftProvider>? = group.located("provider", .provider)
+    guard group.has("provider") else { return nil }
+    if mode.isRouted {
+      group.reject(
+        ["provider"],
+        because: "with \(mode.cause), routers find the VIPs, and no cloud has to move them",
+        "remove one of them"
+      )
+      return nil
+    }
+    group.reject(
+      ["virtual-mac", "on-conflict"],
+      because: "with `provider`, the cloud decides where an address is, and ARP says nothing about it",
+      "remove it"
+    )
+    group.reject(
+      ["drain"],
+      because: "with `provider`, the cloud delivers a VIP to one host, so no connection can finish on the old master",
+      "remove it"
+    )
+    guard let provider, !group.has("virtual-addresses") else { return provider?.value }
+    guard provider.value.namesAddresses else {
+      group.subject.diagnostics.error(
+        at: provider.position,
+        "\(group.subject.name) has no address for its provider to move",
+        "add `virtual-addresses` to the group, or `addresses` to the provider if the host is not to have them"
+      )
+      return nil
+    }
+    let keys: [String] = ["interface", "routes", "rules", "services", "announce", "direct-return", "reset-connections"]
+    group.reject(
+      keys + (speaksVRRP ? ["protocol"] : []),
+      because: "it needs an address on the host, and the group has no `virtual-addresses`",
+      "remove it, or add `virtual-addresses`"
+    )
+    return provider.value
+  }
+}
+
+extension Reader where Value == DraftProvider {
+  /// A command line, or `{ command: [ … ], interval: 1m }`.
+  fileprivate static var provider: Reader {
+    let example: String = "command: [ /etc/baton/provider ]"
+    let mapping: Reader = section("a provider", example: "{ \(example) }") { map -> DraftProvider? in
+      let arguments: [String]? = map.required("command", .commandLine, example: example)
+      let address: Reader<IPAddress> = .scalar("an address", example: "203.0.113.7") { (text) throws(UnreadableText) in
+        try AddressText.address(text, "the provider")
+      }
+      let addresses: [Located<IPAddress>] =
+        map.optional("addresses", .oneOrMore(of: address.located, "address", plural: "addresses", count: 1...64)) ?? []
+      var settings: ProviderSettings = ProviderSettings(arguments: arguments ?? [])
+      let span: (String, Int) -> Duration? = { map.optional($0, .duration(in: .milliseconds(100) ... .seconds($1))) }
+      settings.addresses = addresses.map(\.value)
+      settings.timeout = span("timeout", 600) ?? settings.timeout
+      settings.interval = span("interval", 3_600) ?? settings.interval
+      settings.checkInterval = span("check-interval", 86_400) ?? settings.checkInterval
+      settings.user = map.optional("user", .user) ?? settings.user
+      guard arguments != nil else { return nil }
+      return DraftProvider(settings: settings, addresses: addresses, namesAddresses: map.has("addresses"))
+    }
+    let short: Reader<[String]> = .commandLine
+    return Reader { node, subject in
+      if case .mapping = node.content { return mapping.read(node, subject) }
+      return short.read(node, subject).map { DraftProvider(settings: ProviderSettings(arguments: $0)) }
+    }
+  }
+}
