@@ -80,7 +80,9 @@ struct PlanText {
   private func moves(to target: ClusterFile) -> [String] {
     let origin: ClusterSettings? = Route(cluster: cluster, target: target).origin?.settings
     guard let old = origin ?? (cluster.running.isEmpty ? nil : target.settings) else {
-      return target.settings.groups.map { "\($0.name) comes up with \(addresses($0.virtualAddresses))" }
+      return target.settings.groups.map { group in
+        "\(group.name) comes up with \(group.virtualAddresses.isEmpty ? "no local address" : addresses(group.virtualAddresses))"
+      }
     }
     let before: [String: GroupSettings] = Dictionary(old.groups.map { ($0.name, $0) }) { $1 }
     let kept: Set<VirtualAddress> = Set(target.settings.groups.flatMap(\.virtualAddresses))
