@@ -89,6 +89,7 @@ test-all: check deb
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
 	$(MAKE) test-upgrade test-page
+	$(MAKE) test-kubernetes
 	etc/mutate
 	$(MAKE) soak sanitize fuzz
 
@@ -163,6 +164,17 @@ rpm:
 	etc/install-dependencies rpm
 	etc/build
 	etc/rpm/build
+
+# The OCI image and its static pod manifest, in .build/image. PROGRAMS=DIRECTORY takes programs that are built already.
+.PHONY: image test-kubernetes
+image: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies image
+	etc/image/build $(PROGRAMS)
+
+# Tries the image and its guide with three real API servers, and prints how long kubectl waits in a failover.
+test-kubernetes: image
+	etc/install-dependencies kubernetes
+	Tests/System/Kubernetes/run .build/image
 
 # All files of a release, in .build/release-VERSION. CONTRIBUTING.md says what comes before and after.
 release:
