@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -73,6 +73,12 @@ test-page: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies page
 	Tests/System/Page/run $(PROGRAMS) "$(CASES)"
 
+# Follows the primaries of Patroni, PostgreSQL, MariaDB, Galera and Redis beside vip-manager, and prints a table. PROGRAMS and CASES
+# are as above; RUNS=N repeats each fault.
+test-databases: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies databases
+	Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1)
+
 # Upgrades clusters from the previous release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
 # the previous release's programs, if they are built already.
 test-upgrade: programs
@@ -88,7 +94,7 @@ test-all: check deb
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
-	$(MAKE) test-upgrade test-page
+	$(MAKE) test-upgrade test-page test-databases
 	$(MAKE) test-kubernetes
 	etc/mutate
 	$(MAKE) soak sanitize fuzz

@@ -1,0 +1,154 @@
+"""Hosts on one switch. Each has its own network, processes, name, /etc, /run and /var/lib, so default paths work."""
+
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+ADDRESSES = {"alpha": "192.0.2.11", "beta": "192.0.2.12", "gamma": "192.0.2.13", "client": "192.0.2.100"}
+
+BOOT = """
+hostname "$1"
+for folder in /run /var/lib /var/log /var/tmp /dev/shm; do mount -t tmpfs -o mode=1777 tmpfs "$folder"; done
+chmod 755 /run /var/lib /var/log
+mkdir /run/etc /run/etc-work
+mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc-work overlay /etc
+ip link set lo up
+echo up
+# As process 1 the shell collects orphans. PostgreSQL would take a zombie for a running server.
+sleep infinity & wait
+"""
+
+
+class Failure(Exception):
+    """A case cannot go on."""
+
+
+def wait_for(what: str, condition: Callable[[], object], seconds: float = 60, pause: float = 0.1) -> None:
+    if not comes_true(condition, seconds, pause):
+        raise Failure(f"waited {seconds:g} s in vain for {what}")
+
+
+def comes_true(condition: Callable[[], object], seconds: float, pause: float = 0.02) -> bool:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(pause)
+    return True
+
+
+@dataclass
+class Stay:
+    """The time in which a host had an address."""
+
+    host: str
+    began: float
+    ended: float = float("inf")
+
+
+class Host:
+    def __init__(self, name: str, logs: pathlib.Path) -> None:
+        self.name, self.address, self.logs = name, ADDRESSES[name], logs
+        self.lost_power = float("inf")
+        spaces = ["--net", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        self._holder = subprocess.Popen(["unshare", *spaces, "bash", "-ec", BOOT, "-", name], stdout=subprocess.PIPE)
+        if not self._holder.stdout or self._holder.stdout.readline() != b"up\n":
+            raise Failure(f"cannot make the namespaces of {name}")
+        self._init = children(self._holder.pid)[0]
+        link = ["ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", str(self._init)]
+        subprocess.run(link, check=True)
+        subprocess.run(["ip", "link", "set", name, "master", "switch", "up"], check=True)
+        # The monitor stamps an event when it reads it, so it must not wait for a processor.
+        realtime = ["chrt", "1"] if subprocess.run(["chrt", "1", "true"], check=False).returncode == 0 else []
+        self.start("addresses", "env", "TZ=UTC", *realtime, "ip", "-4", "-oneline", "-tshort", "monitor", "address")
+        self.run("ip", "address", "add", f"{self.address}/24", "dev", "eth0")
+        self.run("ip", "link", "set", "eth0", "up")
+
+    def _enter(self, user: str, command: tuple[str, ...]) -> list[str]:
+        become = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user != "root" else []
+        return ["nsenter", f"--target={self._init}", "--net", "--mount", "--uts", "--ipc", "--pid", *become, *command]
+
+    def attempt(self, *command: str, user: str = "root", text: str = "") -> subprocess.CompletedProcess[str]:
+        line = self._enter(user, command)
+        return subprocess.run(line, input=text, capture_output=True, text=True, timeout=90, check=False)
+
+    def run(self, *command: str, user: str = "root", text: str = "") -> str:
+        result = self.attempt(*command, user=user, text=text)
+        if result.returncode:
+            raise Failure(f"{' '.join(command)} fails on {self.name}: {result.stdout}{result.stderr}")
+        return result.stdout.strip()
+
+    def start(self, log: str, *command: str, user: str = "root") -> subprocess.Popen[bytes]:
+        with (self.logs / f"{self.name}-{log}.log").open("ab") as file:
+            return subprocess.Popen(self._enter(user, command), stdin=subprocess.DEVNULL, stdout=file, stderr=file)
+
+    def log(self, name: str) -> str:
+        return (self.logs / f"{self.name}-{name}.log").read_text(errors="replace")
+
+    def file(self, path: str) -> pathlib.Path:
+        return pathlib.Path(f"/proc/{self._init}/root{path}")
+
+    def write(self, path: str, text: str, mode: int = 0o644) -> None:
+        self.file(path).parent.mkdir(parents=True, exist_ok=True)
+        self.file(path).write_text(text)
+        self.file(path).chmod(mode)
+
+    def stays(self, address: str) -> list[Stay]:
+        stays: list[Stay] = []
+        for stamp, deleted in re.findall(rf"\[(\S+)\] (Deleted )?.* inet {re.escape(address)}/", self.log("addresses")):
+            at = datetime.fromisoformat(stamp).replace(tzinfo=UTC).timestamp()
+            has_it = bool(stays) and stays[-1].ended > at
+            if deleted and has_it:
+                stays[-1].ended = at
+            elif not deleted and not has_it:
+                stays.append(Stay(self.name, at))
+        return [Stay(self.name, each.began, min(each.ended, self.lost_power)) for each in stays]
+
+    @property
+    def is_on(self) -> bool:
+        return self._holder.poll() is None
+
+    def power_off(self) -> None:
+        """The cable goes first, so that no last word of the dying processes gets out."""
+        if self.is_on:
+            subprocess.run(["ip", "link", "set", self.name, "down"], check=True)
+            self.lost_power = time.time()
+            subprocess.run(["ip", "link", "delete", self.name], check=True)
+            self._holder.kill()
+            self._holder.wait()
+
+
+def children(pid: int) -> list[int]:
+    listing = subprocess.run(["ps", "-o", "pid=", "--ppid", str(pid)], stdout=subprocess.PIPE, check=False)
+    return [int(each) for each in listing.stdout.split()]
+
+
+def send(number: signal.Signals, process: subprocess.Popen[bytes], with_descendants: bool = True) -> None:
+    """Sends a signal to a program that `Host.start` started."""
+    pids = children(process.pid)
+    if with_descendants:
+        for pid in pids:
+            pids.extend(children(pid))
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+    if number == signal.SIGCONT:
+        # nsenter stops when its child does.
+        process.send_signal(number)
+
+
+def kill(process: subprocess.Popen[bytes], with_descendants: bool = True) -> None:
+    send(signal.SIGKILL, process, with_descendants)
+    process.wait()
+
+
+def open_switch() -> None:
+    subprocess.run(["ip", "link", "add", "switch", "up", "type", "bridge"], check=True)
