@@ -253,7 +253,7 @@ let package = Package(
       ]
     ),
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
-    unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "System", argumentParser]),
+    unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "Settings", "System", argumentParser]),
     unit.tests(
       "DocumentTests",
       [

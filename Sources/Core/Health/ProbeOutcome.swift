@@ -112,6 +112,8 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
   case unexpected = 11
   case exited = 12
   case unmet = 13
+  /// 0.1.0 reads it as `unknown`.
+  case wrongRole = 14
 
   package init(_ outcome: ProbeOutcome) {
     self =
@@ -126,7 +128,8 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
       case .wrongBody: .wrongBody
       case .malformed: .malformed
       case .tls: .tls
-      case .unexpected, .wrongRole: .unexpected
+      case .unexpected: .unexpected
+      case .wrongRole: .wrongRole
       case .exited, .killed: .exited
       case .unmet: .unmet
       case .notAsked: .unknown
@@ -152,6 +155,7 @@ extension ProbeVerdict: CustomStringConvertible {
     case .unexpected: "unexpected answer"
     case .exited: "command failed"
     case .unmet: "condition not met"
+    case .wrongRole: "wrong role"
     }
   }
 }

@@ -19,6 +19,7 @@ package struct ProbeSchedule: Hashable, Sendable {
 
   private let interval: Duration
   private let fastInterval: Duration
+  private let jitter: Double
   private let rise: Int
   private let fall: Int
   /// The first line of the grid.
@@ -33,10 +34,14 @@ package struct ProbeSchedule: Hashable, Sendable {
   package init(_ specification: ProbeSpecification, start: Duration, phase: Double) {
     interval = specification.interval
     fastInterval = specification.fastInterval ?? specification.interval
+    jitter = Self.jitter(of: specification)
     rise = specification.rise
     fall = specification.fall
     origin = start + interval.scaled(by: min(max(phase, 0), 1))
   }
+
+  /// A change of role is to be noticed within one interval, so those questions keep to their lines.
+  static func jitter(of probe: ProbeSpecification) -> Double { probe.kind.asksRole ? 0 : jitter }
 
   /// Whether the latest results do not amount to a verdict, or to its confirmation, yet.
   package var isChanging: Bool { run > 0 && run < (isWell ? rise : fall) }
@@ -53,7 +58,7 @@ package struct ProbeSchedule: Hashable, Sendable {
   package func next(after now: Duration, luck: Double) -> Duration {
     let (now, origin, interval) = (now.nanoseconds, origin.nanoseconds, interval.nanoseconds)
     let line = now < origin ? origin : origin + ((now - origin) / interval + 1) * interval
-    let room = Double(interval) * Self.jitter
+    let room = Double(interval) * jitter
     let luck = min(max(luck, 0), 1)
     let tick = Self.tick.nanoseconds
     let first = (line + tick - 1) / tick
@@ -82,7 +87,7 @@ package struct DetectionBound: Hashable, Sendable {
 
   /// - Parameter wait: The longest that an attempt waits for its turn: see `ProbeLoad`.
   package init(_ probe: ProbeSpecification, wait: Duration = .zero) {
-    let jittered = probe.interval.scaled(by: 1 + ProbeSchedule.jitter)
+    let jittered = probe.interval.scaled(by: 1 + ProbeSchedule.jitter(of: probe))
     let pace = probe.fastInterval ?? (wait > .zero ? jittered : probe.interval)
     let further = probe.fall - 1
     error = jittered + wait + (pace + wait) * further + probe.kind.debounce

@@ -109,6 +109,8 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   package var timeout: Duration
   /// How many successes in a row turn a failing probe into a passing one; at least 1.
   package var rise: Int
+  /// What 0.1.0 took for `rise` in the same file, where that differs. It stays in the fingerprint.
+  package var formerRise: Int?
   /// How many failures in a row turn a passing probe into a failing one; at least 1.
   package var fall: Int
   /// How much longer a service that flaps must be well before it is believed; nil for no longer.

@@ -1,11 +1,12 @@
 // From single probe results to a verdict that a failover may rest on.
 //
 // One lost answer is no illness and one good answer no cure, so a verdict changes only after `fall` failures or `rise`
-// successes in a row (HAProxy's and keepalived's words). Two cases need no counting:
+// successes in a row (HAProxy's and keepalived's words). Three cases need no counting:
 //
 // - Decisive evidence: a connection that stood healthy broke and the service then would not take a new one; or it was
 //   given up after silence, and a new one got no answer either. No lost packet or slow moment looks like this, so it
 //   is a verdict at once.
+// - A database denies the role that it is asked for (ProbeRole).
 // - Start-up: before the first verdict there is nothing to confirm, so the first result is the verdict. In
 //   particular one plain failure is enough: a service never seen healthy must not attract the virtual addresses. Not so
 //   what a node finds of another's service: there a first failure could take the addresses away.
@@ -60,6 +61,8 @@ package struct RiseFall: Hashable, Codable, Sendable {
   package private(set) var streak = 0
   /// Whether failures must be counted to from the start, too: for one whose first verdict may take something away.
   package let isPatient: Bool
+  /// Whether the question is about a database's role.
+  private var asksRole: Bool = false
   /// What flapping costs; nil for nothing.
   package private(set) var holdDownLimits: HoldDown.Limits?
   /// How the verdict has flapped.
@@ -102,13 +105,14 @@ package struct RiseFall: Hashable, Codable, Sendable {
     if succeeded { warning = result.warning } else { lastFailure = result.outcome }
     holdDown.note(isSuccess: succeeded, at: now)
 
+    let isDecisive: Bool = result.isDecisive || asksRole && result.outcome.deniesRole
     let needed: Int
     switch state {
-    case .unknown: needed = isPatient && !succeeded && !result.isDecisive ? fall : 1
+    case .unknown: needed = isPatient && !succeeded && !isDecisive ? fall : 1
     case .passing where succeeded, .failing where !succeeded:
       streak = 0
       return nil
-    case .passing: needed = result.isDecisive ? 1 : fall
+    case .passing: needed = isDecisive ? 1 : fall
     case .failing: needed = rise
     }
     streak += 1
@@ -139,11 +143,13 @@ package struct RiseFall: Hashable, Codable, Sendable {
       presumed: presumed,
       isPatient: isPatient
     )
+    asksRole = specification.kind.asksRole
   }
 
   /// Applies a specification's counts without forgetting the verdict.
   package mutating func reconfigure(_ specification: ProbeSpecification) {
     reconfigure(rise: specification.rise, fall: specification.fall, holdDown: specification.holdDown)
+    asksRole = specification.kind.asksRole
   }
 
   /// How much longer a service that has been well often enough must stay so to be believed; nil when nothing holds

@@ -6,6 +6,7 @@ import Protocols
 
 extension ProbeSpecification: Canonical {
   func write(to bytes: inout CanonicalBytes) {
+    let rise: Int = formerRise ?? rise
     bytes.write(name, kind, interval, fastInterval, timeout, rise, fall, holdDown, consequence, peers?.rawValue)
   }
 }
@@ -68,7 +69,8 @@ extension ProbeSpecification.Kind: Canonical {
         probe.expectedStatus,
         probe.expectedHeaders,
         probe.expectedBody,
-        probe.maximumBody
+        probe.maximumBody,
+        OptionalField("role", probe.role?.rawValue ?? "", isUsed: probe.role != nil)
       )
     case .exec(let probe): bytes.write(case: 7, probe.arguments, probe.user)
     case .grpc(let probe): bytes.write(case: 8, probe.target, probe.tls, probe.authority, probe.service)

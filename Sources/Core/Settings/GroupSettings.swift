@@ -58,6 +58,15 @@ package struct GroupSettings: Hashable, Codable, Sendable {
     /// It is given up, and nobody answers.
     case drop
   }
+  /// What 0.1.0 made of the same file, where a probe of a role now changes that. It stays in the fingerprint.
+  package var formerPolicy: FormerPolicy?
+
+  package struct FormerPolicy: Hashable, Codable, Sendable {
+    let preempt: Bool
+    let whenAllFail: WhenAllFail
+
+    package init(preempt: Bool, whenAllFail: WhenAllFail) { (self.preempt, self.whenAllFail) = (preempt, whenAllFail) }
+  }
   /// How VRRP elects the master, in place of the nodes; nil where they do.
   package var vrrp: RouterSettings?
   /// How many nodes have the addresses at once.
@@ -106,6 +115,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isAnycast: Bool { mode == .anycast }
   /// Whether clients find the addresses by routes, and not by ARP or neighbour discovery.
   package var isRouted: Bool { bgp != nil || isAnycast }
+  /// Whether only the host of a database's primary may have the addresses.
+  package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
   /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master. With anycast,

@@ -30,7 +30,8 @@ enum HTTPAnswers {
       path: "/",
       host: "localhost",
       expectedStatus: choice & 2 == 0 ? [200...299] : [100...599],
-      expectedBody: choice & 4 == 0 ? [] : [.contains("aab")]
+      expectedBody: choice & 4 == 0 ? [] : [.contains("aab")],
+      role: choice & 8 == 0 ? nil : .primary
     )
   }
 

@@ -30,6 +30,8 @@ package struct Plan: Hashable, Sendable {
   package var preemptDelay: Duration = .zero
   /// Whether each group has two probes: `http`, whose failure forbids the group, and `load`, which costs 80 points.
   package var hasProbes = false
+  /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
+  package var followsPrimary: Bool = false
   /// Whether the hosts ask each other's services too, and when one is sick then.
   package var peers: PeerRule?
   /// What becomes of a group whose service is sick everywhere.
@@ -161,6 +163,12 @@ package struct Plan: Hashable, Sendable {
         lines.append("    hooks: { \(hooks), timeout: \(Self.hookTimeout.spelled) }")
       }
       guard hasProbes else { continue }
+      if followsPrimary {
+        lines.append(
+          "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled) } }"
+        )
+        continue
+      }
       let rhythm =
         "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")
       lines += [

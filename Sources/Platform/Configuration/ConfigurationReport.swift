@@ -49,6 +49,8 @@ package struct ConfigurationReport: Hashable, Sendable {
     case waits(for: String)
     /// The node leaves an anycast group to the others.
     case withdraws
+    /// The addresses are given up, and go to whichever node is primary next.
+    case follows
     /// The group's rule still holds.
     case holds(ProbeRule)
     /// Nothing, as the operator wants it.
@@ -195,6 +197,8 @@ extension ConfigurationReport.Effect {
       self = forbids
     case .weight where breaksRule == true:
       self = forbids
+    case .weight where group.followsPrimary:
+      self = .ignored
     case .weight(let weight):
       let lowered = holder.lowered(by: weight)
       if let next, next.outranks(lowered) {
@@ -212,6 +216,7 @@ extension ConfigurationReport.Effect {
   private static func forbidden(_ holder: Candidate, _ next: Candidate?, in group: GroupSettings) -> Self {
     guard !group.isAnycast else { return .withdraws }
     guard let next else { return .abandons(node: holder.node) }
+    if group.followsPrimary, group.whenAllFail == .drop { return .follows }
     return group.handoverOnly.contains(next.node) ? .waits(for: next.node) : .moves(from: holder.node, to: next.node)
   }
 }

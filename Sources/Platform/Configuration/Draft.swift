@@ -107,6 +107,9 @@ struct DraftGroup {
   var probes: [DraftProbe]
   var rule: ProbeRule?
   var whenAllFail: GroupSettings.WhenAllFail
+  /// Where the keys `preempt` and `when-all-fail` stand.
+  var preemptPosition: SourcePosition?
+  var whenAllFailPosition: SourcePosition?
   var onConflict: ConflictRule
   var announcement: Located<AnnouncementSettings>?
   var isDirectReturn: Bool

@@ -186,7 +186,11 @@ extension ConfigurationReport.Group {
     }
     lines += providerLines + nodeLines + routes
     if let router = settings.vrrp { lines += router.lines }
-    if !settings.preempt {
+    if settings.followsPrimary, !settings.isAnycast {
+      lines.append(
+        "  failback  never: the VIPs follow the primary, and stay where they are if two nodes claim to be it"
+      )
+    } else if !settings.preempt {
       lines.append("  failback  never: the current master keeps the group (preempt: false)")
     } else if settings.preemptDelay > .zero {
       lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
@@ -256,6 +260,9 @@ extension ConfigurationReport.Probe {
       "            fails \(death)within \(errorVerdict.readable) on errors, "
         + "within \(hangVerdict.readable) on timeouts"
     )
+    if specification.kind.asksRole {
+      lines.append("            a wrong role or a refused connection counts at once")
+    }
     if let askers { lines += askers.lines(specification.peers, errorVerdict, hangVerdict) }
     if let effect { lines.append("            then \(effect.readable)") }
     if let limits = specification.holdDown {
@@ -303,6 +310,7 @@ extension ConfigurationReport.Effect {
     case .waits(let node): "the move to \(node) waits for `baton handover`"
     case .withdraws: "the node withdraws, and the others get its clients"
     case .holds(let rule): "nothing changes while the rest of the rule holds: \(rule)"
+    case .follows: "the VIPs go down until a healthy node is primary"
     case .ignored: "nothing changes: the result is only reported"
     }
   }

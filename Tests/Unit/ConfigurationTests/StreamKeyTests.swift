@@ -103,7 +103,7 @@ import Testing
     ("{ tcp: 127.0.0.1:1, expect-lacks-match: a }", "the end of the answer cannot be recognised"),
     ("{ udp: 127.0.0.1:1 }", "`send` is missing"), ("{ udp: 'unix:/run/a', send: a }", "expected"),
     ("{ redis: 127.0.0.1:1, user: a }", "a user without password"),
-    ("{ redis: 127.0.0.1:1, role: primary }", "expected `master` or `replica`"),
+    ("{ redis: 127.0.0.1:1, role: leader }", "expected `primary` or `replica`"),
     ("{ dns: 127.0.0.1 }", "`query` is missing"), ("{ dns: 127.0.0.1, query: a..b }", "expected a domain name"),
     ("{ dns: 127.0.0.1, query: a, type: HTTPS }", "expected a record type"),
     ("{ dns: 127.0.0.1, query: a, expect-rcode: OK }", "expected a response code"),

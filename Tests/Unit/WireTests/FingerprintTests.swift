@@ -152,6 +152,7 @@ struct FingerprintTests {
         "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
         "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = .init() }, "provider": { $0.provider = .init(arguments: []) },
+        "formerPolicy": { $0.formerPolicy = .init(preempt: false, whenAllFail: .keep) },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],
       { $0.groups[0] = $1 }
@@ -222,7 +223,7 @@ struct FingerprintTests {
         "interval": { $0.interval = .seconds(2) }, "fastInterval": { $0.fastInterval = .seconds(1) },
         "timeout": { $0.timeout = .seconds(1) }, "rise": { $0.rise = 3 }, "fall": { $0.fall = 2 },
         "holdDown": { $0.holdDown?.longest = .seconds(301) }, "consequence": { $0.consequence = .weight(50) },
-        "peers": { $0.peers = .both },
+        "peers": { $0.peers = .both }, "formerRise": { $0.formerRise = 5 },
       ],
       { $0.groups[0].probes[0] = $1 }
     )
@@ -311,7 +312,8 @@ struct FingerprintTests {
         "method": { $0.method = "HEAD" }, "path": { $0.path = "/health" }, "host": { $0.host = "example.net" },
         "expectedStatus": { $0.expectedStatus = [200...200] },
         "expectedHeaders": { $0.expectedHeaders = [HeaderRule(name: "server", condition: .present)] },
-        "expectedBody": { $0.expectedBody = [.matches(pattern)] }, "maximumBody": { $0.maximumBody = 1 },
+        "expectedBody": { $0.expectedBody = [.matches(pattern)] }, "role": { $0.role = .primary },
+        "maximumBody": { $0.maximumBody = 1 },
       ]
     )
     check(

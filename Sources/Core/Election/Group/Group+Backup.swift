@@ -101,7 +101,9 @@ extension Group {
       }
       return false
     }
-    let awaited = Set(contenders.map(\.node))
+    // Clients wait for a new primary. Asking every node takes one round trip, and makes the waits for news unnecessary.
+    let asksAll: Bool = settings.followsPrimary && !isOverdue
+    let awaited = Set(asksAll ? peers.indices.filter { context.peers[$0].isAlive } : contenders.map(\.node))
     if !isOverdue,
       peers.lacksReport(context, from: { node, peer, _ in !awaited.contains(node) && !peer.hasSpoken(since: able) })
     {
@@ -137,7 +139,7 @@ extension Group {
     let others = peers.members(of: settings, context)
     let unheard = others.filter { !context.peers[$0].isAlive }
     var end = since
-    if let candidacy = promotion.candidacy, unheard.count < others.count {
+    if let candidacy = promotion.candidacy, unheard.count < others.count, !settings.followsPrimary {
       end = candidacy.rankedSince + max(context.roundTrip * 2, Timing.candidacy)
     }
     for peer in unheard {
@@ -151,7 +153,7 @@ extension Group {
   /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the report
   /// of the one may arrive before that of the other.
   private func handoverTimeout(_ context: Context) -> Duration {
-    guard let former = handovers.lastMaster else { return .zero }
+    guard let former = handovers.lastMaster, !settings.followsPrimary else { return .zero }
     let timeout = Timing.handoverTimeout + context.roundTrip * 2
     let status = context.peers[former]
     // One that has left had handed over before, if it could.

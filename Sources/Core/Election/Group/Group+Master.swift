@@ -126,13 +126,14 @@ extension Group {
 
   private mutating func considerRequests(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let own = ownRank(context)
-    let awaitsSession: Bool = settings.isRouted && sessionGrace.wait(context, &alarms)
+    // Of two that claim to be primary, the other one is likely a former primary that has come back.
+    let ignoresRanks: Bool = settings.isRouted && sessionGrace.wait(context, &alarms) || settings.followsPrimary
     for node in peers.indices where context.peers[node].isAlive {
       // What was wanted in an earlier term is settled, even if its end was not heard.
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here]:
-        guard !awaitsSession, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
+        guard !ignoresRanks, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
           rank > own,
           missingAddresses(on: node, context) == nil
         else { continue }
@@ -147,7 +148,7 @@ extension Group {
         continue
       }
     }
-    return !awaitsSession && considerBetterSuccessor(than: own, context, &outbox)
+    return !ignoresRanks && considerBetterSuccessor(than: own, context, &outbox)
   }
 
   private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {

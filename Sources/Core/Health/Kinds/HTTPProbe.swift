@@ -25,6 +25,8 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   package var expectedBody: [TextRule]
   /// The longest body that is read, in bytes; a longer one is a fault.
   package var maximumBody: Int
+  /// The role that Patroni must report in the body; nil for any other server.
+  package var role: DatabaseRole?
 
   package init(
     endpoint: Endpoint,
@@ -36,8 +38,10 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
     expectedStatus: [ClosedRange<Int>],
     expectedHeaders: [HeaderRule] = [],
     expectedBody: [TextRule] = [],
-    maximumBody: Int = 1 << 20
+    maximumBody: Int = 1 << 20,
+    role: DatabaseRole? = nil
   ) {
+    self.role = role
     self.endpoint = endpoint
     self.socket = socket
     self.tls = tls
@@ -56,6 +60,7 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   /// Such as `GET https://192.0.2.1:8443/health`, and by which socket.
   package var target: String {
     "\(method) http\(tls == nil ? "" : "s")://\(endpoint)\(path)\(socket.map { " by unix:\($0)" } ?? "")"
+      + (role.map { " as \($0.rawValue)" } ?? "")
   }
 }
 

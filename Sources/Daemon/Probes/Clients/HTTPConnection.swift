@@ -1,6 +1,6 @@
 // One connection of the HTTP probe: sends a request, judges the answer as it streams by, and is watched while idle.
 //
-// The parsing is NIO's; this handler adds what a probe must not trust a server with. Nothing of the answer is kept,
+// The parsing is NIO's; this handler adds what a probe must not trust a server with. Only Patroni's body is kept,
 // header fields and the whole answer are bounded, and the first fault found (say, a wrong status) stands even when
 // the rest of the answer never comes. With TLS the bound is on what comes from the network, so it holds for the
 // handshake as well.
@@ -38,6 +38,8 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     let keepsAlive: Bool
     var body: BodyCheck
     var bodyLength = 0
+    /// The body so far, where a role is asked for.
+    var kept: [UInt8] = []
   }
 
   private let probe: HTTPProbe
@@ -185,14 +187,18 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
       // Emptied meanwhile, so that the searches are changed in place.
       state = .waiting
       reading.bodyLength += body.readableBytes
-      if reading.bodyLength <= probe.maximumBody { reading.body.feed(body.readableBytesView) }
+      if reading.bodyLength <= probe.maximumBody {
+        reading.body.feed(body.readableBytesView)
+        if probe.role != nil { reading.kept += body.readableBytesView }
+      }
       state = .reading(reading)
       if reading.bodyLength > probe.maximumBody {
         refuse(reading.fault ?? .malformed("longer than \(probe.maximumBody / 1024) KiB"))
       }
     case (.end, .reading(let reading)):
       onStep?("answer complete")
-      let fault = reading.fault ?? (reading.body.isKept ? nil : .wrongBody) ?? tls?.fault
+      var fault: ProbeOutcome? = reading.fault ?? (reading.body.isKept ? nil : .wrongBody) ?? tls?.fault
+      if let role = probe.role { fault = PatroniAnswer.fault(in: reading.kept, wanted: role, besides: fault) }
       answered(with: fault, isStanding: reading.keepsAlive && tls?.fault == nil)
     case (_, .reading), (_, .connecting), (_, .agreeing), (_, .waiting), (_, .idle), (_, .over):
       break

@@ -22,7 +22,7 @@ struct Advice {
     for (group, values) in zip(draft.groups, settings.groups) where !values.isAnycast {
       let ranking = values.ranking(of: settings.nodes)
       adviseOnRanking(group, values, ranking)
-      adviseOnWeights(group, values, ranking)
+      if !values.followsPrimary { adviseOnWeights(group, values, ranking) }
       adviseOnVRRP(group)
       if let delay = group.preemptDelay, !group.preempt {
         diagnostics.warning(

@@ -34,6 +34,7 @@ struct ConsistencyCheck {
     VRRPCheck(draft: draft, diagnostics: diagnostics).check()
     AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
+    DatabaseCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
     ProviderCheck(draft: draft, diagnostics: diagnostics).check()
@@ -138,6 +139,7 @@ struct ConsistencyCheck {
       (settings.safety, settings.isSafetyDefault, settings.whenAllFail) = (.available, true, .drop)
       settings.vrrp = router
     }
+    settings.applyRoleDefaults(group)
     return settings
   }
 

@@ -7,7 +7,8 @@ extension ProbeKind {
   static var http: ProbeKind {
     ProbeKind(
       key: "http",
-      options: ["socket", "method", "host", "expect-status", "expect-header", "max-body"] + bodyKeys + TLSKeys.all,
+      options: ["socket", "method", "host", "expect-status", "expect-header", "max-body", "role"] + bodyKeys
+        + TLSKeys.all,
       example: "http: \"http://127.0.0.1:8080/health\""
     ) { map in
       let url = Reader<HTTPTarget>.scalar("a URL", example: "http://127.0.0.1/", HTTPTarget.init)
@@ -22,6 +23,7 @@ extension ProbeKind {
       )
       let headers = map.optional("expect-header", .headerRules) ?? []
       let body = bodyRules(map, method: method)
+      let role: DatabaseRole? = map.optional("role", .databaseRole)
       let longest = map.optional("max-body", .size(in: 1024...64 << 20))
       // Of a URL that cannot be read nobody knows whether it is one with TLS.
       let speaksTLS = target?.speaksTLS ?? true
@@ -41,7 +43,8 @@ extension ProbeKind {
           expectedStatus: expected ?? ProbeDefaults.expectedStatus,
           expectedHeaders: headers,
           expectedBody: body,
-          maximumBody: longest ?? ProbeDefaults.maximumBody
+          maximumBody: longest ?? ProbeDefaults.maximumBody,
+          role: role
         )
       )
     }
@@ -57,7 +60,7 @@ extension ProbeKind {
       map.optional("body-matches", .pattern).map(TextRule.matches),
       map.optional("body-lacks-match", .pattern).map(TextRule.lacksMatch),
     ]
-    for key in bodyKeys where method == "HEAD" {
+    for key in bodyKeys + ["role"] where method == "HEAD" {
       guard let position = map.keyPosition(key) else { continue }
       map.subject.diagnostics.error(
         at: position,

@@ -25,9 +25,9 @@ extension ProbeKind {
 extension Reader where Value == RedisProbe.Role {
   /// The part that a server plays in its replication.
   fileprivate static var role: Reader {
-    scalar("`master` or `replica`") { (text) throws(UnreadableText) in
-      guard let role = RedisProbe.Role(rawValue: text) else {
-        throw UnreadableText("expected `master` or `replica`, found \(quoted(text))")
+    scalar("`primary` or `replica`") { (text) throws(UnreadableText) in
+      guard let role = text == "primary" ? .master : RedisProbe.Role(rawValue: text) else {
+        throw UnreadableText("expected `primary` or `replica`, found \(quoted(text))")
       }
       return role
     }

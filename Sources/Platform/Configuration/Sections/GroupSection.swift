@@ -52,6 +52,8 @@ extension Reader where Value == DraftGroup {
         probes: judged(probes?.value ?? [], by: rule, map.subject.diagnostics),
         rule: rule,
         whenAllFail: map.optional("when-all-fail", .whenAllFail) ?? .keep,
+        preemptPosition: map.keyPosition("preempt"),
+        whenAllFailPosition: map.keyPosition("when-all-fail"),
         onConflict: map.optional("on-conflict", .conflictRule) ?? .keep,
         announcement: map.located("announce", .announcement),
         isDirectReturn: isDirectReturn,

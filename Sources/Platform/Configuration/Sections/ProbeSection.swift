@@ -110,7 +110,7 @@ extension ProbeSpecification {
     let bound = mayCheck ? longest : .seconds(3600)
     let timeout = map.optional("timeout", .duration(from: .milliseconds(1), within: bound))
     let fastInterval = map.optional("fast-interval", .duration(from: .milliseconds(10), within: bound))
-    let rise = map.optional("rise", .integer(in: 1...100)) ?? ProbeDefaults.rise
+    let rise: Int? = map.optional("rise", .integer(in: 1...100))
     let fall = map.optional("fall", .integer(in: 1...100)) ?? ProbeDefaults.fall
     let holdDown = holdDown(map)
     guard let kind else { return nil }
@@ -119,11 +119,12 @@ extension ProbeSpecification {
       kind: kind,
       interval: longest,
       timeout: timeout ?? min(longest, ProbeDefaults.timeout),
-      rise: rise,
+      rise: rise ?? (kind.asksRole ? 1 : ProbeDefaults.rise),
       fall: fall,
       consequence: .ineligible
     )
     (probe.fastInterval, probe.holdDown) = (fastInterval, holdDown)
+    if rise == nil, kind.asksRoleOfRedis { probe.formerRise = ProbeDefaults.rise }
     return probe
   }
 
