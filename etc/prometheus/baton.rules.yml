@@ -39,7 +39,7 @@ groups:
           description: "Check firewall, key, cluster name and port on both hosts: baton diagnose"
 
       - alert: BatonNoStandby
-        expr: baton_group_master == 1 and baton_group_standbys == 0
+        expr: baton_group_master == 1 and baton_group_standbys == 0 unless baton_group_replicas > 0
         for: 5m
         labels: { severity: warning }
         annotations:

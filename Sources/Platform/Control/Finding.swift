@@ -132,7 +132,9 @@ extension GroupReport {
         "\($0.node) does not serve: \($0.noStandbyReason ?? "not eligible")"
       }
     }
-    if state == .fault { warnings.append("\(node) is in fault state: \(sickness ?? reason)") }
+    if state == .fault, otherRole(of: node) == nil {
+      warnings.append("\(node) is in fault state: \(sickness ?? reason)")
+    }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
     return bad.map { Finding(gravity: .bad, text: $0) } + [pendingFinding].compactMap(\.self) + routeFindings
       + providerFindings(on: node) + warnings.map { Finding(gravity: .warning, text: $0) }

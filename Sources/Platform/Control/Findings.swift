@@ -17,7 +17,7 @@ extension GroupReport {
 
   /// Whether one node serves it, and no other does or could, not even by a handover.
   package var hasNoOtherNode: Bool {
-    isAnycast ? servers.count == 1 : master != nil && standbys.isEmpty && manualStandbys.isEmpty
+    isAnycast ? servers.count == 1 : master != nil && standbys.isEmpty && manualStandbys.isEmpty && replicas.isEmpty
   }
 
   /// Compares what the kernel of the reporting node has with what its state calls for.
@@ -73,6 +73,7 @@ extension StatusReport {
 
   /// The state of the reporting node in a group, and why. Maintenance comes first: the reason of the last transition may be older.
   package func localState(in group: GroupReport, for span: String) -> String {
+    if let role = group.otherRole(of: node) { return "the database on \(node) is a \(role)" }
     let reason: String = group.reason.isEmpty ? "" : ": \(group.reason)"
     return switch group.state {
     case .witness: "\(node) is a witness: it votes, but holds no VIPs"
@@ -108,7 +109,7 @@ extension StatusReport {
   package func hasNoSuccessor(_ group: GroupReport) -> Bool {
     if group.isAnycast { return group.reachableServers.count == 1 }
     guard let master = group.master else { return false }
-    let isRouted: Bool = (group.standbys + group.manualStandbys).contains { $0.unrouted ?? 0 == 0 }
+    let isRouted: Bool = (group.standbys + group.manualStandbys + group.replicas).contains { $0.unrouted ?? 0 == 0 }
     return !isRouted || group.standbys.first?.providerFails == true
       || group.votes?.hasMajority(without: master) == false
   }
@@ -120,12 +121,16 @@ extension StatusReport {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }
     guard let master = group.master else { return "no master, so the VIPs are down" }
-    guard let next = group.standbys.first ?? group.manualStandbys.max(by: { $0.priority < $1.priority }) else {
+    guard
+      let next = group.standbys.first ?? group.manualStandbys.max(by: { $0.priority < $1.priority })
+        ?? group.replicas.first
+    else {
       return "if \(master) fails now, the VIPs go down: there is no standby"
     }
     guard group.votes?.hasMajority(without: master) ?? true else {
       return "if \(master) fails now, the VIPs go down: quorum would be lost"
     }
+    if next.otherRole != nil { return "if \(master) fails now, the VIPs follow as soon as a replica is promoted" }
     if group.standbys.isEmpty {
       return "if \(master) fails now, the VIPs are down until you run `baton handover \(group.name) --to \(next.node)`"
     }

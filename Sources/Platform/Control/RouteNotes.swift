@@ -35,7 +35,10 @@ extension GroupReport {
   package var manualStandbys: [GroupNodeReport] { nodes.filter { $0.awaitsHandover == true && $0.state == .backup } }
 
   /// All standbys, best first, with a mark on those that wait for the operator.
-  package var standbyNames: [String] { standbys.map(\.node) + manualStandbys.map { "\($0.node) (by handover)" } }
+  package var standbyNames: [String] {
+    standbys.map(\.node) + manualStandbys.map { "\($0.node) (by handover)" }
+      + replicas.map { "\($0.node) (once promoted)" }
+  }
 
   /// What people call a node's state in it.
   package func word(for state: State) -> String {

@@ -48,7 +48,8 @@ struct HostAccount {
     if let list = group.records[index]?.probeList, list != group.settings.probeList {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }
     }
-    report.noStandbyReason = noStandbyReason(in: group)
+    report.otherRole = otherRole(in: group)?.rawValue
+    report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
     report.unrouted = group.settings.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
     report.awaitsHandover = group.records[index]?.awaitsOperator
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
@@ -71,6 +72,20 @@ struct HostAccount {
     guard let record = group.records[index], host != nil else { return nil }
     return session == nil ? snapshot.node.host.failedHooks[record.id] ?? HookSet() : record.failedHooks
   }
+
+  /// The role of the node's database, if the group needs the other one and nothing else is wrong.
+  private func otherRole(in group: GroupStatus) -> DatabaseRole? {
+    let probes: [ProbeSpecification] = group.settings.probes
+    guard let record = group.records[index], record.state == .fault, record.reason == Self.probeFailure,
+      record.probeList ?? group.settings.probeList == group.settings.probeList
+    else { return nil }
+    let failing = zip(probes, GroupHealth.unpackVerdicts(record.verdicts, count: probes.count))
+      .filter { $1 != .passed && $0.consequence != .ignore }
+    guard failing.allSatisfy({ $1 == .wrongRole }), let wanted = failing.first?.0.kind.role else { return nil }
+    return wanted == .primary ? .replica : .primary
+  }
+
+  private static let probeFailure = Reason.ineligible(.probeFailing(name: "", outcome: .refused)).code
 
   private func noStandbyReason(in group: GroupStatus) -> String? {
     guard let record = group.records[index] else {

@@ -35,6 +35,12 @@ extension Metrics {
       labels: ["group"]
     ) { $0.elected { Double($0.standbys.count + $0.manualStandbys.count) } },
     Definition(
+      "baton_group_replicas",
+      .gauge,
+      "Live nodes that would take over once their database is promoted. Absent with anycast.",
+      labels: ["group"]
+    ) { $0.elected { Double($0.replicas.count) } },
+    Definition(
       "baton_group_changed_timestamp_seconds",
       .gauge,
       "Time of the group's last state change on this node.",

@@ -193,6 +193,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var unrouted: Int? = nil
   /// Whether it is fit, and would take the group by `baton handover` alone; nil when it is not heard.
   @Nullable package var awaitsHandover: Bool? = nil
+  /// The role of its database, `primary` or `replica`, where only that keeps it from the group; else nil.
+  @Nullable package var otherRole: String? = nil
 
   package init(
     node: String,

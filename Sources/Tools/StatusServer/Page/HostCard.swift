@@ -20,7 +20,9 @@ struct HostCard {
 
   var html: HTML {
     let notes: [String] = self.notes
-    let faulted: [String] = parts.filter { $0.member.state == .fault && !node.maintenance }.map(\.group.name)
+    let faulted: [String] = parts.filter {
+      $0.member.state == .fault && $0.member.otherRole == nil && !node.maintenance
+    }.map(\.group.name)
     let isWell: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
     let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isWell ? "good" : "warning"
     let held: [String] = status.groups.filter { $0.master == node.name && !$0.isAnycast }.map(\.name)
@@ -62,6 +64,7 @@ struct HostCard {
       member.probes.map { probe -> (text: String, tone: String) in
         let name: String = parts.count > 1 ? "\(group.name)/\(probe.name)" : probe.name
         guard probe.outcome != "passed" else { return (name, "good") }
+        if let role = member.otherRole, probe.outcome == "wrong role" { return ("\(name): \(role)", "good") }
         guard probe.outcome != "unknown" else { return ("\(name): no result", "stale") }
         let own: String? = node.isHere ? group.probes.first { $0.name == probe.name }?.lastOutcome : nil
         return ("\(name): \(own ?? probe.outcome)", "bad")
@@ -107,7 +110,7 @@ struct HostCard {
       let place: String = parts.count > 1 ? " (\(group.name))" : ""
       notes += (member.failedHooks ?? []).map { "hook \($0) failed\(place)" }
       if member.providerFails == true { notes.append("provider fails\(place)") }
-      if let reason = member.noStandbyReason, !node.maintenance {
+      if let reason = member.noStandbyReason, member.otherRole == nil, !node.maintenance {
         notes.append("\(group.isAnycast ? "does not serve" : "no standby")\(place): \(reason)")
       }
     }

@@ -31,7 +31,10 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   let state: String = report.localState(in: group, for: age)
   let served: String = canvas.paint(group.servedText, group.servers.isEmpty ? .bad : .good)
   let title: String = group.isAnycast ? "anycast, \(served)" : "\(holder), term \(group.term)"
-  var lines = ["\(name): \(title)", canvas.paint(state, group.state == .fault ? .bad : .plain)]
+  var lines = [
+    "\(name): \(title)",
+    canvas.paint(state, group.state == .fault && group.otherRole(of: report.node) == nil ? .bad : .plain),
+  ]
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
@@ -103,14 +106,14 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
         : Cell(outcomesText(failing), .warning)
     table.add(
       Cell(node.node, .title),
-      node.state.map { stateCell($0, in: group) } ?? Cell("unreachable", .faint),
+      node.otherRole.map { Cell($0) } ?? node.state.map { stateCell($0, in: group) } ?? Cell("unreachable", .faint),
       priorityCell(node.effectivePriority, of: node.priority),
       node.awaitsHandover == true
         ? Cell("by handover") : node.eligible.map { eligibilityCell($0, lacking: node.lacking ?? 0) } ?? .none,
       node.term.map { Cell("\($0)") } ?? .none,
       node.state == nil ? .none : probes
     )
-    if node.state != nil, let reason = node.noStandbyReason {
+    if node.state != nil, node.otherRole == nil, let reason = node.noStandbyReason {
       table.note("↳ \(group.isAnycast ? "does not serve" : "no standby"): \(reason)", .warning)
     }
     addFindings(node.found, to: &table)

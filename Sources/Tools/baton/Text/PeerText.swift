@@ -22,6 +22,7 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
 }
 
 private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
+  if let role = part.otherRole { return Cell(role) }
   if let reason = part.noStandbyReason {
     return Cell(
       "\(group.isAnycast ? "does not serve" : "no standby"): \(reason)",
@@ -38,7 +39,10 @@ private func probesCell(_ part: GroupNodeReport) -> Cell {
   // The failing ones first: a narrow terminal cuts the line.
   let failing: [PeerProbeReport] = part.probes.filter { $0.outcome != "passed" }
   let all: [PeerProbeReport] = failing + part.probes.filter { $0.outcome == "passed" }
-  return Cell(all.map { "\($0.name): \($0.outcome)" }.joined(separator: ", "), failing.isEmpty ? .plain : .warning)
+  return Cell(
+    all.map { "\($0.name): \($0.outcome)" }.joined(separator: ", "),
+    failing.isEmpty || part.otherRole != nil ? .plain : .warning
+  )
 }
 
 /// The ids of a node's keys.

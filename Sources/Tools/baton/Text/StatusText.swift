@@ -203,14 +203,17 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       standbyCell(group),
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
-      stateCell(group.isOnlyVotedFor ? .witness : group.state, in: group),
+      group.otherRole(of: report.node).map { Cell($0) }
+        ?? stateCell(group.isOnlyVotedFor ? .witness : group.state, in: group),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
       Cell(group.isAnycast ? "-" : group.safety)
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
     // To serve an anycast group needs no reason.
-    if !group.reason.isEmpty, !group.isOnlyVotedFor, !(group.isAnycast && group.state == .master) {
+    if !group.reason.isEmpty, !group.isOnlyVotedFor, group.otherRole(of: report.node) == nil,
+      !(group.isAnycast && group.state == .master)
+    {
       table.note("↳ \(group.reason)")
     }
     for note in group.drainingNotes + group.failbackNotes { table.note("↳ \(note)") }
