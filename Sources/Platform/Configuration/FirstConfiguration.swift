@@ -60,9 +60,16 @@ package struct FirstConfiguration: Hashable, Sendable {
     package let process: String?
     /// Whether the service is a web server or proxy, which may serve on two hosts at once.
     package var isOfWebServer: Bool = false
+    /// What the operator has to do before it can pass, as lines of text.
+    package var preparation: [String] = []
 
     /// Confirms a first failure in a fifth of a second instead of two seconds.
     package static let quickRetry: String = "fast-interval: 100ms"
+
+    /// Finds a new primary within half a second, and bears three seconds without an answer, as the defaults do.
+    package static let primary: [String] = ["role: primary", "interval: 500ms", "fall: 6"]
+
+    package var followsPrimary: Bool { options.contains(Self.primary[0]) }
 
     /// - Parameter name: That of the service's program. One that is unfit for a probe, such as a title with a version in it, is
     ///   not watched either.
@@ -91,7 +98,9 @@ package struct FirstConfiguration: Hashable, Sendable {
     }
 
     /// For people.
-    package var summary: String { "\(name), \(key) \(target)" + (process == nil ? "" : ", and its process") }
+    package var summary: String {
+      "\(name), \(key) \(target)" + (process == nil ? "" : ", and its process") + (followsPrimary ? ", as primary" : "")
+    }
 
     /// The entries of `probes`.
     package var lines: [String] {
@@ -144,7 +153,7 @@ extension FirstConfiguration {
           # The addresses that move together.
           virtual-addresses:
       \(addresses.joined())\
-          # The highest host whose service is well has them.
+          # \(probe?.followsPrimary == true ? "The hosts that may have them" : "The highest host whose service is well has them").
           priority: { \(ranks) }
       \(drain)\(probes)
       """
@@ -186,8 +195,12 @@ extension FirstConfiguration {
 
         """
     }
+    let effect: String =
+      probe.followsPrimary
+      ? "The addresses follow the primary, and go down while there is none."
+      : "Where it fails, another host gets the addresses."
     return """
-          # Asked on each host. Where it fails, another host gets the addresses.
+          # Asked on each host. \(effect)
           probes:
             \(probe.lines.joined(separator: "\n      "))
 

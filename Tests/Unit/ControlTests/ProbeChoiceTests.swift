@@ -16,10 +16,6 @@ import Testing
     ("nginx", "HTTP/1.1 400 Bad Request\r\n\r\n", tcp, true),
     ("haproxy", "HTTP/1.1 503 Service Unavailable\r\n\r\n", tcp, true),
     ("haproxy", nil, tcp, true),
-    ("redis-server", "+PONG\r\n", #"redis: "127.0.0.1:81""#, false),
-    ("redis-server", "-NOAUTH Authentication required.\r\n", tcp, true),
-    ("postgres", nil, #"postgres: "127.0.0.1:81", fast-interval: 100ms"#, true),
-    ("mariadbd", nil, #"listener: "81", fast-interval: 100ms"#, true),
     ("gunicorn", "HTTP/1.1 200 OK\r\n\r\n", tcp, true),
     ("PM2 v5.3: God", nil, tcp, false),
   ]

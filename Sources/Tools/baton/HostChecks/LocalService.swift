@@ -15,20 +15,25 @@ package struct LocalService: Hashable, Sendable {
     (self.program, self.port) = (program, port)
   }
 
+  /// The program that manages a PostgreSQL cluster, and the usual port of its API.
+  static let patroni: String = "patroni"
+  private static let patroniPort: UInt16 = 8008
+
   /// All that listen in the network namespace of the calling thread, by port. Those that every host has are left out: remote
   /// login, the port mapper, and what the service manager listens for. So is what a probe of every host could not ask at
-  /// 127.0.0.1. Only root sees those of other users.
+  /// 127.0.0.1, except Patroni, whose word counts wherever it listens. Only root sees those of other users.
   package static func all() -> [LocalService] {
-    let listeners = ((try? Listener.all(on: nil, .tcp)) ?? []).filter { listener in
-      ![22, 111].contains(listener.port) && listener.serves(nil) && listener.serves(IPAddress(v4: 0x7f00_0001))
-    }
+    let listeners: [Listener] = ((try? Listener.all(on: nil, .tcp)) ?? []).filter { ![22, 111].contains($0.port) }
     let programs = RunningProcess.all().filter { $0.id != 1 }.map { (name: $0.name, sockets: $0.sockets) }
-    var known: Set<String> = []
-    return listeners.sorted { $0.port < $1.port }.compactMap { listener in
+    let found: [LocalService] = listeners.sorted { $0.port < $1.port }.compactMap { listener in
       guard let program = programs.first(where: { $0.sockets.contains(listener.socket) })?.name,
-        known.insert(program).inserted
+        program == patroni || listener.serves(nil) && listener.serves(IPAddress(v4: 0x7f00_0001))
       else { return nil }
       return LocalService(program: program, port: listener.port)
     }
+    // With Raft, Patroni has a second port.
+    let api: LocalService = LocalService(program: patroni, port: patroniPort)
+    var known: Set<String> = found.contains(api) ? [patroni] : []
+    return found.uniqued().filter { $0 == api || known.insert($0.program).inserted }
   }
 }

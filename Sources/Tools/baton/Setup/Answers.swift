@@ -25,6 +25,7 @@ struct HostView {
   var network: LocalNetwork
   var services: [LocalService]
   var trial: ProbeChoice.Trial = { _, _ in nil }
+  var hasFile: (_ path: String) -> Bool = { _ in false }
 
   /// The name by which the configuration knows it.
   var nodeName: String { String(name.prefix { $0 != "." }) }

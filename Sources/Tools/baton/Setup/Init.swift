@@ -88,7 +88,8 @@ struct Init: ParsableCommand {
       name: HostName.current,
       network: LocalNetwork.current ?? LocalNetwork([:]),
       services: LocalService.all(),
-      trial: { ServiceTrial.answer(to: $0, onPort: $1) }
+      trial: { ServiceTrial.answer(to: $0, onPort: $1) },
+      hasFile: { access($0, F_OK) == 0 }
     )
     let canAsk = !yes && isatty(STDIN_FILENO) == 1
     let ask: Interview.Ask? = canAsk ? { Terminal.ask($0, $1) } : nil

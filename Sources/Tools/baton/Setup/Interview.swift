@@ -149,7 +149,7 @@ struct Interview {
   // MARK: The service
 
   private func probe() throws(AnswerError) -> FirstConfiguration.Probe? {
-    let services = host.services
+    let services: [LocalService] = DatabaseChoice(host: host).candidates
     let list = services.map { "\($0.program) on port \($0.port)" }.joined(separator: ", ")
     if let text = given.probe { return try read("--probe", text, probe(from:)) }
     if ask != nil {
@@ -162,14 +162,18 @@ struct Interview {
         hint: "name its port: --probe \(services[0].port), or --probe none"
       )
     }
-    return services.first.map { ProbeChoice(service: $0, trial: host.trial).probe }
+    return services.first.map(probe(of:))
+  }
+
+  private func probe(of service: LocalService) -> FirstConfiguration.Probe {
+    DatabaseChoice(host: host).probe(of: service) ?? ProbeChoice(service: service, trial: host.trial).probe
   }
 
   /// A port is called by the program that listens there.
   private func probe(from text: String) throws(UnreadableText) -> FirstConfiguration.Probe? {
     if text == "none" { return nil }
     if let service = host.services.first(where: { ["\($0.port)", "127.0.0.1:\($0.port)"].contains(text) }) {
-      return ProbeChoice(service: service, trial: host.trial).probe
+      return probe(of: service)
     }
     return try .init(text)
   }

@@ -13,6 +13,8 @@ struct NextSteps {
   var text: String {
     let addresses = first.virtualAddresses.map { "\($0.address)/\($0.prefixLength) on \($0.interface)" }
     let probe = first.probe?.summary ?? "none: only host failures are detected"
+    let steps: [String] = first.probe?.preparation ?? []
+    let preparation: String = steps.isEmpty ? "" : steps.joined(separator: "\n") + "\n\n"
     return """
       \(files.configuration) and \(files.key) are written.
 
@@ -20,7 +22,7 @@ struct NextSteps {
         hosts      \(first.nodes.map(\.name).joined(separator: ", then "))
         probe      \(probe)
 
-      Next, copy both to all hosts over ssh, and start Baton there:
+      \(preparation)Next, copy both to all hosts over ssh, and start Baton there:
 
         baton apply\(argument)
 

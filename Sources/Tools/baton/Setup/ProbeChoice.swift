@@ -1,12 +1,12 @@
 // Which probe `baton init` writes for a service that it has found: one that passes now, and notices the service's end at once.
 //
-// HTTP and Redis probes do that by their standing connection, and see a hang too. Beside any other, the process is watched.
+// An HTTP probe does that by its standing connection, and sees a hang too. Beside any other, the process is watched.
 // `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close it
 // when it stops in order.
 
 import Configuration
 
-/// Chooses the probe for a service of this host.
+/// Chooses the probe for a service of this host that `DatabaseChoice` does not know.
 struct ProbeChoice {
   /// Sends a request to a port of this host, and returns the beginning of the answer.
   typealias Trial = (_ request: String, _ port: UInt16) -> String?
@@ -28,14 +28,6 @@ struct ProbeChoice {
       var probe: FirstConfiguration.Probe = http() ?? polled("tcp", endpoint)
       probe.isOfWebServer = true
       return probe
-    case "redis-server", "valkey-server":
-      guard trial("PING\r\n", service.port) == "+PONG\r\n" else { return polled("tcp", endpoint) }
-      return FirstConfiguration.Probe(name: service.program, key: "redis", target: endpoint)
-    case "postgres", "postmaster":
-      return polled("postgres", endpoint)
-    // They log each connection that ends without a login.
-    case "mysqld", "mariadbd":
-      return polled("listener", "\(service.port)")
     default:
       return polled("tcp", endpoint)
     }
