@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-clouds test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -23,7 +23,7 @@ test: build-tests
 	etc/run-tests $(TESTS)
 	Tests/seeds
 	etc/manual-test .build/debug/baton
-	etc/examples-test
+	Tests/System/Clouds/run .build/debug "contract: moves, (floating|alias)"
 	promtool test rules etc/prometheus/baton.test.yml
 
 # Tries the service under the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a package,
@@ -79,6 +79,11 @@ test-databases: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies databases
 	Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1)
 
+# Tries the providers for AWS and Hetzner with a pair of hosts, against moto and a stand-in, and prints a table. PROGRAMS is as above.
+test-clouds: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies clouds
+	Tests/System/Clouds/run $(PROGRAMS) "$(CASES)"
+
 # Upgrades clusters from the previous release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
 # the previous release's programs, if they are built already.
 test-upgrade: programs
@@ -94,7 +99,7 @@ test-all: check deb
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
-	$(MAKE) test-upgrade test-page test-databases
+	$(MAKE) test-upgrade test-page test-databases test-clouds
 	$(MAKE) test-kubernetes
 	etc/mutate
 	$(MAKE) soak sanitize fuzz

@@ -1,0 +1,165 @@
+"""Two hosts in network namespaces. The suite's own namespace is their switch, their cloud and their client."""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import guide
+from standin import ADDRESS, HOSTS, Cloud
+
+PROVIDERS: pathlib.Path = guide.ROOT / "etc/providers"
+SERVICE: str = """
+import socket, sys
+server = socket.create_server(("", 80))
+while True:
+    with server.accept()[0] as client:
+        client.sendall(sys.argv[1].encode())
+"""
+
+
+class Failed(Exception):
+    pass
+
+
+def expect(condition: object, problem: str) -> None:
+    if not condition:
+        raise Failed(problem)
+
+
+def wait_for(what: str, condition: Callable[[], object], seconds: float = 60) -> None:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        expect(time.monotonic() < deadline, f"waited in vain for {what}")
+        time.sleep(0.2)
+
+
+def run(*command: object, text: str | None = None) -> str:
+    return subprocess.run(list(map(str, command)), input=text, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def make_network() -> None:
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "link", "add", "switch", "address", "02:00:00:00:00:01", "up", "type", "bridge")
+    run("ip", "address", "add", f"{ADDRESS}/24", "dev", "switch")
+    for host, address in HOSTS.items():
+        mac = f"02:00:00:00:00:{address[-2:]}"
+        run("ip", "netns", "add", host)
+        run("ip", "link", "add", host, "type", "veth", "peer", "name", "eth0", "address", mac, "netns", host)
+        run("ip", "link", "set", host, "master", "switch", "up")
+        run("ip", "-n", host, "address", "add", f"{address}/24", "dev", "eth0")
+        for link in ("lo", "eth0"):
+            run("ip", "-n", host, "link", "set", link, "up")
+
+
+@contextlib.contextmanager
+def dropping(protocol: str, port: int) -> Iterator[None]:
+    """Neither host hears anything from this port."""
+    rules = (
+        f"table inet fault {{ chain input {{ type filter hook input priority 0; {protocol} sport {port} drop; }}; }}"
+    )
+    for host in HOSTS:
+        run("ip", "netns", "exec", host, "nft", "-f", "-", text=rules)
+    try:
+        yield
+    finally:
+        for host in HOSTS:
+            run("ip", "netns", "exec", host, "nft", "delete", "table", "inet", "fault")
+
+
+class Pair:
+    """Daemons with the guide's group, under the name `web`."""
+
+    def __init__(self, programs: pathlib.Path, directory: pathlib.Path, cloud: Cloud) -> None:
+        self.programs, self.directory, self.cloud = programs, directory, cloud
+        self.processes: list[subprocess.Popen[bytes]] = []
+
+    def configuration(self, host: str, timing: dict[str, str]) -> str:
+        # Only here, since `make test` runs cases without daemons and does not install it.
+        import yaml
+
+        (group,) = yaml.safe_load(guide.group(self.cloud.kind)).values()
+        provider = group["provider"] if isinstance(group["provider"], dict) else {"command": group["provider"]}
+        program, *arguments = provider["command"]
+        command = [str(PROVIDERS / pathlib.Path(program).name), *arguments, *self.cloud.options(host)]
+        group["provider"] = {**provider, "command": command, **timing}
+        nodes = {name: {"address": address} for name, address in HOSTS.items()}
+        # The SDKs' start can keep a small machine busy for longer than the default lease.
+        top = {"cluster": "cloud", "node": host, "key-file": "key", "heartbeat": {"interval": "500ms"}}
+        return yaml.safe_dump({**top, "nodes": nodes, "groups": {"web": group}}, width=1000)
+
+    def start(self, **timing: str) -> None:
+        """Returns when the client reaches alpha, and alpha has seen that the cloud agrees."""
+        run(self.programs / "baton", "keygen", self.directory / "key")
+        for host in HOSTS:
+            file = self.directory / f"{host}.yaml"
+            file.write_text(self.configuration(host, {key.replace("_", "-"): each for key, each in timing.items()}))
+            self.spawn(host, "/usr/bin/python3", "-c", SERVICE, host)
+            self.spawn(host, self.programs / "batond", "--config", file, "--runtime-directory", self.directory / host)
+            wait_for(f"{host} to start", lambda host=host: self.group(host).get("state") in ("master", "backup"))
+        self.await_service("alpha")
+
+    def spawn(self, host: str, *command: object) -> None:
+        with (self.directory / f"{host}.log").open("ab") as log:
+            line = ["ip", "netns", "exec", host, *map(str, command)]
+            self.processes.append(subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+
+    def power_off(self, host: str) -> None:
+        """Stops all of the host's processes first, since they would restart each other or say goodbye."""
+
+        def send(number: signal.Signals) -> list[str]:
+            pids = run("ip", "netns", "pids", host).split()
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(int(pid), number)
+            return pids
+
+        run("ip", "link", "set", host, "nomaster")
+        send(signal.SIGSTOP)
+        wait_for(f"the end of {host}'s processes", lambda: not send(signal.SIGKILL))
+
+    def close(self) -> None:
+        for host in HOSTS:
+            self.power_off(host)
+            run("ip", "netns", "exec", host, "nft", "flush", "ruleset")
+            run("ip", "-n", host, "address", "flush", "to", f"{self.cloud.address}/32")
+            run("ip", "link", "set", host, "master", "switch")
+        for process in self.processes:
+            process.wait()
+
+    def baton(self, host: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+        command = [self.programs / "baton", *arguments, "--runtime-directory", self.directory / host]
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
+
+    def group(self, host: str) -> dict[str, Any]:
+        output = self.baton(host, "status", "--json").stdout
+        return json.loads(output or "{}").get("groups", [{}])[0]
+
+    def provider(self, host: str) -> dict[str, Any]:
+        return self.group(host).get("provider") or {}
+
+    def failure(self, host: str) -> str | None:
+        return (self.provider(host).get("failure") or {}).get("kind")
+
+    def answering(self) -> str | None:
+        """Who answers a client, whose packets go where the cloud points and never where ARP does."""
+        if not (holder := self.cloud.holder()):
+            return None
+        # The cloud translates an Elastic IP to the host's own address.
+        target = HOSTS[holder] if self.cloud.kind == "elastic" else self.cloud.address
+        run("ip", "route", "replace", self.cloud.address, "via", HOSTS[holder])
+        try:
+            with socket.create_connection((target, 80), timeout=1) as connection:
+                return connection.recv(16).decode()
+        except OSError:
+            return None
+
+    def await_service(self, host: str) -> None:
+        wait_for(f"the client to reach {host}", lambda: self.answering() == host)
+        wait_for(f"{host} to see the address here", lambda: self.provider(host).get("view") == "here")
