@@ -30,6 +30,10 @@ extension Dialogue {
 /// How far an answer has come.
 package enum DialogueProgress: Hashable, Sendable {
   case incomplete
+  /// The answer goes on once the service has been sent this.
+  case reply([UInt8])
+  /// These bytes are the last in the clear. Once TLS is agreed, the dialogue is asked for its question again.
+  case startTLS(after: [UInt8])
   /// What is wrong with it, nil when nothing is, and what the service said, for people.
   case complete(fault: ProbeOutcome?, said: String)
 }

@@ -35,6 +35,8 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case httpAnswer = "http-answer"
   /// What any other service answers to a probe.
   case probeAnswer = "probe-answer"
+  /// What PostgreSQL or MySQL answers to a probe that logs in.
+  case databaseAnswer = "database-answer"
   /// A regular expression, and a text that it is looked for in.
   case pattern
   /// A message in protobuf's encoding.
@@ -91,6 +93,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .message: try GuardianMessages.feed(bytes)
     case .httpAnswer: try HTTPAnswers.feed(bytes)
     case .probeAnswer: try ProbeAnswers.feed(bytes)
+    case .databaseAnswer: try DatabaseAnswers.feed(bytes)
     case .pattern: try Patterns.feed(bytes)
     case .protobuf: try GRPCAnswers.feed(protobuf: bytes)
     case .grpcHealth: try GRPCAnswers.feed(health: bytes)

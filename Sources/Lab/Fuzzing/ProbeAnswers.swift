@@ -46,7 +46,7 @@ enum ProbeAnswers {
       let isSame = fault == other || [fault, other].allSatisfy { if case .unexpected? = $0 { true } else { false } }
       try promise(isSame, "\(fault, default: "good") became \(other, default: "good") in portions of \(portion)")
       return fault == nil
-    case (.incomplete, .complete), (.complete, .incomplete):
+    default:
       throw BrokenPromise("\(whole) became \(cut) in portions of \(portion)")
     }
   }

@@ -108,7 +108,13 @@ extension RealServer {
   }
 
   /// A PostgreSQL that has been started.
-  static func postgres(hostAuthentication: String = "trust", reserved: Int = 0) async throws -> RealServer {
+  ///
+  /// - Parameter prepare: Changes the new data directory, and gives further options.
+  static func postgres(
+    hostAuthentication: String = "trust",
+    reserved: Int = 0,
+    prepare: (TemporaryDirectory) throws -> [String] = { _ in [] }
+  ) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
       let data = directory["data"]
       let socket = directory.path
@@ -120,12 +126,13 @@ extension RealServer {
           && run(user + ["sh", "-c", "\(binaries); \(script)"]) == 0,
         "these tests need postgresql"
       )
+      let more: [String] = try prepare(directory)
       return user + [
         "sh", "-c", "\(binaries); exec \"$@\"", "sh", "postgres", "-D", data, "-c",
         "listen_addresses=\(endpoint.address)",
         "-p", "\(endpoint.port)", "-k", socket, "-c", "fsync=off", "-c", "max_connections=3", "-c",
         "superuser_reserved_connections=\(reserved)", "-c", "max_wal_senders=0",
-      ]
+      ] + more
     }
     try server.launch()
     return server

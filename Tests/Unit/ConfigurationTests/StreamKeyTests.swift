@@ -91,7 +91,36 @@ import Testing
     )
   }
 
+  @Test func loginsToDatabasesAreRead() throws {
+    let login: String = "user: me, password-file: /p, role: replica, hold: false, tls: true, ca-file: /ca"
+    let tls: TLSSettings = TLSSettings(serverName: nil, authorities: "/ca")
+    let target: Target = .endpoint(Self.endpoint(1))
+    let postgres: ProbeSpecification.Kind = try Self.probe("{ postgres: 127.0.0.1:1, \(login) }")
+    let mysql: ProbeSpecification.Kind = try Self.probe("{ mysql: 127.0.0.1:1, \(login) }")
+    #expect(
+      postgres
+        == .postgres(
+          PostgresProbe(target: target, user: "me", passwordFile: "/p", tls: tls, role: .replica, isHeld: false)
+        )
+    )
+    #expect(
+      mysql
+        == .mysql(MySQLProbe(target: target, user: "me", passwordFile: "/p", tls: tls, role: .replica, isHeld: false))
+    )
+    #expect(postgres.files == ["/p", "/ca"] && mysql.files == ["/p", "/ca"])
+    let galera: ProbeSpecification.Kind = try Self.probe("{ mysql: 'unix:/run/a', galera: synced-or-donor }")
+    #expect(galera == .mysql(MySQLProbe(target: .socket(path: "/run/a"), user: "baton-prober", galera: .syncedOrDonor)))
+    #expect(galera.socket == "/run/a")
+  }
+
   @Test(arguments: [
+    ("{ postgres: 127.0.0.1:1, role: master }", "expected `primary` or `replica`"),
+    ("{ postgres: 127.0.0.1:1, hold: true }", "without a login there is no session"),
+    ("{ postgres: 127.0.0.1:1, galera: synced }", "only a probe with `mysql` has it"),
+    ("{ postgres: 'unix:/run/a', tls: true }", "Unix socket has no TLS"),
+    ("{ mysql: 127.0.0.1:1, galera: true }", "expected `synced` or `synced-or-donor`"),
+    ("{ mysql: 127.0.0.1:1, password-file: p }", "beginning with `/`"),
+    ("{ mysql: 127.0.0.1:1, ca-file: /ca }", "add `tls: true`"),
     ("{ tcp: 'unix:run/a' }", "expected an absolute path"), ("{ tcp: /run/a }", "write"),
     ("{ redis: 'unix:/\(String(repeating: "a", count: 107))' }", "at most 107 bytes"),
     ("{ tcp: 127.0.0.1:1, send: '' }", "expected a text, found an empty one"),

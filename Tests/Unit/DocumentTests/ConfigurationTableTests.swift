@@ -30,7 +30,7 @@ struct ConfigurationTableTests {
     for kind in ProbeKind.all {
       let tables = Self.tables.filter { table in
         let kinds = table.name.split(separator: " ").dropFirst(2).joined()
-        return (kinds == "tls" ? "http,grpc" : kinds).split(separator: ",").contains { $0 == kind.key }
+        return (kinds == "tls" ? "http,grpc,postgres,mysql" : kinds).split(separator: ",").contains { $0 == kind.key }
       }
       expectSame(try tables.flatMap { try $0.rows("Key").map { plain($0[0]) } }, kind.options)
     }
@@ -142,6 +142,7 @@ private enum Example {
           grpc: { grpc: 127.0.0.1:50051, <grpc> }
           redis: { redis: 127.0.0.1:6379, <redis> }
           postgres: { postgres: 127.0.0.1:5432, <postgres> }
+          mysql: { mysql: 127.0.0.1:3306, <mysql> }
           dns: { dns: 127.0.0.1, query: example.org, <dns> }
           udp: { udp: 127.0.0.1:514, send: ping, <udp> }
           exec: { exec: [ /bin/true ], <exec> }

@@ -90,7 +90,7 @@ private func check<Value>(
 }
 
 /// The same for what a kind of probe is made of.
-private func check<Probe>(
+func check<Probe>(
   _ probe: Probe,
   _ kind: (Probe) -> ProbeSpecification.Kind,
   _ changes: [String: (inout Probe) -> Void],
@@ -269,13 +269,6 @@ struct FingerprintTests {
       [
         "target": { $0.target = .endpoint(other) }, "user": { $0.user = "baton" },
         "passwordFile": { $0.passwordFile = "baton" }, "role": { $0.role = .master },
-      ]
-    )
-    check(
-      PostgresProbe(target: service),
-      ProbeSpecification.Kind.postgres,
-      [
-        "target": { $0.target = .endpoint(other) }, "user": { $0.user = "baton" }, "database": { $0.database = "shop" },
       ]
     )
     check(

@@ -2,4 +2,10 @@
 package enum DatabaseRole: String, Codable, Hashable, Sendable, CaseIterable {
   case primary
   case replica
+
+  /// The verdict on a server that was found in this role.
+  func verdict(expecting role: DatabaseRole?) -> DialogueProgress {
+    let said: String = self == .primary ? "it is the primary" : "it is a replica"
+    return .complete(fault: role == nil || role == self ? nil : .wrongRole(said), said: said)
+  }
 }

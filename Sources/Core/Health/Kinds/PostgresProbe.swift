@@ -1,6 +1,6 @@
 // What a probe asks of PostgreSQL: to begin a session. Whatever the server then demands, it serves: before it asks who
-// is there, it says whether it takes connections at all. No password is ever sent. Whether a connection slot is
-// free for a user it says only after the login, so a probe that is asked for a password does not learn that.
+// is there, it says whether it takes connections at all. Its role, and whether a connection slot is free for a user, it says only
+// after the login (PostgresSession).
 // The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its manual.
 
 import Protocols
@@ -42,9 +42,13 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
 
   /// Whether the server must let the probe in, rather than only answer.
   package var logsIn: Bool { passwordFile != nil || role != nil }
+
+  var startup: [UInt8] {
+    PostgresRequest.startup([("user", user), ("database", database ?? user), ("application_name", "baton")])
+  }
 }
 
-/// The conversation with a PostgreSQL server, which is over after the first answer.
+/// The conversation with a PostgreSQL server without a login, which is over after the first answer.
 package struct PostgresDialogue: Dialogue {
   private let probe: PostgresProbe
   private var reader: PostgresReader = PostgresReader()
@@ -54,30 +58,24 @@ package struct PostgresDialogue: Dialogue {
 
   package var faultSoFar: ProbeOutcome? { nil }
 
-  package mutating func question() -> [UInt8] {
-    PostgresRequest.startup([
-      ("user", probe.user), ("database", probe.database ?? probe.user), ("application_name", "baton"),
-    ])
-  }
+  package mutating func question() -> [UInt8] { probe.startup }
 
   package mutating func hear(_ bytes: some Collection<UInt8>) -> DialogueProgress {
-    switch reader.take(bytes) {
-    case .incomplete: .incomplete
-    case .malformed(let bytes): .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
-    case .authentication(let method): authentication(demanded: method)
-    case .error(let code, let message): Self.verdict(onError: code, message)
+    reader.add(bytes)
+    switch reader.next() {
+    case nil, .row, .ready: return .incomplete
+    case .malformed(let bytes): return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
+    case .authentication(.ok):
+      // It lets us in as we are, so we take leave: Terminate.
+      farewell = PostgresRequest.terminate
+      return .complete(fault: nil, said: "accepts the connection without authentication")
+    case .authentication: return .complete(fault: nil, said: "requests authentication")
+    case .error(let code, let message): return Self.verdict(onError: code, message)
     }
   }
 
-  private mutating func authentication(demanded method: UInt32) -> DialogueProgress {
-    guard method == 0 else { return .complete(fault: nil, said: "requests authentication") }
-    // It lets us in as we are, so we take leave: Terminate.
-    farewell = PostgresRequest.terminate
-    return .complete(fault: nil, said: "accepts the connection without authentication")
-  }
-
   /// Only an error that says something about the service is a fault: one about who asks is an answer.
-  private static func verdict(onError code: String, _ text: String) -> DialogueProgress {
+  static func verdict(onError code: String, _ text: String) -> DialogueProgress {
     let message = ReceivedText.shown(text)
     let said = "\(ReceivedText.shown(code)) \(message)"
     return switch code {
@@ -89,5 +87,32 @@ package struct PostgresDialogue: Dialogue {
     default: .complete(fault: .unexpected(said), said: said)
     }
   }
+}
 
+/// Asks a PostgreSQL server for TLS, and then holds another dialogue.
+package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
+  private var inner: Inner
+  private var isAgreed: Bool = false
+
+  package init(_ inner: Inner) { self.inner = inner }
+
+  package var faultSoFar: ProbeOutcome? { inner.faultSoFar }
+  package var canGoOn: Bool { isAgreed && inner.canGoOn }
+  package var farewell: [UInt8] { inner.farewell }
+
+  package mutating func question() -> [UInt8] { isAgreed ? inner.question() : PostgresRequest.tls }
+
+  package mutating func hear(_ bytes: some Collection<UInt8>) -> DialogueProgress {
+    if isAgreed { return inner.hear(bytes) }
+    switch bytes.first {
+    case nil: return .incomplete
+    // Whatever followed in the clear could be anybody's.
+    case UInt8(ascii: "S") where bytes.count == 1:
+      isAgreed = true
+      return .startTLS(after: [])
+    case UInt8(ascii: "N"): return .failed(.tls("the server does not speak TLS"))
+    case UInt8(ascii: "E"): return .failed(.unexpected("the server reports an error before TLS; see its log"))
+    default: return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
+    }
+  }
 }

@@ -3,6 +3,7 @@
 import Base
 import Glibc
 import Health
+import Protocols
 import System
 
 extension Conversation {
@@ -21,9 +22,24 @@ extension Conversation {
     }
   }
 
-  /// A connection for each question: a server process stands behind every one.
+  /// Without a login, a connection for each question: the server waits only so long for a password.
   init(_ probe: PostgresProbe) {
-    self.init(target: probe.target, keepAlive: .none) { () throws(DialogueUnavailable) in PostgresDialogue(probe) }
+    let cryptography: BoringCryptography = BoringCryptography()
+    func secured(_ dialogue: some Dialogue) -> any Dialogue {
+      if probe.tls == nil { dialogue } else { PostgresOverTLS(dialogue) }
+    }
+    self.init(target: probe.target, keepAlive: probe.logsIn && probe.isHeld ? .askedAgain : .none, tls: probe.tls) {
+      () throws(DialogueUnavailable) in
+      guard probe.logsIn else { return secured(PostgresDialogue(probe)) }
+      return secured(PostgresSession(probe, try Self.credentials(probe.passwordFile, cryptography)))
+    }
+  }
+
+  init(_ probe: MySQLProbe) {
+    self.init(target: probe.target, keepAlive: probe.isHeld ? .askedAgain : .none, tls: probe.tls) {
+      () throws(DialogueUnavailable) in
+      MySQLSession(probe, try Self.credentials(probe.passwordFile, BoringCryptography()))
+    }
   }
 
   /// A connection for each response that fits into no datagram.
@@ -31,6 +47,17 @@ extension Conversation {
     self.init(target: .endpoint(probe.endpoint), keepAlive: .none) { () throws(DialogueUnavailable) in
       DNSDialogue(probe, id: .random(in: 0...UInt16.max))
     }
+  }
+
+  private static func credentials(_ file: String?, _ cryptography: any LoginCryptography) throws(DialogueUnavailable)
+    -> Credentials
+  {
+    let password: [UInt8]? = if let file { try Self.password(in: file) } else { nil }
+    return Credentials(
+      password: password,
+      random: (0..<18).map { _ in .random(in: 0...UInt8.max) },
+      cryptography: cryptography
+    )
   }
 
   /// The first line of a file, at most 1024 bytes.

@@ -58,7 +58,7 @@ func makeClient(
   case .tcp(let probe): return stream(Conversation(probe))
   case .redis(let probe): return stream(Conversation(probe))
   case .postgres(let probe): return stream(Conversation(probe))
-  case .mysql(let probe): return stream(Conversation(TCPProbe(target: probe.target)))
+  case .mysql(let probe): return stream(Conversation(probe))
   case .dns(let probe):
     return DatagramProbeClient(probe.endpoint, timeout: timeout, on: loop, report: report) { DNSQuestion(probe) }
   case .udp(let probe):

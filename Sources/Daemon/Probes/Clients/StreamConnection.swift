@@ -1,4 +1,4 @@
-// One stream connection on which a dialogue is held: TCP with or without text, Redis, PostgreSQL.
+// One stream connection on which a dialogue is held: TCP with or without text, Redis, PostgreSQL, MySQL.
 //
 // What is said is the dialogue's; here is what all have in common: how a connection begins and ends, how far it got, and
 // how much of the service's talk is listened to. A connection that is no longer needed is closed as politely as TCP
@@ -8,6 +8,8 @@
 import Health
 import NIOCore
 import NIOPosix
+import NIOTLS
+import Protocols
 
 /// What a connection does after its first answer.
 enum KeepAlivePolicy {
@@ -23,6 +25,8 @@ enum KeepAlivePolicy {
 struct Conversation {
   let target: Target
   let keepAlive: KeepAlivePolicy
+  /// How TLS is spoken from the moment at which the dialogue says so.
+  var tls: TLSSettings?
   /// Begins a dialogue for a new connection; nil where the handshake is all that is asked.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }
@@ -46,6 +50,8 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     case waiting
     /// The answer began.
     case reading
+    /// The dialogue has asked for TLS, which is not agreed yet.
+    case agreeing
     case idle
     case over
   }
@@ -55,17 +61,19 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   private weak var owner: (any ProbeConnectionOwner)?
   var onStep: ((String) -> Void)?
   private var dialogue: (any Dialogue)?
+  private var tls: TLSLayer?
   private var channel: (any Channel)?
   private var state = State.connecting
   private var lastError: (any Error)?
   private(set) var answers = 0
   private(set) var lastAnswerWasGood = false
-  let warning: String? = nil
 
   init(_ conversation: Conversation, owner: any ProbeConnectionOwner) {
     self.conversation = conversation
     self.owner = owner
   }
+
+  var warning: String? { tls?.warning }
 
   var takesFurtherQuestions: Bool { conversation.keepAlive == .askedAgain }
 
@@ -76,6 +84,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   var stage: ProbeOutcome.Stage {
     switch state {
     case .connecting: .connecting
+    case .agreeing: .handshake
     case .reading: .middle
     case .waiting, .idle, .over: .answer
     }
@@ -87,6 +96,12 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     } catch {
       return end(with: error.outcome)
     }
+    do throws(TLSUnusable) {
+      // Before connecting: a server may hold it against the host if a login is broken off.
+      if let settings = conversation.tls { tls = try TLSLayer(settings, to: conversation.target, protocols: []) }
+    } catch {
+      return end(with: error.outcome)
+    }
     Connecting.open(to: conversation.target, on: loop, timeout: timeout) { [self] pipeline in
       try pipeline.addHandlers(gate, self)
     } failed: { [self] error in
@@ -95,12 +110,16 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   }
 
   func ask() {
-    guard let channel else { return }
+    guard channel != nil else { return }
     gate.reset()
     guard let question = dialogue?.question() else { return answered(with: nil, isStanding: true) }
     state = .waiting
-    guard !question.isEmpty else { return }
-    Connecting.send(NIOAny(ByteBuffer(bytes: question)), on: channel) { [self] result in
+    send(question)
+  }
+
+  private func send(_ bytes: [UInt8]) {
+    guard let channel, !bytes.isEmpty else { return }
+    Connecting.send(NIOAny(ByteBuffer(bytes: bytes)), on: channel) { [self] result in
       switch result {
       case .success: onStep?("request sent")
       // A connection that broke unnoticed shows it here first.
@@ -146,18 +165,38 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     case .waiting, .reading:
       if case .waiting = state { onStep?("answer began") }
       state = .reading
-      guard case .complete(let fault, let said)? = dialogue?.hear(unwrapInboundIn(data).readableBytesView) else {
-        return
+      switch dialogue?.hear(unwrapInboundIn(data).readableBytesView) {
+      case nil, .incomplete: break
+      case .reply(let bytes): send(bytes)
+      case .startTLS(let bytes): startTLS(after: bytes, in: context.pipeline.syncOperations)
+      case .complete(let fault, let said):
+        onStep?("answer complete: \(said)")
+        let isIntact = if case .malformed? = fault { false } else { true }
+        answered(with: fault ?? tls?.fault, isStanding: isIntact)
       }
-      onStep?("answer complete: \(said)")
-      let isIntact = if case .malformed? = fault { false } else { true }
-      answered(with: fault, isStanding: isIntact)
     case .idle:
       // Talk that nobody asked for: a dialogue would take it for its next answer.
       if takesFurtherQuestions { end(with: .closed) }
-    case .connecting, .over:
+    case .connecting, .agreeing, .over:
       break
     }
+  }
+
+  private func startTLS(after bytes: [UInt8], in pipeline: ChannelPipeline.SynchronousOperations) {
+    guard let tls else { return }
+    state = .agreeing
+    send(bytes)
+    do {
+      try pipeline.addHandler(tls.handler, position: .after(gate))
+    } catch {
+      end(with: outcome(of: error))
+    }
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    guard case .handshakeCompleted? = event as? TLSUserEvent, case .agreeing = state, let tls else { return }
+    onStep?(tls.agreement)
+    ask()
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -168,6 +207,8 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
         return gate.closeSocket()
       }
       answered(with: faultSoFar ?? .malformed("longer than \(Self.maximumAnswer / 1024) KiB"), isStanding: false)
+    case .agreeing:
+      end(with: error is AnswerTooLong ? .tls("the handshake is too long") : outcome(of: error))
     case .connecting, .idle:
       lastError = lastError ?? error
       end(with: error is IOError ? outcome(of: error) : .closed)
@@ -185,7 +226,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   }
 
   private func outcome(of error: any Error) -> ProbeOutcome {
-    Connecting.outcome(of: error, on: conversation.target, at: stage)
+    tls?.outcome(of: error) ?? Connecting.outcome(of: error, on: conversation.target, at: stage)
   }
 
   /// - Parameter isStanding: Whether the connection could be used further.
@@ -196,7 +237,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       switch conversation.keepAlive {
       case .none: false
       case .watched: isStanding && fault == nil
-      case .askedAgain: isStanding && dialogue?.canGoOn ?? true
+      case .askedAgain: isStanding && tls?.fault == nil && dialogue?.canGoOn ?? true
       }
     // Of a broken answer nobody waits for the end.
     if isStanding { state = .idle }

@@ -108,6 +108,7 @@ groups:
       grpc: { grpc: 127.0.0.1:50051, service: shop, host: shop.example.org, tls: true, verify: false }
       redis: { redis: 127.0.0.1:6379, password-file: /etc/baton/password, user: baton, role: master }
       postgres: { postgres: 127.0.0.1:5432, user: baton, database: shop }
+      mysql: { mysql: 127.0.0.1:3306, galera: synced }
       dns: { dns: 127.0.0.1, query: example.org, type: AAAA, expect-address: "2001:db8::80" }
       unknown: { dns: 127.0.0.1, query: none.example.org, expect-rcode: NXDOMAIN }
       udp: { udp: 127.0.0.1:514, send: ping, expect: pong }

@@ -1,0 +1,155 @@
+// A login to PostgreSQL, and then one query for each attempt. Every release answers `pg_is_in_recovery()`, and for every user.
+
+import Protocols
+
+/// The conversation with a PostgreSQL server that must let the probe in.
+package struct PostgresSession: Dialogue {
+  private enum State {
+    case loggingIn(PostgresLogin)
+    /// Logged in, and the server is not ready for a query yet.
+    case starting
+    case querying(found: DatabaseRole?)
+    case idle
+  }
+
+  private static let query: [UInt8] = PostgresRequest.query("SELECT pg_catalog.pg_is_in_recovery()")
+  /// The server ends this session: by an operator's command, for a restart, or because it was idle. A new one shows how the server is.
+  private static let endsOfSession: Set<String> = ["57P01", "57P02", "57P05"]
+  private static let cannotConnectNow: String = "57P03"
+
+  private let probe: PostgresProbe
+  private var reader: PostgresReader = PostgresReader()
+  private var state: State
+
+  package init(_ probe: PostgresProbe, _ credentials: Credentials) {
+    self.probe = probe
+    state = .loggingIn(PostgresLogin(probe, credentials))
+  }
+
+  package var faultSoFar: ProbeOutcome? { nil }
+
+  package var canGoOn: Bool {
+    if case .idle = state { reader.isEmpty } else { false }
+  }
+
+  /// In place of a password, the server would log it as a violation of the protocol.
+  package var farewell: [UInt8] {
+    if case .loggingIn = state { [] } else { PostgresRequest.terminate }
+  }
+
+  package mutating func question() -> [UInt8] {
+    if case .loggingIn = state { return probe.startup }
+    state = .querying(found: nil)
+    return Self.query
+  }
+
+  package mutating func hear(_ bytes: some Collection<UInt8>) -> DialogueProgress {
+    reader.add(bytes)
+    var replies: [UInt8] = []
+    while let message = reader.next() {
+      switch take(message) {
+      case .incomplete: continue
+      case .reply(let bytes): replies += bytes
+      case let end: return end
+      }
+    }
+    return replies.isEmpty ? .incomplete : .reply(replies)
+  }
+
+  private mutating func take(_ message: PostgresReader.Message) -> DialogueProgress {
+    switch (message, state) {
+    case (.malformed(let bytes), _):
+      return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
+    case (.error(let code, let text), _): return verdict(onError: code, text)
+    case (.authentication(let step), .loggingIn(var login)):
+      let progress: DialogueProgress = login.take(step)
+      state = step == .ok ? .starting : .loggingIn(login)
+      return progress
+    case (.ready, .starting): return .reply(question())
+    case (.row([UInt8(ascii: "f")]), .querying(nil)): state = .querying(found: .primary)
+    case (.row([UInt8(ascii: "t")]), .querying(nil)): state = .querying(found: .replica)
+    case (.ready, .querying(let found?)):
+      state = .idle
+      return found.verdict(expecting: probe.role)
+    case (.authentication, _), (.row, _), (.ready, _): return .failed(.malformed("a message out of turn"))
+    }
+    return .incomplete
+  }
+
+  private func verdict(onError code: String, _ text: String) -> DialogueProgress {
+    if Self.endsOfSession.contains(code) { return .incomplete }
+    if code.hasPrefix("28") { return .failed(.loginFailed(because: text)) }
+    // A server that starts or stops says as clearly as a replica that it is not the one.
+    if code == Self.cannotConnectNow, probe.role != nil { return .failed(.wrongRole(ReceivedText.shown(text))) }
+    return PostgresDialogue.verdict(onError: code, text)
+  }
+}
+
+/// Answers what the server demands, up to its AuthenticationOk.
+private struct PostgresLogin {
+  private enum State {
+    case unasked
+    case exchanging(SCRAM)
+    case answered
+  }
+
+  private let user: String
+  private let credentials: Credentials
+  /// Whether the password, or a hash that is as good as the password, reaches nobody but the server.
+  private let isPrivate: Bool
+  private var state: State = .unasked
+
+  init(_ probe: PostgresProbe, _ credentials: Credentials) {
+    user = probe.user
+    self.credentials = credentials
+    isPrivate = probe.target.isOnThisHost || probe.tls?.verifies == true
+  }
+
+  mutating func take(_ step: PostgresAuthentication) -> DialogueProgress {
+    switch (step, state) {
+    case (.ok, .unasked), (.ok, .answered): return .incomplete
+    case (_, .unasked): return begin(step)
+    case (.saslContinue(let message), .exchanging(var exchange)):
+      do throws(SCRAM.Failure) {
+        let proof: [UInt8] = try exchange.clientFinal(for: message)
+        state = .exchanging(exchange)
+        return .reply(PostgresRequest.sasl(proof))
+      } catch {
+        guard case .tooManyIterations(let count) = error else { return .failed(.malformed("not SCRAM")) }
+        return refuse("the password has \(count) SCRAM iterations; set it again with at most \(SCRAM.mostIterations)")
+      }
+    case (.saslFinal(let message), .exchanging(let exchange)) where exchange.accepts(message):
+      state = .answered
+      return .incomplete
+    case (_, .exchanging): return refuse("the server did not prove that it knows the password")
+    case (_, .answered): return .failed(.malformed("a message out of turn"))
+    }
+  }
+
+  private mutating func begin(_ demand: PostgresAuthentication) -> DialogueProgress {
+    state = .answered
+    switch (demand, credentials.password) {
+    case (.cleartext, nil), (.md5, nil), (.sasl, nil):
+      return refuse("the server demands a password; add `password-file`")
+    case (.cleartext, _) where !isPrivate, (.md5, _) where !isPrivate:
+      let form: String = demand == .cleartext ? "in clear text" : "as an MD5 hash"
+      return refuse(
+        "the server demands the password \(form); use scram-sha-256 there, or TLS with a verified certificate"
+      )
+    case (.cleartext, let password?): return .reply(PostgresRequest.password(password))
+    case (.md5(let salt), let password?):
+      return .reply(PostgresRequest.md5(password, user: user, salt: salt, credentials.cryptography))
+    case (.sasl(let mechanisms), let password?) where mechanisms.contains(SCRAM.mechanism):
+      let exchange: SCRAM = SCRAM(
+        password: password,
+        random: credentials.random,
+        cryptography: credentials.cryptography
+      )
+      state = .exchanging(exchange)
+      return .reply(PostgresRequest.saslInitial(SCRAM.mechanism, exchange.clientFirst))
+    default: return refuse("the server demands a method that Baton lacks; use scram-sha-256, peer or cert there")
+    }
+  }
+
+  private func refuse(_ reason: String) -> DialogueProgress { .failed(.loginFailed(because: reason)) }
+}

@@ -1,0 +1,89 @@
+// MariaDB as a child of a test, and what the tests of logins have in common.
+
+import Base
+import Glibc
+import Health
+import Protocols
+import Testing
+
+/// What one attempt finds, in words.
+func finding(of kind: ProbeSpecification.Kind, in host: Enclave? = nil) async throws -> String {
+  var found: String = ""
+  try await withProbes([probe(kind)], makes: { make in try host?.inside(make) ?? make() }) { _, results in
+    found = "\(try await results.next().outcome)"
+  }
+  return found
+}
+
+/// Expects one attempt to find something that begins with these words.
+func expect(
+  _ kind: ProbeSpecification.Kind,
+  in host: Enclave? = nil,
+  finds words: String,
+  at location: SourceLocation = #_sourceLocation
+) async throws {
+  let found: String = try await finding(of: kind, in: host)
+  #expect(found.hasPrefix(words), "\(found)", sourceLocation: location)
+}
+
+/// Asks until an attempt finds something that begins with these words.
+func wait(
+  until kind: ProbeSpecification.Kind,
+  in host: Enclave? = nil,
+  finds words: String,
+  at location: SourceLocation = #_sourceLocation
+) async throws {
+  var found: String = try await finding(of: kind, in: host)
+  for _ in 0..<1000 where !found.hasPrefix(words) {
+    try await Task.sleep(for: .milliseconds(50))
+    found = try await finding(of: kind, in: host)
+  }
+  try #require(found.hasPrefix(words), "\(found)", sourceLocation: location)
+}
+
+extension Certificates {
+  /// Settings under which the certificate `good` passes.
+  var trusting: TLSSettings { TLSSettings(serverName: "www.example.net", authorities: self["ca.pem"]) }
+}
+
+extension RealServer {
+  /// The path of a new file with this password.
+  func file(withPassword password: String) throws -> String {
+    try directory.write(password + "\n", to: "password-\(password)")
+    return directory["password-\(password)"]
+  }
+
+  var mysqlSocket: Target { .socket(path: directory["socket"]) }
+
+  /// A MariaDB with its data directory, which has not been started.
+  ///
+  /// - Parameter prefix: The words before its command, given its directory.
+  static func mariadb(_ options: [String], prefix: (TemporaryDirectory) throws -> [String] = { _ in [] }) async throws
+    -> RealServer
+  {
+    try await RealServer { directory, endpoint in
+      let common: [String] = [
+        "--no-defaults", "--datadir=\(directory["data"])", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M",
+        "--innodb-flush-method=nosync",
+      ]
+      let install: [String] = ["sh", "-c", "exec \"$@\" >/dev/null 2>&1", "sh", "mariadb-install-db"]
+      try #require(run(install + common + ["--skip-test-db"]) == 0, "these tests need mariadb-server")
+      return try prefix(directory) + ["mariadbd"] + common + [
+        "--user=root", "--socket=\(directory["socket"])", "--bind-address=\(endpoint.address)",
+        "--port=\(endpoint.port)",
+      ] + options
+    }
+  }
+
+  /// Starts a MariaDB, and waits until root can log in.
+  func launchMariaDB() async throws {
+    try launch()
+    try await wait(until: .mysql(MySQLProbe(target: mysqlSocket, user: "root")), finds: "passed")
+  }
+
+  /// Runs statements in a MariaDB as root.
+  func execute(_ statements: String, at location: SourceLocation = #_sourceLocation) throws {
+    let client: [String] = ["mariadb", "--no-defaults", "--socket=\(directory["socket"])", "-e", statements]
+    try #require(run(client) == 0, "\(statements)", sourceLocation: location)
+  }
+}
