@@ -99,6 +99,15 @@ def route(pair: Pair) -> None:
     cloud.backend.create_route(cloud.tables[0], None, destination_ipv6_cidr_block="2001:db8::1/128", interface_id=beta)
     call(pair, "move", BATON_ADDRESSES="2001:db8::1")
     call(pair, "locate", says="here", BATON_ADDRESSES="2001:db8::1")
+    cloud.point_at("beta")
+    for forbidden, other in (cloud.tables, reversed(cloud.tables)):
+        cloud.forbidden_table = forbidden
+        call(pair, "move", status=77, says=forbidden)
+        routes = cloud.backend.get_route_table(other)._routes.values()
+        moved = [each.interface for each in routes if each.destination_cidr_block == f"{cloud.address}/32"]
+        expect(moved == [cloud.interfaces["alpha"]], "a forbidden table held up the other")
+        cloud.point_at("beta")
+    cloud.forbidden_table = ""
     cloud.interfaces["alpha"].source_dest_check = True
     call(pair, "check", status=1, says="source/destination check")
 

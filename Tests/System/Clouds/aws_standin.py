@@ -83,6 +83,7 @@ class AWS(Cloud):
         self.credentials = start_moto()
         self.qualities: dict[str, str] = dict.fromkeys(HOSTS, "good")
         self.assigned_at: float = 0
+        self.forbidden_table: str = ""
         self.backend = ec2_backends[DEFAULT_ACCOUNT_ID][REGION]
         self.backend.addresses.clear()
         ec2 = client("ec2")
@@ -142,6 +143,8 @@ class AWS(Cloud):
 
     def api(self, request: Request) -> Answer:
         form = dict(urllib.parse.parse_qsl(request.body.decode()))
+        if form.get("RouteTableId") == self.forbidden_table:
+            return error(403, "UnauthorizedOperation")
         # moto carries out a dry run of ReplaceRoute, and leaves a reassigned address on both interfaces.
         is_dry_route = form["Action"] == "ReplaceRoute" and form.get("DryRun") == "true"
         routes = self.backend.get_route_table(form["RouteTableId"])._routes.values() if is_dry_route else []

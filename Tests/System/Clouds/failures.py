@@ -1,10 +1,11 @@
 """What a pair of daemons does when hosts, the network or the cloud fail. Each case returns its cell of the table."""
 
+import http.client
 import time
 from collections.abc import Callable
 
-from lab import Pair, dropping, expect, wait_for
-from standin import API_PORT
+from lab import Hosts, Pair, dropping, expect, wait_for
+from standin import API_PORT, HOSTS
 
 HEARTBEAT_PORT: int = 7112
 
@@ -117,6 +118,28 @@ def wrong_credentials(pair: Pair) -> str:
     pair.cloud.set_credentials("beta", "good")
     wait_for("the warning to end", lambda: pair.provider("beta").get("credentials") == "good")
     return "standby warns"
+
+
+def balancer(hosts: Hosts) -> str:
+    """Asks as the balancers of Azure and Google Cloud do."""
+    hosts.launch("health-port")
+    port = hosts.group("alpha")["healthPort"]["port"]
+
+    def passes(host: str) -> bool:
+        connection = http.client.HTTPConnection(HOSTS[host], port, timeout=1)
+        try:
+            connection.request("GET", "/")
+            return connection.getresponse().status == 200
+        except OSError:
+            return False
+        finally:
+            connection.close()
+
+    wait_for("alpha to pass", lambda: passes("alpha"))
+    expect(not passes("beta"), "the standby passes")
+    hosts.power_off("alpha")
+    wait_for("beta to pass", lambda: passes("beta"))
+    return "only the master passes, before and after a power failure"
 
 
 CASES: dict[str, Callable[[Pair], str]] = {

@@ -19,9 +19,10 @@ def blocks(language: str) -> list[str]:
 
 
 def group(kind: str) -> str:
-    """The text of the group that uses a kind of address."""
+    """The text of the group that uses a kind of address, or else has this key."""
+    mark = f"/usr/lib/baton/providers/{PROGRAMS[kind]}, {kind}]" if kind in PROGRAMS else f"{kind}:"
     groups = [each for block in blocks("yaml") for each in re.findall(r"^  \S+:\n(?:    .*\n)+", block, re.MULTILINE)]
-    return next(each for each in groups if f"/usr/lib/baton/providers/{PROGRAMS[kind]}, {kind}]" in each)
+    return next(each for each in groups if mark in each)
 
 
 def address(kind: str) -> str:

@@ -73,37 +73,31 @@ def dropping(protocol: str, port: int) -> Iterator[None]:
             run("ip", "netns", "exec", host, "nft", "delete", "table", "inet", "fault")
 
 
-class Pair:
-    """Daemons with the guide's group, under the name `web`."""
+class Hosts:
+    """Two daemons with one of the guide's groups, under the name `web`."""
 
-    def __init__(self, programs: pathlib.Path, directory: pathlib.Path, cloud: Cloud) -> None:
-        self.programs, self.directory, self.cloud = programs, directory, cloud
+    def __init__(self, programs: pathlib.Path, directory: pathlib.Path) -> None:
+        self.programs, self.directory = programs, directory
         self.processes: list[subprocess.Popen[bytes]] = []
 
-    def configuration(self, host: str, timing: dict[str, str]) -> str:
+    def launch(self, kind: str, adapt: Callable[[str, dict[str, Any]], None] = lambda host, group: None) -> None:
+        """Starts alpha first, so that it is master."""
         # Only here, since `make test` runs cases without daemons and does not install it.
         import yaml
 
-        (group,) = yaml.safe_load(guide.group(self.cloud.kind)).values()
-        provider = group["provider"] if isinstance(group["provider"], dict) else {"command": group["provider"]}
-        program, *arguments = provider["command"]
-        command = [str(PROVIDERS / pathlib.Path(program).name), *arguments, *self.cloud.options(host)]
-        group["provider"] = {**provider, "command": command, **timing}
-        nodes = {name: {"address": address} for name, address in HOSTS.items()}
-        # The SDKs' start can keep a small machine busy for longer than the default lease.
-        top = {"cluster": "cloud", "node": host, "key-file": "key", "heartbeat": {"interval": "500ms"}}
-        return yaml.safe_dump({**top, "nodes": nodes, "groups": {"web": group}}, width=1000)
-
-    def start(self, **timing: str) -> None:
-        """Returns when the client reaches alpha, and alpha has seen that the cloud agrees."""
         run(self.programs / "baton", "keygen", self.directory / "key")
+        nodes = {name: {"address": address} for name, address in HOSTS.items()}
         for host in HOSTS:
+            (group,) = yaml.safe_load(guide.group(kind)).values()
+            adapt(host, group)
+            # The SDKs' start can keep a small machine busy for longer than the default lease.
+            top = {"cluster": "cloud", "node": host, "key-file": "key", "heartbeat": {"interval": "500ms"}}
             file = self.directory / f"{host}.yaml"
-            file.write_text(self.configuration(host, {key.replace("_", "-"): each for key, each in timing.items()}))
+            file.write_text(yaml.safe_dump({**top, "nodes": nodes, "groups": {"web": group}}, width=1000))
             self.spawn(host, "/usr/bin/python3", "-c", SERVICE, host)
             self.spawn(host, self.programs / "batond", "--config", file, "--runtime-directory", self.directory / host)
-            wait_for(f"{host} to start", lambda host=host: self.group(host).get("state") in ("master", "backup"))
-        self.await_service("alpha")
+            state = "master" if host == "alpha" else "backup"
+            wait_for(f"{host} to be {state}", lambda host=host, state=state: self.group(host).get("state") == state)
 
     def spawn(self, host: str, *command: object) -> None:
         with (self.directory / f"{host}.log").open("ab") as log:
@@ -128,7 +122,8 @@ class Pair:
         for host in HOSTS:
             self.power_off(host)
             run("ip", "netns", "exec", host, "nft", "flush", "ruleset")
-            run("ip", "-n", host, "address", "flush", "to", f"{self.cloud.address}/32")
+            run("ip", "-n", host, "address", "flush", "dev", "eth0", "scope", "global")
+            run("ip", "-n", host, "address", "add", f"{HOSTS[host]}/24", "dev", "eth0")
             run("ip", "link", "set", host, "master", "switch")
         for process in self.processes:
             process.wait()
@@ -140,6 +135,30 @@ class Pair:
     def group(self, host: str) -> dict[str, Any]:
         output = self.baton(host, "status", "--json").stdout
         return json.loads(output or "{}").get("groups", [{}])[0]
+
+
+class Pair(Hosts):
+    """Hosts in a cloud."""
+
+    def __init__(self, programs: pathlib.Path, directory: pathlib.Path, cloud: Cloud) -> None:
+        super().__init__(programs, directory)
+        self.cloud = cloud
+
+    def start(self, **timing: str) -> None:
+        """Returns when the client reaches alpha, and alpha has seen that the cloud agrees."""
+
+        def adapt(host: str, group: dict[str, Any]) -> None:
+            provider = group["provider"] if isinstance(group["provider"], dict) else {"command": group["provider"]}
+            program, *arguments = provider["command"]
+            provider["command"] = [str(PROVIDERS / pathlib.Path(program).name), *arguments, *self.cloud.options(host)]
+            group["provider"] = provider | {key.replace("_", "-"): value for key, value in timing.items()}
+
+        self.launch(self.cloud.kind, adapt)
+        self.await_service("alpha")
+
+    def close(self) -> None:
+        super().close()
+        self.cloud.deliver.set()
 
     def provider(self, host: str) -> dict[str, Any]:
         return self.group(host).get("provider") or {}
