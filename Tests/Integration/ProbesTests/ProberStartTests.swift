@@ -1,0 +1,71 @@
+// A prober that is slow to start is waited for, and one that has spoken and then hangs is replaced.
+
+import Glibc
+import Health
+import NIOCore
+import Probes
+import Synchronization
+import System
+import Testing
+
+/// Plays the prober at the other end of a socket pair. It says only what the test tells it to.
+private final class SilentProber: Sendable {
+  let ends: Atomic<Int> = Atomic(0)
+  private let own: Mutex<[Int32]> = Mutex([])
+
+  deinit { own.withLock { for descriptor in $0 { close(descriptor) } } }
+
+  var starts: Int { own.withLock { $0.count } }
+
+  func start() throws(Errno) -> StartedProber {
+    var pair: [Int32] = [-1, -1]
+    guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0, &pair) == 0 else { throw .current }
+    own.withLock { $0.append(pair[0]) }
+    return StartedProber(stream: pair[1]) { [self] in ends.add(1, ordering: .sequentiallyConsistent) }
+  }
+
+  func say(_ message: ProberMessage) throws {
+    var body: ByteBuffer = ByteBuffer()
+    try message.write(into: &body)
+    let bytes: [UInt8] = withUnsafeBytes(of: UInt32(body.readableBytes).bigEndian, Array.init) + body.readableBytesView
+    let descriptor: Int32 = try #require(own.withLock { $0.last })
+    try #require(write(descriptor, bytes, bytes.count) == bytes.count)
+  }
+}
+
+extension ProbeTests {
+  @Suite struct ProberStartTests {
+    @Test func aSlowStartIsNoHang() async throws {
+      let prober: SilentProber = SilentProber()
+      let (stream, continuation) = AsyncStream.makeStream(of: (ProbeKey, ProbeResult).self)
+      let runner: ProbeRunner = ProbeRunner(
+        watching: watchesNothing,
+        prober: { () throws(Errno) in try prober.start() },
+        report: { for result in $0 { continuation.yield(result) } }
+      )
+      defer { runner.stop() }
+      // Nothing connects to it: that would be the prober's job.
+      let port: DeafPort = try DeafPort()
+      runner.update(
+        keyed([tcpProbe(try endpoint(port.number), interval: .milliseconds(20), timeout: .milliseconds(10))])
+      )
+      var results: Results = Results(stream)
+      let starting: ProbeOutcome = .notAsked("the prober is still starting")
+      var waits: Int = 0
+      while waits < 3 || prober.starts == 0 {
+        let outcome: ProbeOutcome = try await results.next().outcome
+        try #require(outcome == starting)
+        waits += 1
+      }
+      #expect(prober.starts == 1 && prober.ends.load(ordering: .sequentiallyConsistent) == 0)
+
+      try prober.say(.result(1, ProbeResult(outcome: .passed(.zero))))
+      var outcome: ProbeOutcome = starting
+      while outcome == starting { outcome = try await results.next().outcome }
+      #expect(outcome.isSuccess)
+      outcome = try await results.next().outcome
+      #expect(outcome == .notAsked("the prober does not answer"))
+      #expect(prober.ends.load(ordering: .sequentiallyConsistent) > 0)
+    }
+  }
+}
