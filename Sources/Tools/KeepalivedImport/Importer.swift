@@ -33,6 +33,9 @@ package struct ImportOptions: Sendable {
   /// The text of a script, to see whether it stops keepalived; nil where there is none.
   package var readScript: @Sendable (_ path: String) -> String? = { _ in nil }
 
+  /// The hook that sends mail, which is installed beside `shim`.
+  var mailHook: String { (shim.lastIndex(of: "/").map { String(shim[...$0]) } ?? "") + "mail-hook" }
+
   /// Where the package has it.
   package static let usualShim = "/usr/lib/baton/keepalived-notify"
 
@@ -55,7 +58,8 @@ extension Import {
         findings += mistakes
         continue
       }
-      let hostFile = HostFile(Examples.removed(from: statements, &findings), path: path, identity: reader.identity)
+      var hostFile = HostFile(Examples.removed(from: statements, &findings), path: path, identity: reader.identity)
+      hostFile.mail.program = options.mailHook
       findings += hostFile.instances.isEmpty ? reader.findings.map(Self.withoutInstances) : reader.findings
       findings += mistakes + hostFile.findings
       hostFiles.append(hostFile)

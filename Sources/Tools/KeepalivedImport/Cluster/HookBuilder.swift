@@ -26,7 +26,8 @@ struct HookBuilder {
 
   mutating func build() {
     let members = bundle.members
-    guard let main = members.first(where: { !notifications(on: $0).isEmpty }) else { return }
+    guard let main = members.first(where: { !notifications(on: $0).isEmpty }) ?? members.first else { return }
+    let mails: [String: [String]] = chooseMails()
     for other in members where commands(on: other) != commands(on: main) {
       findings.append(
         Finding(
@@ -45,10 +46,16 @@ struct HookBuilder {
       guard let path = Program.hidden(in: program.arguments) else { continue }
       findings.append(Program.complaint(about: path, at: program.place))
     }
-    for (hook, commands) in found where !commands.isEmpty {
-      result.append(Setting(hook, .list(Self.joined(commands.map(\.arguments)).map(Value.text))))
+    for (hook, commands) in found {
+      // Mail comes last, so that it delays no script.
+      let all: [[String]] = commands.map(\.arguments) + [mails[hook]].compactMap(\.self)
+      if !all.isEmpty { result.append(Setting(hook, .list(Self.joined(all).map(Value.text)))) }
     }
-    guard !result.isEmpty, let user = users.min() else { return }
+    guard !result.isEmpty else { return }
+    let user: String = users.min() ?? "root"
+    if !mails.isEmpty {
+      findings += MailAlerts.complaints(aboutUser: user, at: bundle.instances(on: main).first?.place)
+    }
     result.append(Setting("timeout", .text(Self.timeout)))
     if user != "root" { result.append(Setting("user", .text(user))) }
     guard users.count > 1 else { return }
@@ -63,6 +70,28 @@ struct HookBuilder {
   }
 
   // MARK: Who is to be told
+
+  /// The commands that send mail, by their hooks: those of the first host that has any.
+  private mutating func chooseMails() -> [String: [String]] {
+    let all: [(host: Int, mails: [String: [String]])] = bundle.members.map { ($0, mails(on: $0)) }
+    guard let main = all.first(where: { !$0.mails.isEmpty }) else { return [:] }
+    for other in all where other.mails != main.mails {
+      let text: String = "the mail settings of \(quoted(bundle.name)) are not the same on all hosts"
+      let advice: String = "Baton's file has those of \(hosts[main.host].name); each mail names its node"
+      findings.append(Finding(.warning, at: bundle.instances(on: other.host).first?.place, text, advice: advice))
+    }
+    return main.mails
+  }
+
+  private func mails(on host: Int) -> [String: [String]] {
+    let senders: [Notifications] =
+      bundle.instances(on: host).map(\.notifications) + [bundle.syncGroups[host]?.notifications].compactMap(\.self)
+    var result: [String: [String]] = [:]
+    for hook in ["master", "backup", "fault"] {
+      result[hook] = senders.compactMap { hosts[host].file?.mail.command(for: $0, isFault: hook == "fault") }.first
+    }
+    return result
+  }
 
   /// The programs of the instances and of their sync group, with the words by which `notify` names each.
   private func notifications(on host: Int) -> [(type: String, name: String, programs: Notifications)] {
@@ -124,7 +153,7 @@ struct HookBuilder {
   }
 
   /// Several commands need a shell that runs one after the other.
-  private static func joined(_ commands: [[String]]) -> [String] {
+  static func joined(_ commands: [[String]]) -> [String] {
     commands.count == 1 ? commands[0] : ["/bin/sh", "-c", line(commands)]
   }
 

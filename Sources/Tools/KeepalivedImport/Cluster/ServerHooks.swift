@@ -13,25 +13,31 @@ struct ServerHooks {
     let server: String
     let hook: String
     let command: [String]
-    let user: String
+    /// Nil without a program of the file's own.
+    let user: String?
   }
 
   /// - Parameters:
   ///   - service: Its name in Baton's file.
   ///   - user: Whom programs run as if the file does not say it.
-  mutating func add(_ text: ServiceText, as service: String, in group: Int, user: String) {
+  mutating func add(_ text: ServiceText, as service: String, in group: Int, user: String, mail: MailAlerts) {
     for member in text.members {
       for hook in ["server-up", "server-down"] {
         let program = member.programs[hook]
         if let program, let path = Program.hidden(in: program.arguments) {
           findings.append(Program.complaint(about: path, at: program.place))
         }
+        let commands: [[String]] = [program.map { Program.command($0.arguments) }, mail.command(for: member)]
+          .compactMap(\.self)
+        if let program, mail.command(for: member) != nil {
+          findings += MailAlerts.complaints(aboutUser: program.user ?? user, at: program.place)
+        }
         entries[group, default: []].append(
           Entry(
             server: "\(service) \(text.name(of: member))",
             hook: hook,
-            command: program.map { Program.command($0.arguments) } ?? [],
-            user: program?.user ?? user
+            command: commands.isEmpty ? [] : HookBuilder.joined(commands),
+            user: program.map { $0.user ?? user }
           )
         )
       }
@@ -45,7 +51,8 @@ struct ServerHooks {
     ["server-up", "server-down"].compactMap { hook in
       let entries = entries[group, default: []].filter { $0.hook == hook }
       let commands = entries.map(\.command).uniqued()
-      guard let user = entries.first(where: { !$0.command.isEmpty })?.user else { return nil }
+      guard commands.contains(where: { !$0.isEmpty }) else { return nil }
+      let user: String = entries.compactMap(\.user).first ?? "root"
       let command = commands.count == 1 ? commands[0] : ["/bin/sh", "-c", Self.choice(entries, commands)]
       var settings = [Setting("command", .list(command.map(Value.text)))]
       if user != "root" || others.contains(where: { $0.key == "user" }) {

@@ -66,7 +66,7 @@ struct ServiceBuilder {
       findings += text.findings
       guard !text.members.isEmpty else { continue }
       if let name = keep(text, Key(group: group, traffic: text.keys), of: server, on: host) {
-        hooks.add(text, as: name, in: group, user: file.programUser)
+        hooks.add(text, as: name, in: group, user: file.programUser, mail: file.mail)
       }
     }
   }

@@ -24,6 +24,7 @@ extension HostFile {
       }
     }
     findings = reader.findings + LooseEnds(in: self, statements).findings
+    findings = mail.revised(findingsOf: self)
     checksByName = Dictionary(grouping: checks, by: \.name)
     Adjustments.apply(to: &self)
   }
@@ -46,7 +47,9 @@ extension HostFile {
       case "max_auto_priority": isRealtime = isRealtime || (Int(statement.value ?? "99") ?? 0) > 0
       case "vrrp_priority": isRealtime = isRealtime || (Int(statement.value ?? "") ?? 0) < 0
       case "vrrp_rt_priority", "vrrp_no_swap": isRealtime = true
-      default: packets.read(statement, in: .globalDefinitions)
+      default:
+        packets.read(statement, in: .globalDefinitions)
+        mail.read(statement)
       }
     }
     outer.add(reader.findings)
@@ -89,6 +92,7 @@ extension SyncGroup {
 extension Notifications {
   /// `notify_master "/etc/keepalived/hook.sh master" user group`
   mutating func read(_ statement: Statement) {
+    if statement.name == "smtp_alert" { sendsMail = BlockReader.isOn(statement) }
     guard let event = Event(rawValue: statement.name), let program = Program(statement) else { return }
     programs[event] = program
   }

@@ -29,6 +29,7 @@ struct HostFile {
   var serverGroups: [String: [BalancedTraffic]] = [:]
   /// Where balancers tell each other of connections.
   var syncInterface: String?
+  var mail: MailAlerts = MailAlerts()
   var findings: [Finding] = []
 }
 
@@ -166,4 +167,6 @@ struct Notifications: Hashable {
   }
 
   var programs: [Event: Program] = [:]
+  /// `smtp_alert`; nil when the file's default holds.
+  var sendsMail: Bool?
 }

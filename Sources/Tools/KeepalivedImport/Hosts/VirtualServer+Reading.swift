@@ -30,6 +30,8 @@ extension VirtualServer {
       case "virtualhost": virtualHost = statement.value
       case "inhibit_on_failure": keepsConnections = BlockReader.isOn(statement)
       case "weight": weight = reader.number(statement, in: 0...65_535) ?? weight
+      case "smtp_alert" where BlockReader.isOn(statement):
+        reader.add(.warning, statement, "no mail is sent when a service has too little weight, only about its servers")
       case "real_server": if let member = Member(statement, &reader) { members.append(member) }
       default: rhythm.read(statement, &reader)
       }
@@ -117,6 +119,7 @@ extension VirtualServer.Member {
       case "lthreshold": resumeBelow = reader.number(statement, in: 0...Int(UInt32.max))
       case "inhibit_on_failure": keepsConnections = BlockReader.isOn(statement)
       case "virtualhost": virtualHost = statement.value
+      case "smtp_alert": sendsMail = BlockReader.isOn(statement)
       case "notify_up": programs["server-up"] = Notifications.Program(statement)
       case "notify_down": programs["server-down"] = Notifications.Program(statement)
       default:

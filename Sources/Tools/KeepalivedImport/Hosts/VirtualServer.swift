@@ -43,6 +43,8 @@ struct VirtualServer {
     var checks: [ServerCheck] = []
     /// `notify_up` and `notify_down`, by the names of Baton's hooks.
     var programs: [String: Notifications.Program] = [:]
+    /// `smtp_alert`; nil when the file's default holds.
+    var sendsMail: Bool?
   }
 }
 

@@ -8,7 +8,7 @@ extension KnownWords {
 
   static let packets: Fate = .dropped("it is about VRRP's packets, which Baton does not send")
 
-  static let mail = Fate.lost("Baton sends no mail; `hooks` can, and so can alerts on `baton metrics`")
+  static let mail = Fate.translated("`hooks` that send mail")
 
   /// The example of the distributions has all of this, and no `smtp_alert`.
   private static let mailSettings = Fate.dropped(
@@ -100,7 +100,7 @@ extension KnownWords {
       ]
     ),
     (.dropped("Baton needs no such setting"), internals),
-    (mail, ["smtp_alert", "smtp_alert_vrrp"]),
+    (mail, ["smtp_alert", "smtp_alert_vrrp", "smtp_alert_checker"]),
     (mailSettings, mailWords),
     (snmp, snmpWords),
     (severalDaemons, ["instance", "net_namespace", "use_pid_dir"] + processNames),
@@ -135,7 +135,7 @@ extension KnownWords {
 
   private static let mailWords = [
     "notification_email", "notification_email_from", "smtp_server", "smtp_helo_name", "smtp_connect_timeout",
-    "smtp_alert_checker", "no_email_faults", "no_checker_emails",
+    "no_email_faults", "no_checker_emails",
   ]
 
   private static let snmpWords = [

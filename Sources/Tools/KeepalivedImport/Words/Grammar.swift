@@ -80,6 +80,7 @@ enum Grammar {
     case _ where block(of: word, in: section) != .none: return 0...0
     case "nopreempt", "preempt", "dont_track_primary", "vrrp_no_swap": return 0...0
     case "persistence_timeout", "inhibit_on_failure", "max_auto_priority": return 0...1
+    case "smtp_alert", "smtp_alert_vrrp", "smtp_alert_checker": return 0...1
     case "use_vmac", "require_reply": return 0...Int.max
     case "script", "process", "misc_path", "status_code", "payload", "key": return 1...Int.max
     case "lb_kind", "lvs_method", "sorry_server_lvs_method": return statement.value == "TUN" ? 1...Int.max : 1...1
@@ -104,7 +105,8 @@ enum Grammar {
     case "state": ["MASTER", "BACKUP"]
     case "protocol": ["TCP", "UDP", "SCTP", "tcp", "udp", "sctp", "Tcp", "Udp"]
     case "version", "vrrp_version": ["2", "3"]
-    case "inhibit_on_failure": ["on", "off", "true", "false", "yes", "no"]
+    case "inhibit_on_failure", "smtp_alert", "smtp_alert_vrrp", "smtp_alert_checker":
+      ["on", "off", "true", "false", "yes", "no"]
     default: nil
     }
   }
@@ -128,7 +130,7 @@ enum Grammar {
     case "real_server", "sorry_server", "sorry_server_lvs_method", "protocol", "lb_algo", "lvs_sched", "lb_kind",
       "persistence_timeout", "persistence_granularity", "quorum", "hysteresis":
       [.service]
-    case "weight", "lvs_method", "inhibit_on_failure": [.service, .server]
+    case "weight", "lvs_method", "inhibit_on_failure", "smtp_alert": [.service, .server]
     case "uthreshold", "lthreshold", "notify_up", "notify_down": [.server]
     case _ where checks.contains(word): [.server]
     case "delay_loop", "connect_timeout", "retry", "nb_get_retry", "delay_before_retry": [.service, .server, .check]
