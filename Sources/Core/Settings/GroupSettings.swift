@@ -88,6 +88,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var resetsConnections: Bool = true
   /// How long open TCP connections may finish on the old master after a planned move; nil if they are reset at once.
   package var drain: Duration?
+  /// The TCP port that answers a load balancer on the master alone; nil for none.
+  package var healthPort: UInt16?
   /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.

@@ -21,6 +21,7 @@ final class ClusterMember {
   private let node: NIOLoopBound<LocalNode>
   /// Nil for a witness.
   private let host: RunningHost?
+  private var ports: BoundHealthPorts
 
   /// Joins the cluster.
   ///
@@ -41,6 +42,8 @@ final class ClusterMember {
     let own: [String] = options.isWitness ? parents.map { "\($0)/\(settings.cluster)" } : parents
     let (runtime, state) = (own[0], own[1])
     lock = try InstanceLock(settings, directories: options.isWitness ? parents + own : own, process.logger)
+    let ports: BoundHealthPorts = try BoundHealthPorts(settings)
+    self.ports = ports
     let memory: StateFile = StateFile.remembered(in: state, process.logger)
     // A witness's disk may be a memory card that fifty clusters share.
     let signOfLife: TimeAmount = options.isWitness ? .minutes(1) : JournalService.signOfLife
@@ -67,6 +70,7 @@ final class ClusterMember {
         sharing: sockets?.value
       )
       let effects: NodeEffects = Self.effects(settings, transport, opened, services, didLeave: didLeave)
+      effects.host?.healthPorts.configure(ports)
       let now: Instant = BootClock.now
       let node: LocalNode = LocalNode(
         Node(settings: effects.gated(settings), bootID: bootID, memory: memory.memory(at: now), at: now),
@@ -159,8 +163,14 @@ final class ClusterMember {
     case .loaded(let new):
       let changed: String? = new.changedFile(from: loaded)
       if changed != nil { file = new.obstacle(inPlaceOf: loaded.configuration, node.heardNodes) }
+      var ports: BoundHealthPorts = self.ports
+      do throws(HealthPortError) {
+        if file == nil { ports = try BoundHealthPorts(new.configuration.settings, after: ports) }
+      } catch {
+        file = UnappliedFile(path: new.path, cause: .unsafe, reason: "\(error)")
+      }
       if file == nil, applies {
-        apply(new)
+        apply(new, ports)
         diagnostics = new.configuration.warnings
       } else {
         file = file ?? changed.map(UnappliedFile.init(changed:))
@@ -183,16 +193,16 @@ final class ClusterMember {
     services.show(loaded: path, unapplied: file)
   }
 
-  private func apply(_ new: LoadedConfiguration) {
+  private func apply(_ new: LoadedConfiguration, _ ports: BoundHealthPorts) {
     let (configuration, settings) = (new.configuration, new.configuration.settings)
-    loaded = new
+    (loaded, self.ports) = (new, ports)
     services.configure(settings)
     services.configure(actionToken: new.actionToken)
     if let host {
       services.arbiter.configure(configuration)
       host.prepare(for: settings)
     }
-    node.reconfigure(settings, keys: new.keys)
+    node.reconfigure(settings, keys: new.keys, ports: ports)
     node.speak(settings, new.passwords)
     host?.probe(configuration)
   }

@@ -196,6 +196,9 @@ extension ConfigurationReport.Group {
       lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
     }
     lines += drainLines
+    if let port: UInt16 = settings.healthPort {
+      lines.append("  balancer  TCP port \(port) answers on the master alone, until its lease ends")
+    }
     if probes.isEmpty {
       let result: String = settings.isAnycast ? "a withdrawal" : "a failover"
       lines.append("  probes    none: host, link and agent failures cause \(result), but service failures do not")

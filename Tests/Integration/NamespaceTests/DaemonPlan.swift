@@ -31,6 +31,7 @@ struct DaemonPlan {
   var preempt = true
   /// How long a planned move waits for open connections, such as `30s`.
   var drain: String?
+  var healthPort: Int?
   /// In the words of `ip route` and `ip rule`.
   var routes: [String] = []
   var rules: [String] = []
@@ -73,6 +74,7 @@ struct DaemonPlan {
           priority: { \(ranks.joined(separator: ", ")) }
           preempt: \(preempt)
       \(drain.map { "    drain: \($0)\n    safety: available" } ?? "")
+      \(healthPort.map { "    health-port: \($0)" } ?? "")
       \(routes.isEmpty ? "" : "    routes: [ \(Self.quoted(routes)) ]")
       \(rules.isEmpty ? "" : "    rules: [ \(Self.quoted(rules)) ]")
       \(virtualRouter.map { "    virtual-mac: true\n    virtual-router: \($0)\n" } ?? "")

@@ -32,6 +32,7 @@ struct DescriptionTests {
     ]
     var session: BGPSessionReport = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
     session.lastError = .init(kind: "refused", message: "connection refused")
+    status.groups[0].healthPort = HealthPortReport(port: 62500, listening: true)
     status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])
     status.groups[0].pendingMove = PendingMoveReport(node: "beta", cause: .failback)
     status.groups[0].provider = ProviderReport(program: "/bin/cloud", addresses: ["203.0.113.7"])

@@ -142,7 +142,7 @@ struct FingerprintTests {
         "availabilityTarget": { $0.availabilityTarget = 99.9 }, "handoverOnly": { $0.handoverOnly = ["beta"] },
         "safety": { $0.safety = .quorum }, "isSafetyDefault": { $0.isSafetyDefault = true },
         "name": { $0.name = "other" }, "virtualAddresses": { $0.virtualAddresses = [] },
-        "untracked": { $0.untracked = Set($0.virtualAddresses) },
+        "untracked": { $0.untracked = Set($0.virtualAddresses) }, "healthPort": { $0.healthPort = 62500 },
         "routes": { $0.routes = [route] }, "rules": { $0.rules = [rule] }, "services": { $0.services = [service] },
         "virtualMAC": { $0.virtualMAC = .router(51) }, "vrrp": { $0.vrrp = .init(number: 51) },
         "withoutPrefixRoute": { $0.withoutPrefixRoute = Set($0.virtualAddresses) },

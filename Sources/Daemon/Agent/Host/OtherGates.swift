@@ -77,6 +77,9 @@ extension ClusterSettings {
     if !virtual.isEmpty {
       addresses.virtual = .init(addresses: virtual, interfaceGroup: LeaseGate.interfaceGroup(of: gateName))
     }
+    addresses.ports.all = ownGroups.compactMap(\.healthPort)
+    addresses.ports.elected = ownGroups.filter { $0.safety == .quorum }.compactMap(\.healthPort)
+    addresses.ports.hasIPv6 = !addresses.ports.all.isEmpty && HealthSocket.hasIPv6
     addresses.mayDrain = ownGroups.contains { $0.drain != nil }
     addresses.timeouts = RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: LeaseGate.tick)
     return addresses

@@ -20,6 +20,7 @@ final class HostEffects {
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
   let drains: HostDrains
+  let healthPorts: HealthPorts
   let providers: HostProviders
   private let kernel: Kernel
   private let services: Services
@@ -47,6 +48,7 @@ final class HostEffects {
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
+    healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
   }
 

@@ -80,6 +80,7 @@ final class LocalNode {
   fileprivate func reconfigure(_ new: PreparedSettings, keys: KeyRing) {
     let settings: ClusterSettings = effects.gated(new.settings)
     host?.network.prepare(for: settings, driver)
+    host?.healthPorts.configure(new.ports)
     if let loss = host?.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     effects.reconfigure(settings, keys)
     if !FlightRecorder.bears(settings) { driver.recorder = nil }
@@ -108,6 +109,7 @@ final class LocalNode {
     snapshot.speakerProblem = host.speaker.problem
     snapshot.isRealtime = isRealtime
     snapshot.connections = host.connections.counts
+    snapshot.healthPorts = host.healthPorts.reports
     snapshot.providers = host.providers.statuses
     snapshot.gate = host.lease.state
     snapshot.renewalProblem = host.lease.renewer.problem
@@ -138,8 +140,10 @@ private struct PreparedSettings: Sendable {
   let settings: ClusterSettings
   let fingerprint: UInt64
   let guarded: GuardedAddresses
+  let ports: BoundHealthPorts
 
-  init(_ settings: ClusterSettings) {
+  init(_ settings: ClusterSettings, _ ports: BoundHealthPorts) {
+    self.ports = ports
     (self.settings, fingerprint, guarded) = (settings, settings.fingerprint, settings.guardedAddresses)
   }
 }
@@ -166,8 +170,8 @@ extension NIOLoopBound<LocalNode> {
 
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
   /// one: they come right after a heartbeat.
-  func reconfigure(_ settings: ClusterSettings, keys: KeyRing) {
-    let (new, count) = (PreparedSettings(settings), settings.addressCount)
+  func reconfigure(_ settings: ClusterSettings, keys: KeyRing, ports: BoundHealthPorts) {
+    let (new, count) = (PreparedSettings(settings, ports), settings.addressCount)
     let applied = eventLoop.flatSubmit {
       let former = value.driver.settings
       let isTight =

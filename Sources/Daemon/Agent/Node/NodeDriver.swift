@@ -25,6 +25,13 @@ protocol EffectHandler: AnyObject {
 
   /// Hands the driver the heartbeats and advertisements that have arrived.
   func drain(into driver: NodeDriver)
+
+  /// The node has handled its inputs, and none of their effects has been carried out yet.
+  func didDecide(_ driver: NodeDriver)
+}
+
+extension EffectHandler {
+  func didDecide(_ driver: NodeDriver) {}
 }
 
 /// Drives a node. Used on its event loop only.
@@ -164,6 +171,7 @@ final class NodeDriver: HeartbeatReceiver {
 
   /// Carries effects out; how the lease was lost, if it was.
   private func run(_ effects: [Effect]) -> LeaseLoss? {
+    host.didDecide(self)
     var runner = EffectRunner(effects)
     while let step = runner.next(at: clock()) {
       guard case .carryOut(let effect) = step else { continue }

@@ -74,6 +74,8 @@ final class NodeEffects: EffectHandler {
     return nil
   }
 
+  func didDecide(_ driver: NodeDriver) { host?.healthPorts.follow(driver) }
+
   func drain(into driver: NodeDriver) {
     transport.drain(into: driver)
     host?.drain(into: driver)

@@ -48,6 +48,8 @@ extension Snapshot {
       heartbeatsBlocked: unheard != nil,
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
+    report.healthPort = healthPorts[WireID(name: name)]
+    if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.isAnycast ? .anycast : .failover
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
     report.provider = ProviderReport(of: group.settings, in: self)

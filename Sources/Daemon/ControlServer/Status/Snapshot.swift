@@ -38,6 +38,7 @@ package struct Snapshot: Sendable {
   package var guardian: pid_t?
   package var measurements: Measurements = Measurements()
   package var connections: ConnectionCounts = ConnectionCounts()
+  package var healthPorts: [WireID: HealthPortReport] = [:]
   /// How the hooks of each group stand, by its name.
   package var hooks: [String: [HookReport]] = [:]
   /// How the groups stand whose provider runs here.

@@ -36,6 +36,7 @@ struct ConsistencyCheck {
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     DatabaseCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
+    HealthPortCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
     ProviderCheck(draft: draft, diagnostics: diagnostics).check()
     let speakers: SpeakerCheck = SpeakerCheck(draft: draft, diagnostics: diagnostics)
@@ -124,6 +125,7 @@ struct ConsistencyCheck {
     settings.isDirectReturn = group.isDirectReturn
     settings.resetsConnections = group.resetsConnections
     settings.drain = group.drain?.value
+    settings.healthPort = group.healthPort?.value
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
     settings.provider = group.provider?.settings

@@ -9,11 +9,15 @@ extension NodeConfiguration {
     let probes = settings.questions.reduce(0) { $0 + $1.specification.kind.openFiles }
     let hooks = settings.groups.count { !$0.hooks.isEmpty } * Self.filesOfCommand * 2
     let providers: Int = settings.groups.count { $0.provider != nil } * Self.filesOfCommand
-    return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks + providers
+    let ports: Int = settings.groups.count { $0.healthPort != nil }
+    let health: Int = ports == 0 ? 0 : ports + Self.filesOfHealthClients
+    return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks + health + providers
   }
 
   /// Threads with their event queues and timers, the kernel's tables, and 64 clients of the control socket.
   private static let ownFiles = 128
+  /// 64 connections to health ports, the next one, and what wakes their thread.
+  private static let filesOfHealthClients: Int = 66
   /// The process, its three pipes and what stops it.
   fileprivate static let filesOfCommand = 8
 }

@@ -59,6 +59,7 @@ extension Reader where Value == DraftGroup {
         isDirectReturn: isDirectReturn,
         resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
+        healthPort: map.located("health-port", .healthPort),
         availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,
         hooks: map.optional("hooks", .hooks) ?? [:]

@@ -67,6 +67,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var heartbeatsBlocked: Bool?
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
+  /// Its health port on the reporting node; nil where it has none.
+  @Nullable package var healthPort: HealthPortReport? = nil
   /// Nil from 0.1.0, which has only `failover`.
   @Nullable package var mode: Mode? = nil
   /// The move that waits for `baton handover`; nil when there is none.

@@ -16,6 +16,8 @@ package struct GuardedAddresses: Hashable, Sendable {
   package var timeouts: RenewalTimeouts?
   /// Whether the gate has the rules for `LeaseGate.drain`.
   package var mayDrain: Bool = false
+  /// The health ports, which are guarded whatever the address.
+  package var ports: GuardedPorts = GuardedPorts()
   /// Those that drain while they are held. The gate keeps this itself.
   var drain: GateDrain = GateDrain()
   /// All, to look one up among thousands.
@@ -70,7 +72,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   func only(_ some: [VirtualAddress]) -> GuardedAddresses {
     var part = GuardedAddresses(some, elected: Set(some.filter(elected.contains)))
     let isKept = part.known.contains
-    (part.timeouts, part.mayDrain, part.drain) = (timeouts, mayDrain, drain)
+    (part.timeouts, part.mayDrain, part.drain, part.ports) = (timeouts, mayDrain, drain, ports)
     part.direct = direct.filter(isKept)
     part.virtual = virtual.map { Virtual(addresses: $0.addresses.filter(isKept), interfaceGroup: $0.interfaceGroup) }
     return part
@@ -112,7 +114,9 @@ package struct GuardedAddresses: Hashable, Sendable {
 
   /// The tables whose lease decides anything. Many hosts without IPv6 addresses have it disabled on `lo`, where no packet could
   /// renew that table.
-  var tablesInUse: [LeaseGateTable] { counts.v6 > 0 || virtual != nil ? [.ip, .ip6, .arp] : [.ip, .arp] }
+  var tablesInUse: [LeaseGateTable] {
+    counts.v6 > 0 || virtual != nil || ports.hasIPv6 ? [.ip, .ip6, .arp] : [.ip, .arp]
+  }
 
   /// The sets of held addresses that are ever used: each costs every packet a look.
   func openings(_ sets: LeaseGateSet...) -> [LeaseGateSet] {

@@ -50,7 +50,8 @@
 //         iifgroup 7112 icmpv6 type nd-router-advert drop
 //         arp operation reply arp saddr ip @virtual oifgroup != 7112 drop
 //
-// RenewalPacket.swift has the rules by which a packet renews the lease, and GateDrain.swift those for addresses that drain.
+// RenewalPacket.swift has the rules by which a packet renews the lease, GateDrain.swift those for addresses that drain, and
+// GuardedPorts.swift those for health ports.
 //
 // Traffic over the loopback interface passes: a host's talk to itself makes nobody else believe anything. Packet
 // sockets pass too, they lie below these hooks: what Baton announces itself is for the agent to withhold.
@@ -104,7 +105,8 @@ enum LeaseGateTable: CaseIterable {
 
   /// Those that it has around some addresses.
   func chains(around addresses: GuardedAddresses) -> [LeaseGateChain] {
-    let usual: [LeaseGateChain] = self == .ip && addresses.virtual != nil ? [.arriving, .leaving] : chains
+    let guardsOutput: Bool = addresses.virtual != nil || !addresses.ports.all.isEmpty
+    let usual: [LeaseGateChain] = self == .ip && guardsOutput ? [.arriving, .leaving] : chains
     guard addresses.timeouts != nil else { return usual }
     // A chain must be there before a rule leads to it.
     let renewing: [LeaseGateChain] = self == .arp ? [.renewing, .arriving] : [.renewing]
@@ -239,7 +241,7 @@ enum LeaseGateChain {
         [.destinationKind(onArrival: false), .compare(NFT_CMP_EQ, Self.localKind), .counter, .drop],
       ]
     case .leaving:
-      let silent = Self.silence(addresses)
+      let silent: [[NetfilterExpression]] = Self.silence(addresses) + addresses.ports.rules
       guard table == .ip6 else { return silent }
       var passing: [[NetfilterExpression]] = Self.passing(table, addresses, at: 8, interface: NFT_META_OIFNAME)
       if addresses.hasDrainRules { passing.append(GateDrain.solicitation) }

@@ -32,7 +32,7 @@ package struct HostCheck {
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
       + neighbourAnswers() + virtualMACs() + resets() + drains() + RoutedCheck(host: self).diagnostics(processes)
-      + foreignAddresses() + audit(processes) + platform()
+      + healthPorts(processes) + foreignAddresses() + audit(processes) + platform()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
     )
@@ -91,6 +91,20 @@ package struct HostCheck {
         at: address,
         "\(owner.map { "\($0)" } ?? "another program") is using UDP port \(settings.port), the heartbeat port",
         "stop it, or change `heartbeat.port` on all nodes"
+      )
+    }
+  }
+
+  private func healthPorts(_ processes: [RunningProcess]) -> [Diagnostic] {
+    let daemon = ExclusiveName.holder(of: LeaseGate.name(ofCluster: settings.cluster))
+    return groups.compactMap(\.healthPort).compactMap { (port: UInt16) in
+      guard let socket: Listener = (try? Listener.all(on: port, .tcp))?.first else { return nil }
+      let owner: RunningProcess? = processes.first { $0.sockets.contains(socket.socket) }
+      // It is batond itself, or may be.
+      if let daemon, owner == nil || [0, owner?.id].contains(daemon) { return nil }
+      return warning(
+        "\(owner.map { "\($0)" } ?? "another program") is using TCP port \(port), a health port",
+        "stop it, or change `health-port` on all nodes"
       )
     }
   }

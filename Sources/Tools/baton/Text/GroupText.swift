@@ -42,6 +42,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   lines += group.drainingNotes + group.failbackNotes
   lines += group.providerFindings(on: report.node).map { canvas.paint($0.text, $0.style) }
   if let note = group.providerNote(on: report.node) { lines.append(note) }
+  if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose, !group.isAnycast else { return lines }
   if let connections = group.connections {

@@ -1,0 +1,98 @@
+// Health ports, by which a cloud's load balancer finds the master. A port listens while its group is held here, and the gate
+// drops its answers when the lease ends (GuardedPorts.swift).
+
+import Base
+import Control
+import Glibc
+import Journal
+import Settings
+import System
+
+/// Why a health port cannot be served.
+struct HealthPortError: Error, Hashable, CustomStringConvertible {
+  let cause: SystemError
+
+  var description: String {
+    "\(cause)" + (cause.code == EADDRINUSE ? "; stop the program that uses it, or change `health-port`" : "")
+  }
+}
+
+/// The sockets that a configuration needs on this node. They are bound before it comes into force, since that can fail.
+struct BoundHealthPorts: Sendable {
+  private(set) var sockets: [WireID: HealthSocket] = [:]
+  /// Nil until there have been ports.
+  private(set) var responder: HealthResponder?
+
+  init() {}
+
+  /// - Parameter former: Those in force, which are used again.
+  init(_ settings: ClusterSettings, after former: BoundHealthPorts = BoundHealthPorts()) throws(HealthPortError) {
+    do throws(SystemError) {
+      for group in settings.ownGroups {
+        guard let port: UInt16 = group.healthPort else { continue }
+        var socket: HealthSocket? = former.sockets.values.first { $0.port == port }
+        if socket == nil { socket = try HealthSocket(port: port) }
+        sockets[WireID(name: group.name)] = socket
+      }
+      responder = former.responder
+      if !sockets.isEmpty { responder = try HealthResponder.shared() }
+    } catch {
+      throw HealthPortError(cause: error)
+    }
+  }
+}
+
+/// Opens and closes the ports as their groups come and go. Used on the heartbeat loop only.
+final class HealthPorts {
+  private let journal: JournalService
+  private var bound: BoundHealthPorts = BoundHealthPorts()
+  /// Those that should listen.
+  private var open: [UInt16: HealthSocket] = [:]
+  /// Why some of them do not.
+  private var problems: [UInt16: SystemError] = [:]
+  private var nextRepair: Instant = Instant(nanoseconds: .min)
+
+  private static let repairInterval: Duration = .seconds(1)
+
+  init(_ journal: JournalService) { self.journal = journal }
+
+  /// Takes a configuration that is about to come into force, before the gate stops guarding the ports that it lacks.
+  func configure(_ new: BoundHealthPorts) {
+    bound = new
+    let kept: Set<UInt16> = Set(new.sockets.values.map(\.port))
+    change(to: open.filter { kept.contains($0.key) })
+  }
+
+  /// To be called when the node has decided and before anything of that is done. So a port is closed before a successor hears of
+  /// the release, and before a new lease opens the gate for another group.
+  func follow(_ driver: NodeDriver) {
+    guard !bound.sockets.isEmpty else { return }
+    var held: [UInt16: HealthSocket] = [:]
+    for (group, socket) in bound.sockets where driver.holds(group) { held[socket.port] = socket }
+    let now: Instant = BootClock.now
+    guard held.keys != open.keys || !held.isEmpty && now >= nextRepair else { return }
+    nextRepair = now + Self.repairInterval
+    change(to: held)
+  }
+
+  private func change(to wanted: [UInt16: HealthSocket]) {
+    let (former, known): ([UInt16: HealthSocket], [UInt16: SystemError]) = (open, problems)
+    for (port, socket) in former where wanted[port] == nil { socket.refuse() }
+    (open, problems) = (wanted, wanted.compactMapValues { $0.listen() })
+    for (port, problem) in problems where known[port] != problem { journal.warn("\(HealthPortError(cause: problem))") }
+    guard former.keys != open.keys || known != problems else { return }
+    bound.responder?.serve(open.values.filter { problems[$0.port] == nil })
+  }
+
+  /// How each port stands, by its group.
+  var reports: [WireID: HealthPortReport] {
+    bound.sockets.mapValues { (socket: HealthSocket) in
+      let problem: String? = problems[socket.port].map { "\(HealthPortError(cause: $0))" }
+      return HealthPortReport(
+        port: Int(socket.port),
+        listening: open[socket.port] != nil && problem == nil,
+        problem: problem
+      )
+    }
+  }
+}
