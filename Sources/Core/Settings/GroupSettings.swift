@@ -119,6 +119,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isRouted: Bool { bgp != nil || isAnycast }
   /// Whether only the host of a database's primary may have the addresses.
   package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
+  /// Whether a cloud delivers the addresses, by its API or its load balancer. ARP and pings say nothing about their holder then.
+  package var isInCloud: Bool { provider != nil || healthPort != nil }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
   /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master. With anycast,

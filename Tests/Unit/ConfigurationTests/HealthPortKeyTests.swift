@@ -24,7 +24,9 @@ private let mistakes: [(groups: [String], top: String, part: String)] = [
   (["\(ranked), health-port: 62500"], "gate: false", "without the gate"),
   (["\(ranked), health-port: 62500", "\(ranked), health-port: 62500"], "", "group `g0` has port 62500 too"),
   (["\(ranked), \(address), health-port: 62500, drain: 5s"], "", "cannot drain"),
-  (["virtual-addresses: [203.0.113.10/32 on lo], mode: anycast, health-port: 62500"], "", "no single master"),
+  (["virtual-addresses: [203.0.113.10/32 on lo], mode: anycast, health-port: 62500"], "", "routers find"),
+  (["\(ranked), health-port: 62500, reset-connections: true"], "", "needs an address on the host"),
+  (["\(ranked), \(address), health-port: 62500, on-conflict: yield"], "", "ARP says nothing"),
   ((0...32).map { "\(ranked), health-port: \(62500 + $0)" }, "", "at most 32"),
 ]
 

@@ -79,7 +79,7 @@ struct ConsistencyCheck {
     guard !draft.gate || !hasUse else { return }
     diagnostics.warning(
       at: ping.position,
-      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses none of VRRP, BGP, anycast, `provider` and `direct-return`",
+      "`ping-vip` has no effect without the gate and a group with `safety: available` that uses none of VRRP, BGP, anycast, `provider`, `health-port` and `direct-return`",
       draft.gate ? "remove it" : "remove either it or `gate: off`"
     )
   }

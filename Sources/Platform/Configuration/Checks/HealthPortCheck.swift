@@ -10,6 +10,20 @@ struct HealthPortCheck {
   /// Each adds rules that every outgoing packet of the host passes.
   static let most: Int = 32
 
+  /// Reads the key, and reports the group's other keys that could not be honoured with it.
+  static func read(from group: MappingReader, speaksVRRP: Bool) -> Located<UInt16>? {
+    let port: Located<UInt16>? = group.located("health-port", .healthPort)
+    // `provider` excludes the same keys.
+    guard group.has("health-port"), !group.has("provider") else { return port }
+    group.reject(
+      ["virtual-mac", "on-conflict"],
+      because: "with `health-port`, a balancer decides where traffic goes, and ARP says nothing about it",
+      "remove it"
+    )
+    if !group.has("virtual-addresses") { group.rejectWithoutAddresses(speaksVRRP: speaksVRRP) }
+    return port
+  }
+
   func check() {
     var owners: [UInt16: String] = [:]
     for group in draft.groups {
@@ -31,8 +45,8 @@ struct HealthPortCheck {
     if !draft.gate {
       found.append(("without the gate, the kernel would accept connections for a hung agent", "remove `gate: off`"))
     }
-    if group.mode.isAnycast {
-      found.append(("with `mode: anycast` there is no single master", "let the balancer check the service itself"))
+    if group.mode.isRouted {
+      found.append(("with \(group.mode.cause), routers find the VIPs, and no balancer has to", "remove one of them"))
     }
     if group.drain != nil {
       found.append(("the balancer decides where open connections go, so Baton cannot drain them", "remove `drain`"))
@@ -43,7 +57,7 @@ struct HealthPortCheck {
 
 extension Reader where Value == UInt16 {
   /// The agent has no capability to bind a privileged port.
-  static var healthPort: Reader {
+  fileprivate static var healthPort: Reader {
     Reader { node, subject in Reader<Int>.integer(in: 1024...65_535).read(node, subject).map { UInt16($0) } }
   }
 }

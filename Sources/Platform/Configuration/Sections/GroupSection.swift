@@ -59,7 +59,7 @@ extension Reader where Value == DraftGroup {
         isDirectReturn: isDirectReturn,
         resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
-        healthPort: map.located("health-port", .healthPort),
+        healthPort: HealthPortCheck.read(from: map, speaksVRRP: electionProtocol?.value == .vrrp),
         availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,
         hooks: map.optional("hooks", .hooks) ?? [:]
@@ -67,10 +67,10 @@ extension Reader where Value == DraftGroup {
     }
   }
 
-  /// A provider may move an address that the host never sees.
+  /// A provider or a load balancer may serve an address that the host never sees.
   private static func virtualAddresses(_ map: MappingReader, on interface: String?) -> [DraftAddress]? {
     let reader: Reader<[DraftAddress]> = .virtualAddresses(on: interface)
-    guard !map.has("provider") else { return map.optional("virtual-addresses", reader) }
+    guard !map.has("provider"), !map.has("health-port") else { return map.optional("virtual-addresses", reader) }
     return map.required("virtual-addresses", reader, example: "virtual-addresses: [192.0.2.10/24 on eth0]")
   }
 

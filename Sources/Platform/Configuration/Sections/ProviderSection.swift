@@ -41,13 +41,20 @@ struct DraftProvider {
       )
       return nil
     }
+    group.rejectWithoutAddresses(speaksVRRP: speaksVRRP)
+    return provider.value
+  }
+}
+
+extension MappingReader {
+  /// Reports the keys of a group that mean nothing without `virtual-addresses`.
+  func rejectWithoutAddresses(speaksVRRP: Bool) {
     let keys: [String] = ["interface", "routes", "rules", "services", "announce", "direct-return", "reset-connections"]
-    group.reject(
+    reject(
       keys + (speaksVRRP ? ["protocol"] : []),
       because: "it needs an address on the host, and the group has no `virtual-addresses`",
       "remove it, or add `virtual-addresses`"
     )
-    return provider.value
   }
 }
 

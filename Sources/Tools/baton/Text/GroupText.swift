@@ -6,7 +6,7 @@ import Control
 /// The text of one group.
 func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
   var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
-  if group.provider == nil || !group.virtualAddresses.isEmpty {
+  if !group.virtualAddresses.isEmpty {
     blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   }
   if let provider = group.provider { blocks.append(providerTable(provider, at: report.time).lines(on: canvas)) }
