@@ -11,7 +11,7 @@ package struct ResetPlan: Sendable {
     package let address: VirtualAddress
     /// The ports of virtual services, whose connections survive a move. Nil for all: a firewall mark may select any.
     let balancedPorts: Set<UInt16>?
-    /// Whether a hook may have to move the VIP, as in a cloud, so that traffic follows much later.
+    /// Whether a hook or a balancer may have to move the VIP, as in a cloud, so that traffic follows much later.
     let isMovedByHook: Bool
     /// Whether a provider moves it, which says when the cloud has followed.
     let isMovedByProvider: Bool
@@ -38,7 +38,7 @@ package struct ResetPlan: Sendable {
           group: group.name,
           address: virtual,
           balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
-          isMovedByHook: group.hooks[.master] != nil,
+          isMovedByHook: group.hooks[.master] != nil || group.healthPort != nil,
           isMovedByProvider: group.provider != nil,
           holdTime: group.isRouted ? holdTime : nil
         )

@@ -140,10 +140,12 @@ extension StatusReport {
     if next.unrouted ?? 0 > 0 {
       return "if \(master) fails now, VIPs go down: \(next.node) has no BGP session for them"
     }
+    let balancer: String = group.healthPort == nil ? "" : ", plus the load balancer's delay"
     return "if \(master) fails now, \(next.node) takes over"
       + (takeoverTime(of: group).map { " within \($0.readable)" } ?? "")
       + (group.usesBGP ? ", plus the routers' delay" : "")
       + (group.provider == nil ? "" : ", plus the cloud's delay")
+      + balancer
       + (group.asksBeforePromotion ? ", plus the run time of its before-promote hook" : "")
       + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
   }

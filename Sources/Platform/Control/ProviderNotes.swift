@@ -4,7 +4,7 @@ extension GroupReport {
   /// The addresses to show beside the master: its VIPs, or what the cloud moves for a group that has none.
   package var addressTexts: [String] {
     guard virtualAddresses.isEmpty else { return listedAddresses.map { "\($0.address)/\($0.prefixLength)" } }
-    return provider?.addresses ?? []
+    return provider?.addresses ?? healthPort.map { ["health port \($0.port)"] } ?? []
   }
 
   /// What the reporting node knows of the cloud while all is well; nil when there is nothing, or a finding says it.
