@@ -9,6 +9,7 @@ import Testing
   @Test func `a replica counts as a successor, and a node with another fault does not`() {
     var status: StatusReport = Samples.status
     status.groups = [status.groups[0]]
+    status.groups[0].virtualAddresses.removeAll { !$0.present }
     status.groups[0].nodes = Array(status.groups[0].nodes.prefix(2))
     (status.groups[0].nodes[1].state, status.groups[0].nodes[1].eligible) = (.fault, false)
     #expect(status.groups[0].hasNoOtherNode && status.hasNoSuccessor(status.groups[0]))
