@@ -58,7 +58,11 @@ extension RealServer {
   /// A MariaDB with its data directory, which has not been started.
   ///
   /// - Parameter prefix: The words before its command, given its directory.
-  static func mariadb(_ options: [String], prefix: (TemporaryDirectory) throws -> [String] = { _ in [] }) async throws
+  static func mariadb(
+    _ options: [String],
+    user: String = "root",
+    prefix: (TemporaryDirectory) throws -> [String] = { _ in [] }
+  ) async throws
     -> RealServer
   {
     try await RealServer { directory, endpoint in
@@ -68,8 +72,9 @@ extension RealServer {
       ]
       let install: [String] = ["sh", "-c", "exec \"$@\" >/dev/null 2>&1", "sh", "mariadb-install-db"]
       try #require(run(install + common + ["--skip-test-db"]) == 0, "these tests need mariadb-server")
+      try #require(run(["chown", "-R", user, directory.path]) == 0)
       return try prefix(directory) + ["mariadbd"] + common + [
-        "--user=root", "--socket=\(directory["socket"])", "--bind-address=\(endpoint.address)",
+        "--user=\(user)", "--socket=\(directory["socket"])", "--bind-address=\(endpoint.address)",
         "--port=\(endpoint.port)",
       ] + options
     }

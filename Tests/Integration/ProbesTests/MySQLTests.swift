@@ -112,18 +112,18 @@ extension ProbeTests {
       try host.command("ip link set lo up")
       func node(port: Int, joining cluster: String) async throws -> RealServer {
         let group: String = "gmcast.listen_addr=tcp://127.0.0.1:\(port);gcache.size=4M;evs.suspect_timeout=PT3S"
-        return try await .mariadb([
-          "--wsrep-on", "--wsrep-provider=/usr/lib/galera/libgalera_smm.so", "--binlog-format=ROW",
-          "--wsrep-node-address=127.0.0.1:\(port)", "--wsrep-cluster-address=gcomm://\(cluster)",
-          "--wsrep-provider-options=\(group)",
-        ]) { _ in ["nsenter", "--net=\(host.network)"] }
+        // The state transfer by rsync does not work as root.
+        return try await .mariadb(
+          [
+            "--wsrep-on", "--wsrep-provider=/usr/lib/galera/libgalera_smm.so", "--binlog-format=ROW",
+            "--wsrep-node-address=127.0.0.1:\(port)", "--wsrep-cluster-address=gcomm://\(cluster)",
+            "--wsrep-provider-options=\(group)",
+          ],
+          user: "mysql"
+        ) { _ in ["nsenter", "--net=\(host.network)"] }
       }
       let first: RealServer = try await node(port: 4567, joining: "")
       let second: RealServer = try await node(port: 4577, joining: "127.0.0.1:4567")
-      // With a copy of the data, the second joins without a state transfer.
-      try await first.launchMariaDB()
-      first.end(by: SIGTERM)
-      try #require(run(["cp", "-aT", first.directory["data"], second.directory["data"]]) == 0)
       try await first.launchMariaDB()
       try await second.launchMariaDB()
       func asking(_ galera: MySQLProbe.Galera, _ role: DatabaseRole? = nil) -> ProbeSpecification.Kind {
