@@ -20,6 +20,8 @@ POSTGRES_SETTINGS = {
     "shared_buffers": "16MB",
     "wal_log_hints": "on",
     "wal_keep_size": "64MB",
+    # A replica that has lost its primary sleeps this long before it acts on a request to promote.
+    "wal_retrieve_retry_interval": "200ms",
 }
 POSTGRES_ACCESS = [
     "local all all peer",
@@ -27,6 +29,7 @@ POSTGRES_ACCESS = [
     "host all all 127.0.0.1/32 scram-sha-256",
     "host all shop,postgres 192.0.2.0/24 trust",
     "host replication all 192.0.2.0/24 trust",
+    "host replication all 127.0.0.1/32 trust",
 ]
 POSTGRES_SHOP = "CREATE ROLE shop LOGIN; CREATE TABLE orders (n int); GRANT ALL ON orders TO shop;"
 

@@ -15,7 +15,7 @@ def init_and_status(lab: Lab) -> list[str]:
     complaints, baton = [], str(lab.programs / "baton")
     wanted = next(iter(lab.setup.file["groups"].values()))["probes"]
     for host in (lab.pair.primary, lab.pair.replica):
-        host.run("rm", "-rf", "/etc/baton-new")
+        host.run("mkdir", "/etc/baton-new")
         host.run(baton, *init_arguments(), "--output", "/etc/baton-new/baton.yaml")
         written = yaml.safe_load(host.file("/etc/baton-new/baton.yaml").read_text())
         probes = next(iter(written["groups"].values()))["probes"]
