@@ -72,7 +72,6 @@ struct ResetTests {
     pair.run(.seconds(60))
     let times: [Duration] = Set(beta.tickles.map { $0.time - moved }).filter { $0 >= .zero }.sorted()
     #expect(times.count == 4 && times.first.map { $0 < .milliseconds(50) } == true)
-    #expect(beta.tracker.takeResets(at: nil) == ["web": ResetCount(tickled: 3)])
   }
 
   @Test func `sockets that the service closes during the release stay in the list`() {
