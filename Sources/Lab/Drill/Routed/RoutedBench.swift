@@ -128,8 +128,10 @@ package final class RoutedBench {
     try wait(for: "a master, and sessions of all") {
       servers.allSatisfy { host in
         guard let report = status(of: host), let group = report.groups.first, group.master != nil else { return false }
-        return servers.allSatisfy { server in group.nodes.contains { $0.node == server.name && $0.eligible == true } }
-          && (report.bgp?.sessions ?? []).allSatisfy(\.isUp) && group.nodes.allSatisfy { ($0.unrouted ?? 0) == 0 }
+        let ready: [String] = group.nodes.filter { $0.eligible == true }.map(\.node)
+        let unrouted: Int = group.nodes.count { ($0.unrouted ?? 0) != 0 }
+        let sessionsDown: Int = report.bgp?.sessions.count { !$0.isUp } ?? 0
+        return unrouted + sessionsDown == 0 && Set(servers.map(\.name)).isSubset(of: ready)
       }
     }
     // Without preemption, whoever had its session first may be master.
