@@ -15,10 +15,10 @@ struct SkipTests {
     return world
   }
 
-  @Test("a pair that is steady stays steady, unchanged but for time and numbers")
-  func steadiness() throws {
-    let skipped = try world(.skip(.seconds(600)), seed: 1)
-    let lived = try world(.advance(.seconds(600)), seed: 1)
+  @Test("a pair that is steady stays steady, unchanged but for time and numbers", arguments: [1, 2] as [UInt64])
+  func steadiness(seed: UInt64) throws {
+    let skipped = try world(.skip(.seconds(600)), seed: seed)
+    let lived = try world(.advance(.seconds(600)), seed: seed)
     #expect(skipped.skipped == 600_000_000_000)
     #expect(skipped.isSteady && lived.isSteady)
     #expect(skipped.now == lived.now)
@@ -32,7 +32,7 @@ struct SkipTests {
   @Test("a failover after it takes the same course", arguments: [1, 2, 3] as [UInt64])
   func failover(seed: UInt64) throws {
     var courses: [[String]] = []
-    for pause in [Command.skip(.seconds(30)), .advance(.seconds(30))] {
+    for pause in [Command.skip(.seconds(300)), .advance(.seconds(300))] {
       let world = try world(pause, seed: seed)
       let before = world.transcript.lines.count
       world.apply(.powerOff(0))
