@@ -26,7 +26,7 @@ struct Retries: Sendable {
       }
     // Clients wait for a move, and a quota comes back bit by bit.
     let wish: Duration = new.action == .move ? min(new.retryAfter, minute) : new.retryAfter
-    let pause: Duration = max(min(first * (1 << min(count, 20)), longest), wish)
+    let pause: Duration = max(first.doubled(count, atMost: longest), wish)
     (failure, notBefore, count) = (new, now + pause * (1 + jitter / 4), count + 1)
     return isNews
   }

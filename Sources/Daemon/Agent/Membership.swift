@@ -115,20 +115,15 @@ final class Errands: Sendable {
     case reload(cluster: String, check: Bool, all: Bool, reply: @Sendable (Response) -> Void)
   }
 
-  private let waiting: Mutex<[Errand]> = Mutex([])
+  private let waiting: BatchQueue<Errand> = BatchQueue()
 
   func post(_ errand: Errand) {
-    waiting.withLock { $0.append(errand) }
+    _ = waiting.add(errand)
     Signals.wake()
   }
 
   /// All that are waiting, oldest first.
-  func take() -> [Errand] {
-    waiting.withLock { waiting in
-      defer { waiting = [] }
-      return waiting
-    }
-  }
+  func take() -> [Errand] { waiting.takeAll() }
 }
 
 extension UnappliedFile {

@@ -6,7 +6,7 @@ import Glibc
 import Testbed
 import Testing
 
-@Suite("Outages on both hosts")
+@Suite("Outages on both hosts", .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct SameOutagesTests {
   /// Waits until both hosts report so many outages that are over, with the same lengths and causes.
   private func outages(_ count: Int, of pair: DaemonPair, since start: Timestamp) throws -> [AvailabilityReport.Outage]

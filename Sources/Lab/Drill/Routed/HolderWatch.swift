@@ -89,10 +89,8 @@ package final class HolderWatch: Sendable {
     var bytes: [UInt8] = [isIPv4 ? 8 : 128, 0, 0, 0, 0, 0, UInt8(round), UInt8(host)]
     bytes += withUnsafeBytes(of: UInt32(number).bigEndian) { Array($0) }
     // The kernel replaces the checksum for IPv6.
-    var sum: Int = 0
-    for index in stride(from: 0, to: bytes.count, by: 2) { sum += Int(bytes[index]) << 8 | Int(bytes[index + 1]) }
-    while sum > 0xffff { sum = sum & 0xffff + sum >> 16 }
-    (bytes[2], bytes[3]) = (~UInt8(sum >> 8), ~UInt8(sum & 0xff))
+    let sum: UInt16 = InternetChecksum.of(bytes)
+    (bytes[2], bytes[3]) = (UInt8(sum >> 8), UInt8(sum & 0xff))
     return bytes
   }
 }

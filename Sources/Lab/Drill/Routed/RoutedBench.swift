@@ -56,11 +56,10 @@ package final class RoutedBench {
   package func startRouter(
     _ kind: RoutingDaemon.Kind,
     _ other: RouterPlan? = nil,
-    adding text: String = "",
-    withBFD: Bool = false
+    adding text: String = ""
   ) throws(DrillError) {
     let file: String = (other ?? plan.router(in: lab)).text(for: kind) + text + "\n"
-    router = try RoutingDaemon(kind, configuration: file, on: lab.router, workspace: lab.workspace, withBFD: withBFD)
+    router = try RoutingDaemon(kind, configuration: file, on: lab.router, workspace: lab.workspace)
   }
 
   /// Kills the router's daemon and removes its routes, as a reboot would.

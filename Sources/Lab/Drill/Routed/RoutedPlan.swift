@@ -31,8 +31,6 @@ package struct RoutedPlan: Sendable {
   package var priorities: [Int] = [200, 150, 100, 80, 60, 40]
   /// More lines of the group, such as `drain: 1s`.
   package var group: [String] = []
-  /// More lines at the top of the file.
-  package var top: [String] = []
 
   /// A line of `group`: a probe that fails soon after `Service.fallSick`.
   package static let probe: String =
@@ -70,7 +68,7 @@ package struct RoutedPlan: Sendable {
     }
     let addresses: [String] = virtualAddresses.map { "\"\($0)/\($0.contains(":") ? 128 : 32) on lo\"" }
     let ranks: [String] = zip(servers, priorities).map { "\($0.name): \($1)" }
-    var head: [String] = ["cluster: routed", "node: \(host.name)", "key-file: key"] + top
+    var head: [String] = ["cluster: routed", "node: \(host.name)", "key-file: key"]
     head.append("heartbeat: { interval: \(Int(interval.milliseconds))ms }")
     var web: [String] = ["virtual-addresses: [\(addresses.joined(separator: ", "))]"] + group
     if !ranks.isEmpty { web.append("priority: { \(ranks.joined(separator: ", ")) }") }

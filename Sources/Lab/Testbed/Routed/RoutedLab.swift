@@ -63,16 +63,6 @@ package struct RoutedLab: Sendable {
   /// The router's interface in a host's subnet.
   package func routerInterface(to host: Host) -> String { "net\(Self.subnet(of: host))" }
 
-  /// Plugs one more host into the subnet of another. Its namespace goes with the workspace.
-  ///
-  /// - Parameter number: From 10 to 89, and no other host's.
-  package func addHost(_ name: String, number: Int, beside other: Host) throws(DrillError) -> Host {
-    let addresses: [String] = Self.addresses(10 + number, in: Self.subnet(of: other))
-    let host: Host = Self.host(name, number: number, addresses: addresses, prefix: prefix, directory: directory)
-    try plugIn(host)
-    return host
-  }
-
   /// Runs shell commands on a host, until one fails.
   @discardableResult
   package func shell(on host: Host, _ script: String) throws(DrillError) -> String {

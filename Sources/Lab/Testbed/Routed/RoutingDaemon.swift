@@ -73,9 +73,6 @@ package struct RoutingDaemon: Sendable {
     return (try? ask("\(command) \(prefix)")) ?? ""
   }
 
-  /// Its log.
-  package var log: String { Files.text(of: process.logPath) ?? "" }
-
   /// The end of its log.
   package var logTail: String { Files.tail(of: process.logPath, lines: 10).joined(separator: "\n") }
 

@@ -15,7 +15,7 @@ struct DatabaseKeys {
 
   init(_ map: MappingReader, target: Target?) {
     passwordFile = map.optional("password-file", .absolutePath)
-    role = map.optional("role", .databaseRole)
+    role = map.optional("role", Reader<DatabaseRole>.word)
     isHeld = map.optional("hold", .bool) ?? true
     let speaksTLS: Bool = map.optional("tls", .bool) ?? false
     if !speaksTLS { map.reject(TLSKeys.all, because: "only a probe with TLS has it", "add `tls: true`") }
@@ -23,16 +23,5 @@ struct DatabaseKeys {
       map.reject(["tls"], because: "a database's Unix socket has no TLS", "remove it, or use an address and a port")
     }
     tls = speaksTLS ? TLSKeys.read(map, host: "", isLocal: false) : nil
-  }
-}
-
-extension Reader where Value == DatabaseRole {
-  static var databaseRole: Reader {
-    scalar("`primary` or `replica`") { (text) throws(UnreadableText) in
-      guard let role = DatabaseRole(rawValue: text) else {
-        throw UnreadableText("expected `primary` or `replica`, found \(quoted(text))")
-      }
-      return role
-    }
   }
 }

@@ -23,7 +23,7 @@ extension ProbeKind {
       )
       let headers = map.optional("expect-header", .headerRules) ?? []
       let body = bodyRules(map, method: method)
-      let role: DatabaseRole? = map.optional("role", .databaseRole)
+      let role: DatabaseRole? = map.optional("role", Reader<DatabaseRole>.word)
       let longest = map.optional("max-body", .size(in: 1024...64 << 20))
       // Of a URL that cannot be read nobody knows whether it is one with TLS.
       let speaksTLS = target?.speaksTLS ?? true

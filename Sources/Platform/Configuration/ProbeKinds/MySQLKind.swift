@@ -8,7 +8,7 @@ extension ProbeKind {
     ProbeKind(key: "mysql", options: ["user", "galera"] + DatabaseKeys.all, example: "mysql: 127.0.0.1:3306") { map in
       let target: Target? = map.optional("mysql", .target(example: "127.0.0.1:3306"))
       let user: String = map.optional("user", .text("the name of a user", example: "baton")) ?? MySQLProbe.defaultUser
-      let galera: MySQLProbe.Galera? = map.optional("galera", .galera)
+      let galera: MySQLProbe.Galera? = map.optional("galera", Reader<MySQLProbe.Galera>.word)
       let keys: DatabaseKeys = DatabaseKeys(map, target: target)
       return target.map { target in
         .mysql(
@@ -23,17 +23,6 @@ extension ProbeKind {
           )
         )
       }
-    }
-  }
-}
-
-extension Reader where Value == MySQLProbe.Galera {
-  fileprivate static var galera: Reader {
-    scalar("`synced` or `synced-or-donor`") { (text) throws(UnreadableText) in
-      guard let states = MySQLProbe.Galera(rawValue: text) else {
-        throw UnreadableText("expected `synced` or `synced-or-donor`, found \(quoted(text))")
-      }
-      return states
     }
   }
 }

@@ -70,8 +70,8 @@ extension DaemonState {
         address: other.paths.first?.remote ?? other.name,
         isAlive: other.state == .alive || other.state == .suspect,
         hasSameConfiguration: other.configurationMatches == true,
-        // A heartbeat names only the first 16.
-        keyIDs: other.keyIDs.flatMap { $0.count < 16 ? $0 : nil }
+        // A heartbeat names only the first ones.
+        keyIDs: other.keyIDs.flatMap { $0.count < NodeReport.mostKeys ? $0 : nil }
       )
     }
     let others: Int = peers.values.count(where: \.isAlive)

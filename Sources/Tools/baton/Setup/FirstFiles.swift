@@ -35,8 +35,7 @@ struct FirstFiles {
   let key: String
 
   /// Where `batond` looks for it as a service.
-  static let directory = "/etc/baton"
-  static let usualPath = directory + "/baton.yaml"
+  static let usualPath: String = UsualPaths.configuration
 
   init(_ configuration: String) {
     self.configuration = configuration
