@@ -42,7 +42,9 @@ final class ClusterMember {
     let own: [String] = options.isWitness ? parents.map { "\($0)/\(settings.cluster)" } : parents
     let (runtime, state) = (own[0], own[1])
     lock = try InstanceLock(settings, directories: options.isWitness ? parents + own : own, process.logger)
-    let ports: BoundHealthPorts = try BoundHealthPorts(settings)
+    let ports: BoundHealthPorts = try InstanceLock.bind(\.cause) { () throws(HealthPortError) in
+      try BoundHealthPorts(settings)
+    }
     self.ports = ports
     let memory: StateFile = StateFile.remembered(in: state, process.logger)
     // A witness's disk may be a memory card that fifty clusters share.

@@ -61,7 +61,9 @@ final class HeartbeatTransport {
         if let shared {
           socket = try shared.open(endpoint, for: settings)
         } else {
-          socket = try HeartbeatSocket(endpoint, HeartbeatFilter([settings]))
+          socket = try InstanceLock.bind(\.self) { () throws(SystemError) in
+            try HeartbeatSocket(endpoint, HeartbeatFilter([settings]))
+          }
         }
         paths.append(Path(socket: socket, endpoint: endpoint, peers: []))
       }

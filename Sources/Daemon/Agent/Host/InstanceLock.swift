@@ -91,6 +91,14 @@ struct InstanceLock: ~Copyable {
     }
   }
 
+  /// Binds ports, which a predecessor that has given up the lock keeps until its process has ended.
+  static func bind<Sockets, Failure: Error>(
+    _ cause: (Failure) -> SystemError,
+    _ open: () throws(Failure) -> Sockets
+  ) throws(Failure) -> Sockets {
+    try retry(until: BootClock.now + timeout, while: { cause($0).code == EADDRINUSE }, open)
+  }
+
   /// - Parameter holder: Who has the name, once that was asked: each question costs its holder something.
   private static func take(
     _ settings: ClusterSettings,
