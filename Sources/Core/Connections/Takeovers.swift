@@ -16,6 +16,8 @@ struct Takeovers {
   private var doomed: ArraySlice<LocalConnection> = []
   /// Those that may have connections to be tickled.
   private var pending: Set<IPAddress> = []
+  /// Those for which another host has answered at the last look. One silence after that may be a fault of the link.
+  private var answered: Set<IPAddress> = []
   private var reviewAt: Instant?
   private var pause: Duration = Self.shortestPause
   /// Kept apart from the peers' lists, which are still needed if this node yields after a split brain.
@@ -103,7 +105,9 @@ struct Takeovers {
     let doubtful: [IPAddress] = fresh.keys.filter {
       holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil && plan.targets[$0]?.isMovedByProvider != true
     }
-    pending = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
+    let before: Set<IPAddress> = answered.intersection(doubtful)
+    answered = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
+    pending = answered.union(before)
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
     for (address, flows) in fresh where !pending.contains(address) {
       guard let target = plan.targets[address], [.here, .hereUnverified].contains(holder(address)) else { continue }

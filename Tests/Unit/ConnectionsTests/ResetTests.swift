@@ -125,8 +125,19 @@ struct ResetTests {
     pair.run(.seconds(30))
     #expect(beta.tickles.isEmpty && alpha.aborted.isEmpty)
     (beta.holder, beta.isAnsweredElsewhere) = (.hereUnverified, false)
-    pair.run(.milliseconds(1100))
+    pair.run(.milliseconds(2100))
     #expect(beta.tickled == flows(0..<3))
+  }
+
+  @Test func `a master that misses one question keeps its clients`() {
+    beta.acquire(as: .hereUnverified)
+    for _ in 0..<5 {
+      beta.isAnsweredElsewhere = true
+      pair.run(.seconds(3))
+      beta.isAnsweredElsewhere = false
+      pair.run(.seconds(1))
+    }
+    #expect(beta.tickles.isEmpty)
   }
 
   @Test func `a rival ends the tickles, and whoever yields keeps the list for the next time`() {

@@ -28,8 +28,9 @@ final class KernelConnections: ConnectionHost {
   private var generator: KernelRandomness = KernelRandomness()
   private var warnings: Set<String> = []
 
-  /// How long another host has to answer for a VIP.
-  private static let answerTime: Duration = .milliseconds(30)
+  /// How often another host is asked for a VIP, since a frame may be lost, and how long it has to answer each time.
+  private static let questions: Int = 2
+  private static let answerTime: Duration = .milliseconds(15)
   private static let mostWarnings: Int = 32
 
   init(_ node: NodeView, _ kernel: Kernel, _ journal: JournalService) {
@@ -111,10 +112,18 @@ final class KernelConnections: ConnectionHost {
       return []
     }
     defer { try? listener?.listen(for: []) }
-    kernel.ask(about: addresses.compactMap { plan.targets[$0]?.address }, on: [])
     var heard: Set<ConflictListener.Binding> = []
-    let end: Instant = now + Self.answerTime
-    while now < end { heard.formUnion(listener?.wait(atMost: Int32((end - now).nanoseconds / 1_000_000) + 1) ?? []) }
+    for _ in 0..<Self.questions {
+      kernel.ask(about: addresses.compactMap { plan.targets[$0]?.address }, on: [])
+      // The time to answer begins when the question has left, which a busy kernel thread delays.
+      node.awaitKernel(kernel)
+      let end: Instant = now + Self.answerTime
+      repeat {
+        heard.formUnion(listener?.wait(atMost: Int32(max((end - now).nanoseconds, 0) / 1_000_000) + 1) ?? [])
+      } while now < end
+    }
+    // What has arrived while this thread had no processor.
+    heard.formUnion(listener?.wait(atMost: 0) ?? [])
     guard !heard.isEmpty else { return [] }
     // Another interface of this host may answer. A virtual MAC address is the rival's as well.
     let virtual: [HardwareAddress] = (facts?.settings.groups ?? []).compactMap(\.virtualMAC).flatMap {
