@@ -175,6 +175,9 @@ private struct ProbeLoop {
         polled[index + 1].events = Int16(POLLIN)
       } else if errno != EAGAIN {
         end(index, host: nil, answered: nil)
+      } else if polled[index + 1].revents & Int16(POLLERR) != 0 {
+        // An ICMP error has answered the SYN. poll(2) would report it until the next SYN, and this thread would spin.
+        end(index, host: nil, answered: nil, isLate: plan.awaitsLateHandshakes)
       }
       return
     }
