@@ -135,8 +135,7 @@ struct RolloutSource {
   private let bytes: [UInt8]
 
   init(_ given: String?) throws(RolloutError) {
-    let usual: [String] = [UsualPaths.configuration, UsualPaths.witness + "/baton.yaml"]
-    path = given ?? usual.first { access($0, F_OK) == 0 } ?? UsualPaths.configuration
+    path = given ?? LocalConfiguration.usualPath
     let content: FileContent
     do throws(FileError) {
       content = try FileContent(path: path, limit: ConfigurationText.maximumSize)
