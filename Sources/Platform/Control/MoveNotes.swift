@@ -13,6 +13,15 @@ extension GroupReport {
     return standbys.filter { $0.missingAddresses == nil && lacking($0) <= ofMaster }
   }
 
+  /// The nodes that clients would reach without this one. With anycast, only those that serve already, and as fully.
+  package func cover(for node: String) -> [String] {
+    let own: GroupNodeReport? = nodes.first { $0.node == node }
+    let servers: [GroupNodeReport] = nodes.filter {
+      $0.node != node && $0.state == .master && $0.eligible == true && $0.lacking ?? 0 <= own?.lacking ?? 0
+    }
+    return (isAnycast ? servers : standbys).filter { $0.unrouted ?? 0 <= own?.unrouted ?? 0 }.map(\.node)
+  }
+
   /// The VIPs that nobody serves, and those that a failover would lose.
   package var addressNotes: [String] {
     guard let master, !isAnycast else { return [] }

@@ -74,6 +74,16 @@ struct RoutedTextTests {
     #expect(status.takeoverTime(of: status.groups[0]) == .milliseconds(180))
   }
 
+  @Test(arguments: [false, true])
+  func `a node without a session covers only for another without one`(isAnycast: Bool) {
+    var group: GroupReport = (isAnycast ? anycast(beta: .master) : routed()).groups[0]
+    #expect(group.cover(for: "alpha") == ["beta"])
+    group.nodes[1].unrouted = 1
+    #expect(group.cover(for: "alpha").isEmpty)
+    group.nodes[0].unrouted = 1
+    #expect(group.cover(for: "alpha") == ["beta"])
+  }
+
   @Test func `several nodes serve an anycast group without a split brain`() {
     var status: StatusReport = anycast(beta: .master)
     #expect(diagnosis(status).items.allSatisfy { $0.grade == .good })

@@ -31,6 +31,14 @@ struct RoutedPageTests {
     #expect(!text(status).contains("Hand web over"))
   }
 
+  @Test func `no button leads to a node that the routers cannot reach`() {
+    var status: StatusReport = Sample.status()
+    status.actions = true
+    #expect(text(status).contains("Hand web over to beta"))
+    status.groups[0].nodes[1].unrouted = 1
+    #expect(!text(status).contains("Hand web over"))
+  }
+
   @Test func `a move that waits has a button, also without a master`() {
     var status: StatusReport = Sample.status()
     status.actions = true

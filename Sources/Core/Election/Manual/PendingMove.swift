@@ -16,7 +16,7 @@ package struct PendingMove: Hashable, Codable, Sendable {
     package var description: String {
       switch self {
       case .noMaster: "the group has no master"
-      case .masterUnfit: "the master is unhealthy or in maintenance"
+      case .masterUnfit: "the master is unhealthy, in maintenance or cannot serve all VIPs"
       case .failback: "that node ranks above the master"
       }
     }

@@ -92,13 +92,3 @@ extension DaemonState {
     }
   }
 }
-
-extension GroupReport {
-  /// The nodes that would serve without this one. With anycast, only those that do already, and as fully.
-  fileprivate func cover(for node: String) -> [String] {
-    guard isAnycast else { return standbys.map(\.node) }
-    let lacking: Int = nodes.first { $0.node == node }?.lacking ?? 0
-    let others: [GroupNodeReport] = nodes.filter { $0.node != node && $0.state == .master && $0.eligible == true }
-    return others.filter { $0.lacking ?? 0 <= lacking }.map(\.node)
-  }
-}
