@@ -10,8 +10,14 @@ package final class Channel: Sendable {
   /// The descriptor, valid as long as this object lives.
   package let descriptor: Int32
 
+  /// The kernel closes a dead process's descriptors from the highest down, and each packet socket takes it about 10 ms. With a
+  /// number above those, the other end learns of the death first, and no later than the BGP speaker, which withdraws the routes.
+  private static let highDescriptor: Int32 = 1_000
+
   private init(owning descriptor: Int32) {
-    self.descriptor = descriptor
+    let moved: Int32 = fcntl(descriptor, F_DUPFD_CLOEXEC, Self.highDescriptor)
+    if moved >= 0 { close(descriptor) }
+    self.descriptor = moved >= 0 ? moved : descriptor
   }
 
   deinit {
@@ -31,7 +37,7 @@ package final class Channel: Sendable {
   /// Takes over the end that this process was started with; no program started later inherits it.
   ///
   /// - Throws: When the descriptor is not such an end: the option that names it is not for people.
-  package init(inherited descriptor: Int32) throws(SystemError) {
+  package convenience init(inherited descriptor: Int32) throws(SystemError) {
     let operation = "take over descriptor \(descriptor) as the channel between agent and guardian"
     var type: Int32 = 0
     var length = socklen_t(MemoryLayout<Int32>.size)
@@ -40,7 +46,7 @@ package final class Channel: Sendable {
     }
     guard type == Int32(SOCK_SEQPACKET.rawValue) else { throw SystemError(operation, code: EPROTOTYPE) }
     guard fcntl(descriptor, F_SETFD, FD_CLOEXEC) == 0 else { throw SystemError.last(operation) }
-    self.descriptor = descriptor
+    self.init(owning: descriptor)
   }
 
   /// The process that made both ends.
