@@ -97,6 +97,7 @@ test-all: check deb
 	for suite in bookworm trixie; do \
 	  $(MAKE) test-systemd test-apply test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
 	done
+	$(MAKE) test-systemd PROGRAMS=.build/release CASES="kill -9"
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all

@@ -2,7 +2,7 @@
 # Unless a case has another limit, clients may notice no more of it than of a handover.
 
 try_all() {
-  local deaths next most
+  local deaths next most turn=0 sequels=(reloads restarts stops boots)
   try "start" starts
   try "boot" boots
   try "boot with a late address" boots_with_late_address
@@ -34,7 +34,10 @@ try_all() {
     "agent guardian" "guardian+agent guardian" "guardian guardian+agent"; do
     # One of the two that lives tells beta.
     if [[ $deaths == *+* ]]; then most=$by_silence; else most=$by_handover; fi
-    for next in reloads restarts stops boots; do
+    turn=$(((turn + 1) % ${#sequels[@]}))
+    for next in "${sequels[@]}"; do
+      # All combinations take minutes, so they run only when they are asked for.
+      [ -n "$pattern" ] || [ "$next" = "${sequels[turn]}" ] || continue
       limit=$most try "kill -9 $deaths, then ${next%s}" after_deaths "$next" "$deaths"
     done
   done
