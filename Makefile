@@ -96,8 +96,8 @@ test-all: check deb
 	$(MAKE) test TESTS=--all
 	for suite in bookworm trixie; do \
 	  $(MAKE) test-systemd test-apply test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
+	  $(MAKE) test-systemd SUITE=$$suite PACKAGE=".build/baton_*.deb" CASES="kill -9" || exit 1; \
 	done
-	$(MAKE) test-systemd PROGRAMS=.build/release CASES="kill -9"
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
