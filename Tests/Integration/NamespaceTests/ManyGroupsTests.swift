@@ -59,14 +59,15 @@ extension BatonTests {
       }
     }
 
-    @Test("The hooks of a thousand groups all run, side by side")
+    @Test("The hooks of more groups than the agent starts with descriptors all run, side by side")
     func hooks() throws {
       let hook = "hooks: { master: [/bin/sleep, '5'], timeout: 60s },"
-      try inLab(groups: 1000, interval: "2s", each: { _ in hook }) { pair in
+      // With a thousand, one turn of a debug agent can take the 250 ms after which it doubts itself.
+      try inLab(groups: 300, interval: "2s", descriptors: 256, each: { _ in hook }) { pair in
         let runs = { pair.status(of: pair.alpha)?.groups.compactMap { $0.hooks?.first?.last } ?? [] }
-        try pair.wait(for: "all hooks to end", atMost: .seconds(90)) {
+        try pair.wait(for: "all hooks to end", atMost: .seconds(40)) {
           MonotonicClock.sleep(for: .seconds(2))
-          return runs().count == 1000
+          return runs().count == 300
         }
         #expect(Set(runs().filter { !$0.succeeded }.map(\.result)) == [])
       }
@@ -76,11 +77,13 @@ extension BatonTests {
     ///
     /// - Parameters:
     ///   - absent: How many more nodes the file names, whose addresses nobody has.
+    ///   - descriptors: The soft limit of open files; by default systemd's.
     ///   - keys: What else a group has, by its number.
     private func inLab(
       groups: Int,
       absent: Int = 0,
       interval: String = "500ms",
+      descriptors: Int = 1024,
       each keys: (Int) -> String = { _ in "" },
       _ body: (DaemonPair) throws -> Void
     ) throws {
@@ -104,8 +107,7 @@ extension BatonTests {
 
             """
           try Files.write(text, to: pair.configurationPath(on: host))
-          // As under systemd.
-          try pair.start(on: host, environment: ["prlimit", "--nofile=1024:"])
+          try pair.start(on: host, environment: ["prlimit", "--nofile=\(descriptors):"])
         }
         try pair.wait(for: "alpha to have all", atMost: .seconds(60)) { held(in: pair) == [groups, 0] }
         try body(pair)
