@@ -42,7 +42,7 @@ package enum Reason: Hashable, Codable, Sendable {
   case yieldedToIncumbent(node: String)
   /// Two masters, and the other one cannot hear this node, so only this one can give way.
   case yieldedUnheard(node: String)
-  /// This agent woke up later than its lease allows.
+  /// This agent woke up later than its lease allows, or late in the middle of a takeover.
   case late(Duration)
   /// This host stood still for longer than its lease, and its clock with it.
   case stoodStill(Duration)
@@ -93,7 +93,7 @@ extension Reason: CustomStringConvertible {
     case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
     case .yieldedUnheard(let node):
       "yielded to \(node), which is also master and does not receive this node's heartbeats"
-    case .late(let lateness): "the agent woke up \(lateness.readable) late, longer than its lease"
+    case .late(let lateness): "the agent woke up \(lateness.readable) late, so a peer may have taken over"
     case .stoodStill(let span): "this host was paused for \(span.readable), longer than its lease"
     case .leaseExpired: "the lease expired before the agent renewed it"
     case .noMajority([], _): "no majority answered in time"
