@@ -16,11 +16,18 @@ extension BatonTests {
 
     @Test(
       "The same with etcd in place of the witness",
-      arguments: [.powerOff, .masterAlone, .betweenBoth, .witnessReturns, .etcdAway, .leaderDies, .handover]
-        as [QuorumMeasurement.Event]
+      arguments: [.powerOff, .masterAlone, .betweenBoth, .handover] as [QuorumMeasurement.Event]
     )
     func etcd(event: QuorumMeasurement.Event) throws {
-      var etcd = EtcdPlan(members: event == .leaderDies ? 3 : 1, speaksTLS: event == .powerOff)
+      try live(through: event, etcd: EtcdPlan(members: 1, speaksTLS: event == .powerOff))
+    }
+
+    @Test(
+      "The same when etcd itself fails",
+      arguments: [.witnessReturns, .etcdAway, .leaderDies] as [QuorumMeasurement.Event]
+    )
+    func etcdFaults(event: QuorumMeasurement.Event) throws {
+      var etcd = EtcdPlan(members: event == .leaderDies ? 3 : 1, speaksTLS: false)
       // etcd takes one to two seconds for each attempt to elect a leader, which the default lease does not always outlast.
       if event == .leaderDies { etcd.lease = .seconds(8) }
       try live(through: event, etcd: etcd)

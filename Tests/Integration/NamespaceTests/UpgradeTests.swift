@@ -7,11 +7,13 @@ import Testing
 extension BatonTests {
   @Suite("Upgrades")
   struct UpgradeTests {
-    @Test(
-      "A cluster serves on while its programs are replaced, there and back",
-      arguments: [(.masterFirst, 3), (.guardianKilled, 2), (.agentKilled, 2)] as [(Upgrade.Manner, Int)]
-    )
-    func thereAndBack(manner: Upgrade.Manner, size: Int) throws {
+    @Test("A cluster serves on while its programs are replaced, there and back")
+    func restarted() throws { try thereAndBack(manner: .masterFirst, size: 3) }
+
+    @Test("The same when a process is killed in between", arguments: [Upgrade.Manner.guardianKilled, .agentKilled])
+    func killed(manner: Upgrade.Manner) throws { try thereAndBack(manner: manner, size: 2) }
+
+    private func thereAndBack(manner: Upgrade.Manner, size: Int) throws {
       let workspace = try Workspace()
       defer { workspace.close() }
       let release = try Release(directory: BatonTests.programs)
