@@ -31,7 +31,7 @@ struct ExclusiveNameTests {
     let name = "baton-test-\(getpid())-\(UInt64.random(in: 0 ... .max))"
     let right = isEntitled ? "+net_admin" : "-net_admin"
     let script =
-      "import socket, time; s = socket.socket(socket.AF_UNIX); s.bind(b'\\0\(name)'); s.listen(1); time.sleep(60)"
+      "import socket, time; s = socket.socket(socket.AF_UNIX); s.bind(b'\\0\(name)'); s.listen(8); time.sleep(60)"
     let holder = Invocation(
       arguments: ["/usr/bin/setpriv", "--reuid", "65534", "--inh-caps", right, "--ambient-caps", right]
         + ["/usr/bin/env", "python3", "-c", script],
@@ -39,8 +39,8 @@ struct ExclusiveNameTests {
     )
     let running = RunningCommand.start(holder) { _ in }
     defer { running.stop() }
-    while (try? ExclusiveName(name)) != nil { try await Task.sleep(for: .milliseconds(20)) }
-    while isEntitled, ExclusiveName.trustedHolder(of: name) == nil { try await Task.sleep(for: .milliseconds(20)) }
+    // Only asked for: to try the name might take it at the moment at which the holder wants it.
+    while ExclusiveName.holder(of: name) == nil { try await Task.sleep(for: .milliseconds(20)) }
     #expect((ExclusiveName.trustedHolder(of: name) != nil) == isEntitled)
   }
 }
