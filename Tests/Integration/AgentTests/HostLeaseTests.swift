@@ -154,6 +154,19 @@ struct HostLeaseTests {
   }
 
   @Test(.enabled(if: geteuid() == 0, "needs root"))
+  func `a node that has left does not put its gate back`() throws {
+    let (gate, other) = try inNetworkOfItsOwn { (try LeaseGate(), try LeaseGate(name: "baton-other")) }
+    let lease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }
+    let until = BootClock.now + .seconds(60)
+    #expect(lease.begin(until: until) == nil)
+    // Another program's change makes the next look compare.
+    try other.install(GuardedAddresses([]))
+    lease.leave(isClean: true)
+    #expect(lease.look(due: until) == nil)
+    #expect(throws: LeaseGateError.self) { try gate.held() }
+  }
+
+  @Test(.enabled(if: geteuid() == 0, "needs root"))
   func `a gate that somebody changed is put right with the next look, open for what is held while the lease lives`()
     throws
   {

@@ -17,7 +17,8 @@ import System
 final class HostLease {
   let state: GateState
   let renewer: LeaseRenewer
-  private let gate: LeaseGate?
+  /// Nil where there is none, and once the node has left.
+  private var gate: LeaseGate?
   private var others: OtherGates?
   private let journal: JournalService
   private let timePerAddress: Duration
@@ -180,6 +181,8 @@ final class HostLease {
 
   /// Takes the gate away when nothing of the addresses is left behind it; else it stays, closed.
   func leave(isClean: Bool) {
+    // A beat may follow, whose look would put the gate back and leave the addresses blocked for whoever uses them next.
+    defer { gate = nil }
     do throws(LeaseGateError) {
       if isClean { try gate?.remove() } else { try gate?.end() }
     } catch {
