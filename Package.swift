@@ -5,14 +5,6 @@ import PackageDescription
 // named here.
 
 let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
-// The code that an idle agent runs lies side by side, so that fewer pages stay resident.
-let hotCodeTogether: LinkerSetting = .unsafeFlags(
-  [
-    "-use-ld=lld", "-Xlinker", "--no-warn-symbol-ordering",
-    "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/etc/hot-functions.txt",
-  ],
-  .when(configuration: .release)
-)
 
 let nioConcurrency: Target.Dependency = .product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
@@ -59,13 +51,12 @@ struct Layer {
     .systemLibrary(name: name, path: "\(path)/\(name)", pkgConfig: pkgConfig, providers: [.apt([apt])])
   }
 
-  func program(_ name: String, _ dependencies: [Target.Dependency], linked: [LinkerSetting] = []) -> Target {
+  func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .executableTarget(
       name: name,
       dependencies: dependencies,
       path: "\(path)/\(name)",
-      swiftSettings: strict,
-      linkerSettings: linked
+      swiftSettings: strict
     )
   }
 
@@ -184,8 +175,7 @@ let package = Package(
       [
         "Agent", "Base", "CLinux", "Configuration", "Control", "Guardian", "Helper", "LinuxNetwork", "Probes", "Sodium",
         "Speaker", "System", logging,
-      ],
-      linked: [hotCodeTogether]
+      ]
     ),
 
     // Tools are the command line and the web server.
