@@ -5,7 +5,8 @@
 //     old holder    lists them once more, and aborts them when another host serves          Releases
 //     new holder    tickles what its peers list                                             Takeovers
 //
-// A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node.
+// A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node. While a
+// takeover is provisional, the old holder aborts nothing and the new one tickles nobody.
 
 import Base
 
@@ -18,6 +19,10 @@ package enum ConnectionNotice: Sendable {
   case removing([VirtualAddress])
   /// The nodes to which this host's kernel now forwards the packets of some VIPs; none where that has ended.
   case forwarding([IPAddress: Set<WireID>])
+  /// Whether the takeover of these VIPs is provisional.
+  case holdingClients([VirtualAddress], Bool)
+  /// Whether this node waits for a group to come back.
+  case keepingSockets(group: String, Bool)
   /// Another node, or a VRRP router, is master of a group.
   case masterSeen(group: String)
   /// Another node is master of a group, and so is this one.
@@ -106,7 +111,10 @@ package struct ConnectionTracker {
           releases.release(virtual.address, wasHeld: held.remove(virtual.address) != nil, at: now)
           removed.insert(virtual.address)
         }
-      case .masterSeen(let group): mastered.insert(group)
+      case .holdingClients(let addresses, let isOn): takeovers.hold(addresses.map(\.address), isOn, at: now)
+      case .keepingSockets(let group, true): releases.spare(group)
+      case .keepingSockets(let group, false): if releases.stopSparing(group) { mastered.insert(group) }
+      case .masterSeen(let group): if !releases.postpone(masterOf: group) { mastered.insert(group) }
       case .rivalSeen(let group): contested.insert(group)
       case .placement(let addresses, let isConfirmed): takeovers.place(addresses, isConfirmed: isConfirmed)
       }

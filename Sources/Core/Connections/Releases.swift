@@ -18,6 +18,8 @@ struct Releases {
   private var askAt: Instant?
   /// Those that were taken, and until when their last list stays with the peers.
   private var taken: [IPAddress: Instant] = [:]
+  /// The groups that may come back after a hiccup, and whether another master has been seen meanwhile.
+  private var spared: [String: Bool] = [:]
   /// What is to be ended.
   private var doomed: ArraySlice<LocalConnection> = []
 
@@ -59,6 +61,19 @@ struct Releases {
       }
     }
   }
+
+  /// Aborts nothing of a group, whoever serves it.
+  mutating func spare(_ group: String) { spared[group] = false }
+
+  /// Whether a group is spared, so that another master counts only afterwards.
+  mutating func postpone(masterOf group: String) -> Bool {
+    guard spared[group] != nil else { return false }
+    spared[group] = true
+    return true
+  }
+
+  /// - Returns: Whether another master was seen while the group was spared.
+  mutating func stopSparing(_ group: String) -> Bool { spared.removeValue(forKey: group) ?? false }
 
   /// Waits for nothing any more: the agent is about to end.
   mutating func hurry(at now: Instant) {
@@ -107,7 +122,8 @@ struct Releases {
   }
 
   private mutating func ask(_ plan: ResetPlan, _ host: some ConnectionHost) {
-    let holders: [String: Holder] = untaken.isEmpty ? [:] : host.holders(of: plan.groups(of: untaken.keys))
+    let groups: Set<String> = plan.groups(of: untaken.keys).filter { spared[$0] == nil }
+    let holders: [String: Holder] = groups.isEmpty ? [:] : host.holders(of: groups)
     let now: Instant = host.now
     for address in Array(untaken.keys) {
       let holder: Holder? = plan.targets[address].flatMap { holders[$0.group] }

@@ -1,6 +1,6 @@
 // The new holder's part. Whatever a peer lists for a VIP that this node serves alone is a connection that has lost its server, and is
-// tickled. That holds for a list that was here before the takeover and for one that arrives after it. The exception is a
-// peer that drains: its connections are alive for as long as this host forwards to it.
+// tickled. That holds for a list that was here before the takeover and for one that arrives after it. The exceptions are a
+// peer that drains, whose connections are alive for as long as this host forwards to it, and a takeover that is still provisional.
 
 import Base
 
@@ -24,6 +24,8 @@ struct Takeovers {
   private var tickled: ConnectionList = [:]
   /// The nodes that this host forwards to.
   private var spared: [IPAddress: Set<WireID>] = [:]
+  /// The VIPs whose takeover is provisional.
+  private var provisional: Set<IPAddress> = []
   /// The VIPs that a cloud is known to send here.
   private var placed: Set<IPAddress> = []
   var queue: TickleQueue = TickleQueue()
@@ -63,6 +65,13 @@ struct Takeovers {
     review(nodes.keys, at: now)
   }
 
+  /// Leaves all clients of these VIPs alone, or no longer.
+  mutating func hold(_ addresses: [IPAddress], _ isOn: Bool, at now: Instant) {
+    guard !isOn else { return provisional.formUnion(addresses) }
+    provisional.subtract(addresses)
+    review(addresses, at: now)
+  }
+
   /// Takes whether a cloud is known to send these VIPs here.
   mutating func place(_ addresses: [IPAddress], isConfirmed: Bool) {
     guard isConfirmed else { return placed.subtract(addresses) }
@@ -88,6 +97,7 @@ struct Takeovers {
   mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
     guard let due = reviewAt, due <= host.now else { return }
     survey(plan, host)
+    pending.subtract(provisional)
     let replicas: [ConnectionList] = exchange.replicas
     let isListed: (LocalConnection) -> Bool = { client in
       replicas.contains { $0[client.address]?.contains(client.flow) == true }
@@ -124,7 +134,9 @@ struct Takeovers {
         queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
       }
     }
-    exchange.dropOrphans { served.contains($0) && !pending.contains($0) && spared[$0] == nil }
+    exchange.dropOrphans {
+      served.contains($0) && !pending.contains($0) && spared[$0] == nil && !provisional.contains($0)
+    }
     (reviewAt, pause) = (pending.isEmpty ? nil : host.now + pause, min(pause * 2, Self.longestPause))
   }
 

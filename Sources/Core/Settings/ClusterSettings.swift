@@ -40,6 +40,8 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var cluster: String
   /// The time between two heartbeats, 5 ms to 60 s.
   package var interval: Duration
+  /// How long this node may be silent before its groups move; nil where that follows from the interval. Each node has its own.
+  package var timeout: Duration?
   /// The UDP port of heartbeats.
   package var port: UInt16
   /// Every node, this one included; all with the same number of addresses.
@@ -86,6 +88,9 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   /// The default UDP port.
   package static let defaultPort: UInt16 = 7112
 
+  /// This node's lease and detection time. With a timeout, heartbeats are sent more often than `timing.interval` announces.
+  package var timing: Timing { Timing(interval: interval, timeout: timeout) }
+
   /// Whether other settings have the same addresses in the same groups.
   package func hasSameGroups(as other: ClusterSettings) -> Bool {
     groups.count == other.groups.count
@@ -120,7 +125,7 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var addressCount: Int { groups.reduce(0) { $0 + $1.virtualAddresses.count } }
   /// How long the kernel keeps an address that nobody refreshes.
   package var addressLifetime: AddressLifetime {
-    AddressLifetime(interval: interval, isGated: isGated, addresses: addressCount)
+    AddressLifetime(interval: timing.interval, isGated: isGated, addresses: addressCount)
   }
   /// This node.
   package var node: NodeSettings { nodes[here] }

@@ -47,6 +47,7 @@ extension ClusterSettings {
       OptionalField("direct-return", true, isUsed: group.isDirectReturn),
       OptionalField("reset-connections", false, isUsed: !group.resetsConnections),
       OptionalField("drain", group.drain ?? .zero, isUsed: group.drain != nil),
+      OptionalField("ride-through", group.rideThrough, isUsed: !group.isRideThroughDefault),
       OptionalField("health-port", Int(group.healthPort ?? 0), isUsed: group.healthPort != nil),
       OptionalField("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
       // Each has one text.

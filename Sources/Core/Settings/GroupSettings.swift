@@ -88,6 +88,10 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var resetsConnections: Bool = true
   /// How long open TCP connections may finish on the old master after a planned move; nil if they are reset at once.
   package var drain: Duration?
+  /// How long a takeover is provisional, so that a master that was only away gets the group back; zero for not at all.
+  package var rideThrough: Duration = .zero
+  /// Whether the file leaves `rideThrough` to its default, so that its fingerprint is that of earlier releases.
+  package var isRideThroughDefault = true
   /// The TCP port that answers a load balancer on the master alone; nil for none.
   package var healthPort: UInt16?
   /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.

@@ -9,11 +9,18 @@ import Base
 
 /// The time spans that follow from the heartbeat interval.
 package struct Timing: Hashable, Codable, Sendable {
-  /// The time between two heartbeats of the node whose death is to be detected.
+  /// The interval that the heartbeats of a node announce: the longest time between two of them.
   package let interval: Duration
 
   package init(interval: Duration) {
     self.interval = interval
+  }
+
+  /// The timing whose lease lasts for a timeout. Every release derives a peer's lease from the announced interval, so a timeout
+  /// travels as a longer one, in whole microseconds.
+  package init(interval: Duration, timeout: Duration?) {
+    let announced: Duration? = timeout.map { .microseconds(($0.nanoseconds * 4 / 7 + 999) / 1000) }
+    self.interval = max(interval, announced ?? interval)
   }
 
   /// Silence on every path for this long makes a peer suspect: one heartbeat was lost for certain.

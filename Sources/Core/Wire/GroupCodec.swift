@@ -47,6 +47,10 @@ enum BlockType: UInt8, CaseIterable {
   case lastMaster = 34
   /// The sender runs the group with `mode: anycast`.
   case anycast = 40
+  /// The old master, after a takeover that is provisional or bars its failback.
+  case displaced = 41
+  /// The sender keeps its sockets, and wants the group back if the takeover is provisional.
+  case awaitsReturn = 42
 }
 
 extension ByteWriter {
@@ -94,6 +98,13 @@ extension ByteWriter {
       if record.awaitsOperator { writer.writeBlock(BlockType.manual.rawValue) { _ in } }
       if record.namesLastMaster { writer.writeBlock(BlockType.lastMaster.rawValue) { _ in } }
       if record.isAnycast { writer.writeBlock(BlockType.anycast.rawValue) { _ in } }
+      if let displaced = record.displaced {
+        writer.writeBlock(BlockType.displaced.rawValue) { writer in
+          writer.write(displaced.node.rawValue)
+          writer.write(UInt8(displaced.isBarred ? 1 : 0))
+        }
+      }
+      if record.awaitsReturn { writer.writeBlock(BlockType.awaitsReturn.rawValue) { _ in } }
     }
   }
 
@@ -219,6 +230,10 @@ extension ByteReader {
       record.unrouted = unrouted
     case .manual: record.awaitsOperator = true
     case .lastMaster: record.namesLastMaster = true
+    case .displaced:
+      guard let node = read(UInt32.self), let flags = read(UInt8.self) else { return false }
+      record.displaced = Displacement(node: WireID(rawValue: node), isBarred: flags & 1 != 0)
+    case .awaitsReturn: record.awaitsReturn = true
     }
     return true
   }

@@ -74,8 +74,10 @@ final class ClusterMember {
       let effects: NodeEffects = Self.effects(settings, transport, opened, services, didLeave: didLeave)
       effects.host?.healthPorts.configure(ports)
       let now: Instant = BootClock.now
+      var known: Node.Memory = memory.memory(at: now)
+      known.wasKilled = effects.host?.lease.wasLeftBehind ?? false
       let node: LocalNode = LocalNode(
-        Node(settings: effects.gated(settings), bootID: bootID, memory: memory.memory(at: now), at: now),
+        Node(settings: effects.gated(settings), bootID: bootID, memory: known, at: now),
         effects,
         on: loop
       )

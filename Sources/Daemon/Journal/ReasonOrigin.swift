@@ -16,7 +16,7 @@ extension Reason {
     // A host that is silent may have lost its power, its kernel or its network.
     case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,
       .successorFailed, .yielded,
-      .yieldedToIncumbent, .yieldedUnheard:
+      .yieldedToIncumbent, .yieldedToSuccessor, .yieldedUnheard:
       .unknown
     }
   }
@@ -38,14 +38,14 @@ extension HandoverCause {
     // A failback is what the configuration asks for.
     case .operator, .shutdown, .maintenance, .preempted: .people
     case .probe, .degraded: .software
-    case .coverage, .unrouted: .environment
+    case .coverage, .unrouted, .hiccup: .environment
     }
   }
 
   fileprivate var isPlanned: Bool {
     switch self {
     case .operator, .shutdown, .maintenance, .preempted: true
-    case .probe, .degraded, .coverage, .unrouted: false
+    case .probe, .degraded, .coverage, .unrouted, .hiccup: false
     }
   }
 }

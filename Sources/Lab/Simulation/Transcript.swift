@@ -151,6 +151,7 @@ package func text(of event: Event) -> String {
   case .drainBegan(let group, _, let limit): "\(group): drains for at most \(limit.readable)"
   case .drainEnded(let group, let end, let finished, let left, _):
     "\(group): the drain ends, \(finished) finished and \(left) left: \(end)"
+  case .rideThrough(let group, let node, let step): "\(group): ride-through for \(node): \(step)"
   case .drainSkipped(let group, let cause): "\(group): does not drain: \(cause)"
   case .forwardingFailed(let group, let cause): "\(group): cannot forward: \(cause)"
   case .defect(let text): "defect: \(text)"

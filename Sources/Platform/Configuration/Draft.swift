@@ -115,6 +115,7 @@ struct DraftGroup {
   var isDirectReturn: Bool
   var resetsConnections: Bool
   var drain: Located<Duration>?
+  var rideThrough: Located<Duration>?
   var healthPort: Located<UInt16>?
   var availabilityTarget: Double?
   var provider: DraftProvider?

@@ -196,6 +196,11 @@ extension ConfigurationReport.Group {
       lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
     }
     lines += drainLines
+    if settings.rideThrough > .zero {
+      lines.append(
+        "  hiccup    a master that is back within \(settings.rideThrough.readable) gets the group and keeps its connections"
+      )
+    }
     if let port: UInt16 = settings.healthPort {
       lines.append("  balancer  TCP port \(port) answers on the master alone, until its lease ends")
     }

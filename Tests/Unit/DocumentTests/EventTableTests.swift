@@ -46,7 +46,8 @@ private func event(after event: Event) -> Event? {
   case .drainBegan: .drainEnded(group: "web", .deadline, finished: 3, left: 1, after: .seconds(30))
   case .drainEnded: .drainSkipped(group: "web", cause: "beta does not forward")
   case .drainSkipped: .forwardingFailed(group: "web", cause: "the set is full")
-  case .forwardingFailed: .kept(group: "web", though: .maintenance)
+  case .forwardingFailed: .rideThrough(group: "web", node: "beta", .began(.seconds(3)))
+  case .rideThrough: .kept(group: "web", though: .maintenance)
   case .kept: .movePending(group: "web", PendingMove(node: "beta", cause: .noMaster))
   case .movePending: .masterSeen(group: "web", node: "beta", term: 1)
   case .masterSeen: .vacant(group: "web", for: .seconds(1))
@@ -104,6 +105,10 @@ private let otherLevels: [Event] = [
   .linkChanged(interface: "eth0", isUp: false),
   .addressBarred(group: "web", virtual, nil),
   .arbiterDisputed(nil),
+  .rideThrough(group: "web", node: "beta", .returned(after: .seconds(1))),
+  .rideThrough(group: "web", node: "beta", .returned(after: nil)),
+  .rideThrough(group: "web", node: "beta", .final(.timeout)),
+  .rideThrough(group: "web", node: "beta", .final(.barred)),
   .movePending(group: "web", nil),
   .drainEnded(group: "web", .aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1)),
 ]

@@ -23,6 +23,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
   // In a drain.
   case drain, connectionCount, forwarding, routes
+  // After a provisional takeover.
+  case rideThrough
   // For an operator.
   case request, pendingMove
   // As a voter.

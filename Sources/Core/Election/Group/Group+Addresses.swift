@@ -5,6 +5,7 @@ import Base
 extension Group {
   /// Begins: whatever an earlier incarnation left behind is removed first.
   mutating func start(_ context: Context, _ outbox: inout Outbox) {
+    if rideThrough.awaitsReturn { outbox.effects.append(.keepSockets(group: settings.name, true)) }
     clean(until: context.now + context.listeningTime, &outbox)
     askForOwners(context, &outbox)
     evaluate(context, &outbox)
@@ -227,7 +228,8 @@ extension Group {
     } else {
       outbox.effects.append(.closeGate(settings.virtualAddresses))
     }
-    handovers.isPreemptionHeld = cause == .operator && ineligibility == nil
+    let wasHeld: Bool = rideThrough.standIn.handedOver(to: successor, settings, context, &outbox)
+    handovers.isPreemptionHeld = wasHeld || cause == .operator && ineligibility == nil
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&outbox)

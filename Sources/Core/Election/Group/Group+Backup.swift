@@ -120,6 +120,7 @@ extension Group {
     return promote(
       term: terms.next,
       because: takeoverReason(context),
+      displacing: handovers.lastMaster,
       after: [.preVote(of: awaited), .hook],
       context,
       &outbox
@@ -204,24 +205,31 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
+    let cause: HandoverCause = rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
     var isDue = false
-    if settings.preempt, !handovers.isPreemptionHeld, ineligibility == nil, addresses.missing == nil,
-      isElectable(context),
-      peers.contenders(above: ownRank(context), in: settings, context).isEmpty,
-      context.peers[master].isTwoWay, let proven = provenAt(context), let record = peers[master].record,
-      record.state == .master,
-      Rank(record, address: context.addresses[master]) < ownRank(context)
+    if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
+      addresses.missing == nil, isElectable(context), context.peers[master].isTwoWay
     {
       // Who may not vote yet could not say yes to the offer before that has ended.
-      let ready = max(proven, quorum(context)?.muteUntil ?? proven)
+      let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)
       isDue = !alarms.wait(for: .damping, until: ready, context)
     }
     // The group may have moved since it was asked for: then the new master is asked.
-    let asksOther = handover.map { $0.phase == .request && $0.peer != master } ?? false
+    let asksOther = handover.map { $0.phase == .request && ($0.peer != master || $0.cause != cause) } ?? false
     if isDue, handover == nil || asksOther {
-      handovers.begin(Handover(.request, with: master, cause: .preempted, context), context, &alarms, &outbox)
+      handovers.begin(Handover(.request, with: master, cause: cause, context), context, &alarms, &outbox)
     } else if !isDue, handover?.phase == .request {
       handovers.end(&outbox)
     }
+  }
+
+  /// When this node may ask a master of lower rank for the group; nil if it may not.
+  private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
+    guard settings.preempt, !handovers.isPreemptionHeld, let record = peers[master].record, record.state == .master,
+      record.displaced?.node != context.ids[context.here],
+      Rank(record, address: context.addresses[master]) < ownRank(context),
+      peers.contenders(above: ownRank(context), in: settings, context).isEmpty
+    else { return nil }
+    return provenAt(context)
   }
 }

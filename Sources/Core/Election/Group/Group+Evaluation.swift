@@ -15,6 +15,7 @@ extension Group {
       if !settings.handoverOnly.isEmpty { manualMoves.observeMaster(isHere: isMaster, terms, peers, context) }
       noteCandidacy(context, &outbox)
       reviewDrain(context, &outbox)
+      reviewRideThrough(context, &outbox)
       reviewPing(context, &outbox)
       castVote(context, &outbox)
       resolveRequest(context, &outbox)
@@ -175,6 +176,21 @@ extension Group {
     // Who refused what this node could have kept has not answered whether it takes what this node must give up.
     if rank == nil { peers.forgetRefusals() }
     promotion.stand(with: rank, at: context.now)
+  }
+
+  /// Ends a provisional takeover, or the wait for one's end, when the move has become final.
+  private mutating func reviewRideThrough(_ context: Context, _ outbox: inout Outbox) {
+    if isMaster {
+      let successor: Int? = handover?.phase == .offer ? handover?.peer : nil
+      rideThrough.standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
+    } else {
+      rideThrough.standIn.end(.moved, settings, &outbox)
+      if rideThrough.awaitsReturn {
+        rideThrough.reviewReturn(ineligibility(context), settings, peers, context, &outbox)
+      }
+    }
+    if drain == nil { rideThrough.standIn.stopHolding(settings, &outbox) }
+    rideThrough.standIn.reviewBar(isMaster: isMaster, context, &alarms, &outbox)
   }
 
   /// Begins or ends the pings of the VIPs as the facts call for.

@@ -45,6 +45,7 @@ extension Group {
   mutating func stepDown(because reason: Reason, at now: Instant, _ outbox: inout Outbox) {
     endDrain(.aborted("the lease has ended"), at: now, &outbox)
     guard isMaster else { return }
+    if needsLease { rideThrough.noteInterruption(settings, &outbox) }
     handovers.current = nil
     release(next: .backup(reason, hasYielded: false), &outbox)
   }
@@ -64,6 +65,7 @@ extension Group {
   private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
     if let ineligibility, ineligibility.isImmediate {
+      if ineligibility.endsWithHiccup { rideThrough.noteInterruption(settings, &outbox) }
       handovers.current = nil
       release(next: .fault(ineligibility), &outbox)
       return true
@@ -127,11 +129,18 @@ extension Group {
   private mutating func considerRequests(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let own = ownRank(context)
     // Of two that claim to be primary, the other one is likely a former primary that has come back.
-    let ignoresRanks: Bool = settings.isRouted && sessionGrace.wait(context, &alarms) || settings.followsPrimary
+    let ignoresRanks: Bool =
+      settings.isRouted && sessionGrace.wait(context, &alarms) || settings.followsPrimary
+      || rideThrough.standIn.isProvisional
     for node in peers.indices where context.peers[node].isAlive {
       // What was wanted in an earlier term is settled, even if its end was not heard.
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
+      case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:
+        guard rideThrough.standIn.displaced == Displacement(node: context.ids[node], isBarred: false),
+          peers.canSucceed(node, context), !isLessAble(node, context), missingAddresses(on: node, context) == nil
+        else { continue }
+        return offer(to: node, cause: .hiccup, context, &outbox)
       case .request where record.handoverPeer == context.ids[context.here]:
         guard !ignoresRanks, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
           rank > own,

@@ -16,11 +16,14 @@ extension Group {
   /// Becomes master once all permits are there: the kernel gets the addresses, and the peers hear of it at once. Whether it
   /// did.
   ///
-  /// - Parameter start: Since when those who handed the group on have been master; nil when nobody did.
+  /// - Parameters:
+  ///   - start: Since when those who handed the group on have been master; nil when nobody did.
+  ///   - oldMaster: The node that has lost the group, in a takeover.
   mutating func promote(
     term: UInt64,
     because reason: Reason,
     masterSince start: Instant? = nil,
+    displacing oldMaster: Int? = nil,
     after needed: [Permit] = [.hook],
     _ context: Context,
     _ outbox: inout Outbox
@@ -33,8 +36,13 @@ extension Group {
       outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[context.here]))
     }
     terms.take(term)
+    // A node that waits for the group itself has the older connections.
+    if let oldMaster, !rideThrough.awaitsReturn {
+      rideThrough.standIn.begin(for: oldMaster, wasPreemptionHeld: isPreemptionHeld, settings, peers, context, &outbox)
+    }
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)
+    rideThrough.notePromotion(because: reason, settings, context, &outbox)
     keepTerm(&outbox)
     var mastership: Mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
     // After a drain the hooks here know of no change, but the successor's has run.

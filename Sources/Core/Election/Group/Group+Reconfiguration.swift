@@ -23,6 +23,7 @@ extension Group {
     movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
       abandonDrain(sparing: staying, at: context.now, &outbox)
+      rideThrough.abandon(old, &outbox)
       changeAddresses(from: old, staying, &outbox)
     }
     if old.announcement != new.announcement || old.isRouted != new.isRouted { announceAnew(context) }
@@ -52,7 +53,7 @@ extension Group {
     if isCopy {
       handovers.disownRequest()
       hooks.disown()
-      (drain, forwarder) = (nil, Forwarder())
+      (drain, forwarder, rideThrough) = (nil, Forwarder(), RideThrough())
     } else {
       handovers.answer(.refused("the configuration has changed, and the group was renamed"), &outbox)
       forwarder.stop(id, &outbox)
@@ -78,6 +79,7 @@ extension Group {
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ context: Context, _ outbox: inout Outbox) -> UInt64 {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &outbox)
     abandonDrain(sparing: staying, at: context.now, &outbox)
+    rideThrough.abandon(settings, &outbox)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
     election.stop(settings, at: context.now, &outbox)
     (handovers.current, promotion.permits) = (nil, Permits())

@@ -31,6 +31,8 @@ extension Group {
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     record.drain = drainRecord(context)
+    if isMaster { record.displaced = rideThrough.standIn.displaced }
+    record.awaitsReturn = rideThrough.awaitsReturn
     record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
     // No closure: it would copy the whole group, for each of thousands.
     if let node {

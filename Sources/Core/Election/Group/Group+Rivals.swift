@@ -14,6 +14,7 @@ extension Group {
     for rival in peers.masters(context) {
       noteRival(rival, context, &outbox)
       if let reason = reasonToYield(to: rival, context) {
+        if case .yieldedToSuccessor = reason { rideThrough.noteInterruption(settings, &outbox) }
         handovers.current = nil
         release(next: .backup(reason, hasYielded: true), &outbox)
         return true
@@ -60,6 +61,11 @@ extension Group {
       return alarms.wait(for: .deafRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
     }
     let name = context.names[rival]
+    // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each other, ranks decide.
+    let isDisplaced: Bool = peers[rival].record?.displaced?.node == context.ids[context.here]
+    if isDisplaced != (rideThrough.standIn.displaced?.node == context.ids[rival]) {
+      return isDisplaced ? .yieldedToSuccessor(node: name) : nil
+    }
     if isPreferred(rival, context) { return isJudged(by: rival, context) ? nil : .yielded(node: name) }
     return hasServedLonger(rival, context) ? .yieldedToIncumbent(node: name) : nil
   }

@@ -31,6 +31,7 @@ package struct Group: Hashable, Codable, Sendable {
   var hooks: HookLedger = HookLedger()
   var drain: Drain?
   var forwarder: Forwarder = Forwarder()
+  var rideThrough = RideThrough()
   var announcer: Announcer = Announcer()
   var sessionGrace: SessionGrace = .shared
   var manualMoves: ManualMoves = ManualMoves()
@@ -142,6 +143,7 @@ package struct Group: Hashable, Codable, Sendable {
   private func awaitsOperator(_ context: Context) -> Bool {
     isManual(context.here, context) && !isMaster && !manualMoves.mayResume(terms, peers, context)
       && !ManualMoves.isAsked(handovers, terms, peers, context)
+      && !peers.masters(context).contains { rideThrough.isInvited(by: $0, peers, context) }
   }
 
   /// How many of the addresses that this host could serve it has no BGP session for.

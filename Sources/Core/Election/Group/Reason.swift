@@ -40,6 +40,8 @@ package enum Reason: Hashable, Codable, Sendable {
   case yielded(node: String)
   /// Two masters met, and the other one has served longer.
   case yieldedToIncumbent(node: String)
+  /// Two masters met, and the other one took over while this one was not heard.
+  case yieldedToSuccessor(node: String)
   /// Two masters, and the other one cannot hear this node, so only this one can give way.
   case yieldedUnheard(node: String)
   /// This agent woke up later than its lease allows, or late in the middle of a takeover.
@@ -91,6 +93,7 @@ extension Reason: CustomStringConvertible {
     case .successorFailed(let node): "\(node) did not take over, so the group was taken back"
     case .yielded(let node): "yielded to \(node), which is also master and ranks higher"
     case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
+    case .yieldedToSuccessor(let node): "yielded to \(node), which took over while this node was not heard"
     case .yieldedUnheard(let node):
       "yielded to \(node), which is also master and does not receive this node's heartbeats"
     case .late(let lateness): "the agent woke up \(lateness.readable) late, so a peer may have taken over"
@@ -133,6 +136,7 @@ extension Reason: CustomStringConvertible {
     case .tookPrecedence: 33
     case .givenUp: 34
     case .joined: 40
+    case .yieldedToSuccessor: 41
     case .ineligible(let ineligibility):
       switch ineligibility {
       case .notParticipating: 20
@@ -178,7 +182,7 @@ extension Reason: CustomStringConvertible {
     case 8: "handed over to it"
     case 9: "handed over"
     case 10: "taken back"
-    case 11, 12, 18: "yielded"
+    case 11, 12, 18, 41: "yielded"
     case 13: "woke up late"
     case 14: "recovered"
     case 15: "master died"

@@ -72,6 +72,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var holdsFailback: Bool = false
   /// Whether the sender runs the group with `mode: anycast`, and so is master beside others.
   package var isAnycast: Bool = false
+  /// The old master, while the sender's takeover is provisional or bars that node's failback. Only a master says so.
+  package var displaced: Displacement?
+  /// Whether the sender may have lost the group in a hiccup, and keeps its sockets until the move is final.
+  package var awaitsReturn: Bool = false
 
   package init(
     id: WireID,
@@ -108,6 +112,15 @@ package struct GroupRecord: Hashable, Codable, Sendable {
     self.reason = reason
     self.findings = findings
   }
+}
+
+/// The node from which a master has taken the group.
+package struct Displacement: Hashable, Codable, Sendable {
+  package let node: WireID
+  /// Whether the node has had too many hiccups to get the group back. Otherwise the takeover is provisional.
+  package let isBarred: Bool
+
+  package init(node: WireID, isBarred: Bool) { (self.node, self.isBarred) = (node, isBarred) }
 }
 
 /// What a node finds when it asks the service on another one.
@@ -173,6 +186,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case preempted = 5
   case coverage = 6
   case unrouted = 7
+  case hiccup = 8
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
   var isForced: Bool { self == .shutdown || self == .probe || self == .degraded }
@@ -187,6 +201,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
     case .preempted: "a higher-ranked node returned"
     case .coverage: "the master could not serve all addresses"
     case .unrouted: "the master had no BGP session"
+    case .hiccup: "the old master is back from a hiccup"
     }
   }
 }

@@ -64,6 +64,8 @@ extension GroupRecord {
     if unrouted > 0 { size += Self.blockSize + 2 }
     if awaitsOperator { size += Self.blockSize }
     if isAnycast { size += Self.blockSize }
+    if displaced != nil { size += Self.blockSize + 5 }
+    if awaitsReturn { size += Self.blockSize }
     if namesLastMaster { size += Self.blockSize }
     return size
   }

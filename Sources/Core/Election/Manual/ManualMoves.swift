@@ -41,7 +41,7 @@ struct ManualMoves: Hashable, Codable, Sendable {
       }
   }
 
-  /// Whether the operator asks, here or on a peer, that this node take the group.
+  /// Whether the operator asks, here or on a peer, that this node take the group, or a successor returns it after a hiccup.
   static func isAsked(_ handovers: Handovers, _ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     if handovers.request?.target == context.here || handovers.current?.phase == .ready { return true }
     return peers.indices.contains { node in
@@ -50,7 +50,7 @@ struct ManualMoves: Hashable, Codable, Sendable {
       }
       switch record.handover {
       case .demand: return record.term >= terms.current
-      case .offer, .release: return record.cause == .operator
+      case .offer, .release: return record.cause == .operator || record.cause == .hiccup
       case .none, .request, .ready, .refuse: return false
       }
     }

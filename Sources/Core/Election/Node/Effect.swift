@@ -48,6 +48,11 @@ package enum Effect: Hashable, Sendable {
   case forward(group: WireID, operation: UInt64, Forwarding)
   /// Forward nothing of this group any more, whatever is still under way.
   case stopForwarding(group: WireID)
+  /// Send neither resets nor tickles to clients whose connections to these addresses live on another host, for this long at most; nil
+  /// ends that. It is in force before a later `addAddresses` is.
+  case holdClients([VirtualAddress], for: Duration?)
+  /// Whether to keep this host's sockets of a group although another node serves it.
+  case keepSockets(group: String, Bool)
   /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by `Input.arbiter`.
   case claimVotes([LockRequest])
   /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
@@ -92,7 +97,7 @@ extension Effect {
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
-      .forward, .stopForwarding, .withdrawRoutes:
+      .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets:
       false
     }
   }

@@ -20,6 +20,8 @@ package enum Event: Hashable, Sendable {
   case drainSkipped(group: String, cause: String)
   /// This node cannot forward to draining nodes, or cannot go on.
   case forwardingFailed(group: String, cause: String)
+  /// A step of the ride-through for an old master.
+  case rideThrough(group: String, node: String, RideThroughStep)
   /// A group stays here although something forbids it, since no live node may hold it.
   case kept(group: String, though: Ineligibility)
   /// A move waits for the operator, or none does any more.

@@ -1,5 +1,5 @@
 // Each change of the gate is one transaction of the kernel's, whatever the number of addresses, and costs as much as a
-// heartbeat. So what one turn opens for many groups is opened at once, and likewise what it closes.
+// heartbeat. So what one turn opens for many groups is opened at once, and likewise what it closes and holds.
 
 import Base
 
@@ -7,13 +7,18 @@ extension [Effect] {
   /// Joins the changes of the gate that follow each other, each at the place of the first: nothing is closed later than before,
   /// and nothing is opened before the lease under which it was decided. What they share is the end of that lease.
   mutating func joinGateChanges() {
-    guard count(where: \.isGateChange) > 1 else { return }
+    join(where: \.isGateChange)
+    join { if case .holdClients = $0 { true } else { false } }
+  }
+
+  private mutating func join(where isOfKind: (Effect) -> Bool) {
+    guard count(where: isOfKind) > 1 else { return }
     var joined: [Effect] = []
     joined.reserveCapacity(count)
     var last: Int?
     for effect in self {
       if let last, joined[last].join(effect) { continue }
-      if effect.isGateChange { last = joined.count }
+      if isOfKind(effect) { last = joined.count }
       joined.append(effect)
     }
     self = joined
@@ -48,6 +53,12 @@ extension Effect {
       self = .left
       addresses += more
       self = .closeGate(addresses)
+      return true
+    }
+    if case .holdClients(let more, let time) = other, case .holdClients(var addresses, time) = self {
+      self = .left
+      addresses += more
+      self = .holdClients(addresses, for: time)
       return true
     }
     return false

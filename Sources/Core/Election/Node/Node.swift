@@ -56,6 +56,7 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
+    for index in groups.indices where memory.wasKilled { groups[index].rideThrough.noteRestart(settings.groups[index]) }
     counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
     removed = Removed(terms: memory.terms)

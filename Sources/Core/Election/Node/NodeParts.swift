@@ -46,6 +46,8 @@ extension Node {
     package var interval: Duration?
     /// The names of the nodes on which all had last agreed; nil when that is not known.
     package var voters: Set<String>?
+    /// Whether it was killed on this running kernel, so that the connections that it served may still be open.
+    package var wasKilled = false
 
     package init(
       terms: [WireID: UInt64] = [:],

@@ -14,6 +14,8 @@ package struct PeerStatus: Hashable, Sendable {
   package let fingerprint: UInt64?
   /// Whether its version forwards to a draining node, and lets one take the group back.
   package let knowsDrains: Bool
+  /// Whether its version keeps its sockets while a takeover is provisional.
+  package let knowsRideThrough: Bool
   /// What it is known to be dead by, if it was alive.
   package let death: Death?
 
@@ -30,6 +32,7 @@ package struct PeerStatus: Hashable, Sendable {
     deafSince = session.isAlive ? session.report?.deafSince : nil
     fingerprint = session.report?.fingerprint
     knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
+    knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
       self.death = nil
       return
@@ -43,7 +46,8 @@ package struct PeerStatus: Hashable, Sendable {
   }
 
   private init() {
-    (isAlive, isTwoWay, deafSince, fingerprint, knowsDrains, death) = (false, false, nil, nil, false, nil)
+    (isAlive, isTwoWay, deafSince, fingerprint, death) = (false, false, nil, nil, nil)
+    (knowsDrains, knowsRideThrough) = (false, false)
   }
 
   /// A node without a session: this one itself, which is nobody's peer.

@@ -63,6 +63,8 @@ final class ConnectionService: Sendable {
     case .journal(.drainEnded(let group, _, let finished, _, _)):
       post { $0.drained[group, default: 0] += UInt64(clamping: finished) }
     case .removeAddresses(_, _, let addresses): post { $0.notices.append(.removing(addresses)) }
+    case .holdClients(let addresses, let time): post { $0.notices.append(.holdingClients(addresses, time != nil)) }
+    case .keepSockets(let group, let isOn): post { $0.notices.append(.keepingSockets(group: group, isOn)) }
     case .journal(.masterSeen(let group, _, _)): post { $0.notices.append(.masterSeen(group: group)) }
     case .journal(.rivalSeen(let group, _)): post { $0.notices.append(.rivalSeen(group: group)) }
     case .journal(.peerAlive), .journal(.peerRestarted), .journal(.peerDead), .journal(.peerLeft),

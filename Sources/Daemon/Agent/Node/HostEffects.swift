@@ -19,6 +19,7 @@ final class HostEffects {
   let lease: HostLease
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
+  private let holds: ClientHolds
   let drains: HostDrains
   let healthPorts: HealthPorts
   let providers: HostProviders
@@ -47,6 +48,7 @@ final class HostEffects {
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
+    holds = ClientHolds(kernel, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
@@ -60,6 +62,8 @@ final class HostEffects {
     case .limit, .answer: break
     // `NodeEffects` does these, for a witness too.
     case .send, .keepTerm, .keepInterval, .keepVoters, .keepMaintenance: break
+    // The connections follow it.
+    case .keepSockets: break
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding):
       speaker.renew(until: until)
@@ -85,6 +89,7 @@ final class HostEffects {
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
+    case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       let datagram: [UInt8] = transport.encode(heartbeat, among: driver.sessions)
@@ -125,6 +130,7 @@ final class HostEffects {
   /// Begins to track connections, and to receive the peers' lists of theirs.
   func trackConnections(for driver: NodeDriver) {
     transport.connections = connections
+    holds.configure(driver.settings)
     connections.start(NodeView(driver, transport), kernel, services.journal)
   }
 
@@ -155,6 +161,7 @@ final class HostEffects {
     neighbours.configure(settings)
     pinger.configure(settings)
     routers.configure(settings)
+    holds.configure(settings)
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()
   }

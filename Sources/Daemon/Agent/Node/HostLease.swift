@@ -17,6 +17,8 @@ import System
 final class HostLease {
   let state: GateState
   let renewer: LeaseRenewer
+  /// Whether the last agent's gate still stood. A clean stop removes it, and so does a reboot.
+  private(set) var wasLeftBehind = false
   /// Nil where there is none, and once the node has left.
   private var gate: LeaseGate?
   private var others: OtherGates?
@@ -58,6 +60,7 @@ final class HostLease {
     }
     do throws(LeaseGateError) {
       let gate = try open(settings.gateName)
+      wasLeftBehind = gate.isInstalled
       let addresses: GuardedAddresses = try renewer.install(gate, around: settings.guardedAddresses)
       (state, self.gate, configured) = (.on, gate, addresses)
       others = OtherGates(gate)

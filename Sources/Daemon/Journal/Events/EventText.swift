@@ -37,6 +37,7 @@ extension Event {
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
     case .probeWeighs: .info
     case .movePending(_, let move): move == nil ? .info : .warning
+    case .rideThrough(_, _, let step): step == .final(.barred) ? .warning : .notice
     case .drainBegan: .info
     case .drainEnded(_, let end, _, _, _): end.isFailure ? .warning : .info
     case .drainSkipped, .forwardingFailed: .warning
@@ -61,7 +62,7 @@ extension Event {
       .forwardingFailed(let group, _):
       group
     case .configurationsDisagree(let disagreement, _): disagreement.group
-    case .addressesDropped(let group, _, _), .movePending(let group, _): group
+    case .addressesDropped(let group, _, _), .movePending(let group, _), .rideThrough(let group, _, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
       .stoodStill, .leaseLost, .damped, .reconfigured, .defect:
@@ -75,6 +76,7 @@ extension Event {
     case .transition: "transition"
     case .handoverBegan, .handoverFailed: "handover"
     case .kept: "kept"
+    case .rideThrough: "ride-through"
     case .movePending: "pending"
     case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "draining"
     case .masterSeen, .vacant, .rivalSeen: "master"
@@ -112,6 +114,7 @@ extension Event {
     case .masterSeen(let group, let node, let term): "\(group): \(node) is master (term \(term))"
     case .movePending(let group, let move):
       "\(group): \(move?.advice(for: group) ?? "no move waits for the operator any more")"
+    case .rideThrough(let group, let node, let step): "\(group): \(step.sentence(about: node))"
     case .vacant(let group, _): "\(group): no master"
     case .rivalSeen(let group, let node): "\(group): split brain: \(node) is also master"
     case .heartbeatsBlocked(let group, let node): "\(group): \(GroupReport.blockedHeartbeats(of: node))"
@@ -184,6 +187,7 @@ extension Event {
     case .masterSeen(_, let node, let term), .termRefused(_, let node, let term): ["node": node, "term": "\(term)"]
     case .vacant(_, let span): ["vacantMicroseconds": "\(span.nanoseconds / 1000)"]
     case .movePending(_, let move): move.map { ["node": $0.node, "cause": $0.cause.rawValue] } ?? [:]
+    case .rideThrough(_, let node, let step): step.fields(about: node)
     case .rivalSeen(_, let node): ["node": node]
     case .heartbeatsBlocked(_, let node): ["node": node]
     case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]

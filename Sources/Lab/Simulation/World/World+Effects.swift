@@ -91,6 +91,8 @@ extension World {
       countConnections(to: addresses, of: group, operation, host)
     case .forward(let group, let operation, let forwarding): forward(forwarding, of: group, operation, host)
     case .stopForwarding(let group): stopForwarding(group, host)
+    // TCP's resets are not modelled.
+    case .holdClients, .keepSockets: break
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
@@ -349,7 +351,8 @@ extension Command.EffectKind {
       case .removeAddresses, .drainAddresses: .remove
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
-      case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat:
+      case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
+        .holdClients, .keepSockets:
         .keep
       case .answer: .answer
       }

@@ -36,6 +36,7 @@ struct ConsistencyCheck {
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     DatabaseCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
+    RideThroughCheck(draft: draft, diagnostics: diagnostics).check(group)
     HealthPortCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
     ProviderCheck(draft: draft, diagnostics: diagnostics).check()
@@ -142,6 +143,9 @@ struct ConsistencyCheck {
       settings.vrrp = router
     }
     settings.applyRoleDefaults(group)
+    let isHarmless: Bool = (settings.obstacleToRideThrough(isGated: draft.gate) ?? settings.sideEffectOfMoving) == nil
+    settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
+    settings.isRideThroughDefault = group.rideThrough == nil
     return settings
   }
 

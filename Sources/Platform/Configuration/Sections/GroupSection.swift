@@ -59,6 +59,7 @@ extension Reader where Value == DraftGroup {
         isDirectReturn: isDirectReturn,
         resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
+        rideThrough: map.located("ride-through", .duration(in: .zero ... .seconds(60))),
         healthPort: HealthPortCheck.read(from: map, speaksVRRP: electionProtocol?.value == .vrrp),
         availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,

@@ -23,16 +23,16 @@ extension LeaseGate {
   ///
   /// - Throws: `refused`.
   package func rehearse(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
-    do throws(LeaseGateError) {
-      // A gate that stands is proof enough, and a rollback would hold up its agent's transactions.
-      _ = try remainingTime()
-    } catch {
-      let (all, none) = (GuardedAddresses(addresses), GuardedAddresses([]))
-      var batch = changes.install(all, first: none, holding: [], milliseconds: nil, quorum: nil)
-      batch.omitCommit()
-      try commit(&batch, .install)
-    }
+    // A gate that stands is proof enough, and a rollback would hold up its agent's transactions.
+    guard !isInstalled else { return }
+    let (all, none) = (GuardedAddresses(addresses), GuardedAddresses([]))
+    var batch = changes.install(all, first: none, holding: [], milliseconds: nil, quorum: nil)
+    batch.omitCommit()
+    try commit(&batch, .install)
   }
+
+  /// Whether a gate of this name stands, whichever process put it up.
+  package var isInstalled: Bool { (try? list(.lease, in: .ip)) != nil }
 
   /// Puts the gate up again that somebody has removed or changed, open for the addresses in `holding`, with a lease of this time and,
   /// where there is one, a quorum lease of that.

@@ -31,14 +31,20 @@ struct NetfilterTable {
   /// - Parameters:
   ///   - hook: Its number in the table's family; nil for a chain that rules lead to.
   ///   - device: The interface, in the family `netdev`.
-  func create(chain: String, hook: UInt32? = nil, device: String? = nil, _ batch: inout NetfilterBatch) {
+  func create(
+    chain: String,
+    hook: UInt32? = nil,
+    priority: Int32 = LeaseGateChain.priority,
+    device: String? = nil,
+    _ batch: inout NetfilterBatch
+  ) {
     batch.add(NFT_MSG_NEWCHAIN, family: family, flags: NLM_F_CREATE) { message in
       message.put(NFTA_CHAIN_TABLE, name)
       message.put(NFTA_CHAIN_NAME, chain)
       guard let hook else { return }
       message.nest(NFTA_CHAIN_HOOK) { message in
         message.put(NFTA_HOOK_HOOKNUM, hook)
-        message.put(NFTA_HOOK_PRIORITY, LeaseGateChain.priority)
+        message.put(NFTA_HOOK_PRIORITY, priority)
         if let device { message.put(NFTA_HOOK_DEV, device) }
       }
       message.put(NFTA_CHAIN_POLICY, UInt32(NF_ACCEPT))

@@ -1,0 +1,86 @@
+// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md, "Ride-through".
+//
+//     old master                          successor
+//     stalls, or is cut off               holds the clients, takes over
+//     keeps its sockets      ◄──────────  master, has displaced the old one
+//     request                ──────────►  hands over as usual
+
+import Base
+import Settings
+
+/// Both roles of one node in a group's ride-through.
+struct RideThrough: Hashable, Codable, Sendable {
+  var standIn = StandIn()
+  /// Whether this node keeps its sockets and wants the group back.
+  private(set) var awaitsReturn = false
+
+  // MARK: As the old master
+
+  /// A killed agent cannot know which groups it served. A master that has not displaced this node corrects that.
+  mutating func noteRestart(_ settings: GroupSettings) { awaitsReturn = settings.rideThrough > .zero }
+
+  /// This master lets go through no decision of its own. A provisional one has no claim: the older connections are elsewhere.
+  mutating func noteInterruption(_ settings: GroupSettings, _ outbox: inout Outbox) {
+    guard settings.rideThrough > .zero, !standIn.isProvisional else { return }
+    setAwaiting(true, settings, &outbox)
+  }
+
+  /// Whether a master stands in for this node, which wants the group back.
+  func isInvited(by master: Int, _ peers: PeerTable, _ context: Context) -> Bool {
+    awaitsReturn && peers[master].record?.displaced == Displacement(node: context.ids[context.here], isBarred: false)
+  }
+
+  /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in time.
+  mutating func reviewReturn(
+    _ ineligibility: Ineligibility?,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    let isFinal: Bool = peers.newest(of: peers.masters(context)).map { !isInvited(by: $0, peers, context) } ?? false
+    guard isFinal || settings.rideThrough == .zero || ineligibility?.endsWithHiccup == false else { return }
+    setAwaiting(false, settings, &outbox)
+  }
+
+  private mutating func setAwaiting(_ isOn: Bool, _ settings: GroupSettings, _ outbox: inout Outbox) {
+    guard awaitsReturn != isOn else { return }
+    awaitsReturn = isOn
+    outbox.effects.append(.keepSockets(group: settings.name, isOn))
+    outbox.isDirty = true
+  }
+
+  // MARK: In either role
+
+  /// This node is master, and the kernel has been asked for the addresses.
+  mutating func notePromotion(
+    because reason: Reason,
+    _ settings: GroupSettings,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    if case .handedOverBy(_, .hiccup) = reason {
+      outbox.journal(.rideThrough(group: settings.name, node: context.names[context.here], .returned(after: nil)))
+    }
+    setAwaiting(false, settings, &outbox)
+  }
+
+  /// Ends everything, since the group has other addresses or another name now, or is gone.
+  mutating func abandon(_ former: GroupSettings, _ outbox: inout Outbox) {
+    standIn.end(.reloaded, former, &outbox)
+    standIn.stopHolding(former, &outbox)
+    setAwaiting(false, former, &outbox)
+  }
+}
+
+extension Ineligibility {
+  /// Whether a stall, a restart or a lost link brings it about for a moment.
+  var endsWithHiccup: Bool {
+    switch self {
+    case .selfDoubt, .probePending, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
+    case .notParticipating, .leaving, .vrrpUnavailable, .addressBarred, .probeFailing, .addressFailure, .heldElsewhere,
+      .maintenance, .promotionRefused:
+      false
+    }
+  }
+}

@@ -1,0 +1,122 @@
+// The successor's half of a ride-through. After a takeover it serves new connections at once, but leaves the old master's clients alone
+// until that node has the group back or the move is final. Docs/Design/Election.md, "Ride-through".
+
+import Base
+import Settings
+
+/// The provisional takeover of one group on this node.
+struct StandIn: Hashable, Codable, Sendable {
+  private struct Tenure: Hashable, Codable {
+    let oldMaster: WireID
+    let name: String
+    let since: Instant
+    var deadline: Instant
+    /// Whether the old master has been heard again, and so has had its grace.
+    var isHeard = false
+    /// Whether a manual handover had suspended this node's preemption. That holds again after the return.
+    let wasPreemptionHeld: Bool
+  }
+
+  private var tenure: Tenure?
+  /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would still be reset here.
+  private var isHolding = false
+  private var limit = HiccupLimit()
+
+  var isProvisional: Bool { tenure != nil }
+
+  /// What the peers are told while this node is master.
+  var displaced: Displacement? {
+    tenure.map { Displacement(node: $0.oldMaster, isBarred: false) }
+      ?? limit.barred.map { Displacement(node: $0, isBarred: true) }
+  }
+
+  /// Makes the promotion that follows provisional, if the old master may only have had a hiccup.
+  mutating func begin(
+    for node: Int,
+    wasPreemptionHeld: Bool,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    guard settings.rideThrough > .zero, context.isGated, Self.mayReturn(node, peers, context) else { return }
+    let name: String = context.names[node]
+    if limit.barIfExceeded(context.ids[node], at: context.now) {
+      return outbox.journal(.rideThrough(group: settings.name, node: name, .final(.barred)))
+    }
+    tenure = Tenure(
+      oldMaster: context.ids[node],
+      name: name,
+      since: context.now,
+      deadline: context.now + settings.rideThrough,
+      wasPreemptionHeld: wasPreemptionHeld
+    )
+    isHolding = true
+    let handover: Duration = Timing.phaseDeadline * 2 + Forwarder.timeout + settings.hookTimeout
+    let longest: Duration = settings.rideThrough + Self.grace(context) + handover
+    outbox.effects.append(.holdClients(settings.virtualAddresses, for: longest))
+    outbox.journal(.rideThrough(group: settings.name, node: name, .began(settings.rideThrough)))
+  }
+
+  /// Whether nothing shows that a node has given the group up.
+  private static func mayReturn(_ node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard context.peers[node].knowsRideThrough, context.peers[node].death != .farewell else { return false }
+    return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
+  }
+
+  /// What an old master that was heard in time gets for its hold-down and its request.
+  private static func grace(_ context: Context) -> Duration { context.timing.detectionTime() + Timing.phaseDeadline }
+
+  /// Ends the tenure of a master when the move has become final.
+  ///
+  /// - Parameter offeredTo: The node to which the group is being handed over.
+  mutating func review(
+    offeredTo: Int?,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard var current = tenure else { return }
+    guard settings.rideThrough > .zero, let node = context.ids.firstIndex(of: current.oldMaster) else {
+      return end(.reloaded, settings, &outbox)
+    }
+    guard offeredTo != node else { return }
+    guard Self.mayReturn(node, peers, context) else { return end(.declined, settings, &outbox) }
+    guard !context.isInMaintenance else { return end(.moved, settings, &outbox) }
+    if !current.isHeard, context.now < current.deadline, context.peers[node].isAlive {
+      (current.isHeard, current.deadline) = (true, max(current.deadline, context.now + Self.grace(context)))
+      tenure = current
+    }
+    if !alarms.wait(for: .rideThrough, until: current.deadline, context) { end(.timeout, settings, &outbox) }
+  }
+
+  /// Makes the move final.
+  mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ outbox: inout Outbox) {
+    guard let former = tenure.take() else { return }
+    outbox.journal(.rideThrough(group: settings.name, node: former.name, .final(cause)))
+    outbox.isDirty = true
+  }
+
+  /// Takes note of a handover. Whether it has returned the group, and this node's preemption is suspended as before.
+  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) -> Bool
+  {
+    guard let former = tenure, former.oldMaster == context.ids[node] else { return false }
+    tenure = nil
+    limit.noteReturn(of: former.oldMaster, at: context.now)
+    outbox.journal(.rideThrough(group: settings.name, node: former.name, .returned(after: context.now - former.since)))
+    return former.wasPreemptionHeld
+  }
+
+  /// Lets the kernel reset unknown connections again, unless a takeover is provisional.
+  mutating func stopHolding(_ settings: GroupSettings, _ outbox: inout Outbox) {
+    guard isHolding, tenure == nil else { return }
+    isHolding = false
+    outbox.effects.append(.holdClients(settings.virtualAddresses, for: nil))
+  }
+
+  mutating func reviewBar(isMaster: Bool, _ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+    limit.review(isMaster: isMaster, context, &alarms, &outbox)
+  }
+}

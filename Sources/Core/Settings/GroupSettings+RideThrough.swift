@@ -1,0 +1,25 @@
+// Where ride-through cannot work, and where it is off unless the file asks for it.
+
+import Health
+
+extension GroupSettings {
+  package static let defaultRideThrough: Duration = .seconds(3)
+
+  /// Why moving twice would not be harmless, so that ride-through is off by default; nil if it is harmless.
+  package var sideEffectOfMoving: String? {
+    if !hooks.isEmpty { return "its hooks would run twice" }
+    if provider != nil { return "its provider would move the address twice" }
+    return preempt ? nil : "`preempt: false` asks for as few moves as possible"
+  }
+
+  /// Why the group cannot ride through a hiccup; nil if it can.
+  package func obstacleToRideThrough(isGated: Bool) -> String? {
+    if vrrp != nil { return "VRRP has no handover that could return the group" }
+    if isAnycast { return "an anycast group has no master to return to" }
+    if probes.contains(where: \.kind.asksRole) { return "the database's role decides where the group belongs" }
+    if !services.isEmpty || isDirectReturn {
+      return "balanced connections end on the real servers, where Baton cannot hold them"
+    }
+    return isGated ? nil : "holding connections needs nf_tables, and the gate is off"
+  }
+}

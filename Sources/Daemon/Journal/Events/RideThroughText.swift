@@ -1,0 +1,43 @@
+// The events of a ride-through in words.
+
+import Base
+import Election
+
+extension RideThroughStep {
+  /// - Parameter node: The old master.
+  func sentence(about node: String) -> String {
+    switch self {
+    case .began(let time):
+      "the takeover is provisional for \(time.readable): connections to \(node) are held in case it returns"
+    case .returned(let time):
+      "hiccup ridden through: \(node) has the group back\(time.map { " after \($0.readable)" } ?? ""), "
+        + "and its connections go on"
+    case .final(let cause): "the failover is final: \(cause.sentence(about: node))"
+    }
+  }
+
+  /// The facts, for scripts.
+  func fields(about node: String) -> [String: String] {
+    switch self {
+    case .began(let time): ["node": node, "phase": "began", "limitMilliseconds": "\(time.nanoseconds / 1_000_000)"]
+    case .returned(nil): ["node": node, "phase": "returned"]
+    case .returned(let time?):
+      ["node": node, "phase": "returned", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
+    case .final(let cause): ["node": node, "phase": "final", "cause": cause.rawValue]
+    }
+  }
+}
+
+extension RideThroughStep.Cause {
+  fileprivate func sentence(about node: String) -> String {
+    switch self {
+    case .timeout: "\(node) was not back and healthy in time"
+    case .declined: "\(node) has rebooted, is unhealthy, is stopping or is in maintenance"
+    case .moved: "this node lets go of the group"
+    case .reloaded: "a reload has changed the group"
+    case .barred:
+      "\(node) has had more than \(HiccupLimit.mostReturns) hiccups within \(HiccupLimit.window.readable), "
+        + "and does not preempt until it has had none for \(HiccupLimit.probation.readable)"
+    }
+  }
+}

@@ -1,0 +1,125 @@
+// Holds the old master's connections while a takeover is provisional. A kernel answers a segment of an unknown connection with a reset
+// that has no ACK flag (RFC 9293, section 3.10.7.1); refusals of closed ports and aborts have it. So one rule needs no list of connections:
+//
+//     table inet baton.CLUSTER {
+//       set held4 { type ipv4_addr; flags timeout; elements = { 10.0.0.5 timeout 5s } }
+//       chain leaving {
+//         type filter hook postrouting priority 200; policy accept;
+//         tcp flags & (rst | ack) == rst ip saddr @held4 drop
+//       }
+//     }
+//
+// The chain comes after source NAT, where a container's reset has the VIP as its source too. The table exists only while it holds
+// something, and its elements expire should the agent die.
+
+import Base
+import CLinux
+import CNetlink
+import Glibc
+import Synchronization
+import System
+
+/// Drops the resets with which this host would answer another host's connections. Each change is one transaction.
+package final class ResetFilter: Sendable {
+  private let table: NetfilterTable
+  private let state: Mutex<State>
+
+  private struct State: ~Copyable, Sendable {
+    var socket: NetfilterSocket
+    var deadlines: [IPAddress: Instant] = [:]
+  }
+
+  private static let chain: String = "leaving"
+  private static let priority: Int32 = 200
+  private static let families: [IPAddress.Family] = [.v4, .v6]
+
+  /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
+  package init(cluster: String) throws(SystemError) {
+    table = NetfilterTable(name: "baton.\(cluster)", family: UInt8(NFPROTO_INET))
+    do throws(NetfilterRefusal) {
+      state = Mutex(State(socket: try NetfilterSocket()))
+    } catch {
+      throw SystemError("open nf_tables", cause: error.first.cause)
+    }
+  }
+
+  /// Drops the resets from these addresses for this long from now.
+  package func hold(_ addresses: [IPAddress], for time: Duration) throws(SystemError) {
+    try change(addresses, until: BootClock.now + time)
+  }
+
+  /// Lets them pass again. With the last address the table goes, also one that an earlier agent has left.
+  package func release(_ addresses: [IPAddress]) throws(SystemError) { try change(addresses, until: nil) }
+
+  private func change(_ addresses: [IPAddress], until deadline: Instant?) throws(SystemError) {
+    do throws(NetfilterRefusal) {
+      try state.withLock { state throws(NetfilterRefusal) in
+        let stands: Bool = !state.deadlines.isEmpty
+        for address in addresses { state.deadlines[address] = deadline }
+        if stands, !state.deadlines.isEmpty {
+          var batch: NetfilterBatch = .transaction { amend(Set(addresses), until: deadline, &$0) }
+          // It fails where a firewall reload has removed the table.
+          if (try? state.socket.commit(&batch)) != nil { return }
+        }
+        let deadlines: [IPAddress: Instant] = state.deadlines
+        var batch: NetfilterBatch = .transaction { replace(deadlines, &$0) }
+        try state.socket.commit(&batch)
+      }
+    } catch {
+      throw SystemError("change the table \(table.name) of nf_tables", cause: error.first.cause)
+    }
+  }
+
+  private func amend(_ addresses: Set<IPAddress>, until deadline: Instant?, _ batch: inout NetfilterBatch) {
+    // Deleting an expired element would fail, and adding a live one would keep its timeout.
+    add(addresses, until: BootClock.now + .seconds(1), &batch)
+    for family in Self.families {
+      table.delete(Self.keys(of: addresses, family), from: Self.set(of: family), &batch)
+    }
+    if let deadline { add(addresses, until: deadline, &batch) }
+  }
+
+  private func replace(_ deadlines: [IPAddress: Instant], _ batch: inout NetfilterBatch) {
+    table.delete(&batch)
+    guard !deadlines.isEmpty else { return }
+    table.create(&batch)
+    table.create(chain: Self.chain, hook: UInt32(NF_INET_POST_ROUTING.rawValue), priority: Self.priority, &batch)
+    for (number, family) in Self.families.enumerated() {
+      table.create(
+        set: Self.set(of: family),
+        key: LeaseGateSet.guarded.key(in: family == .v4 ? .ip : .ip6),
+        flags: NFT_SET_TIMEOUT.rawValue,
+        size: nil,
+        number: UInt32(number + 1),
+        &batch
+      )
+      table.append([Self.rule(for: family)], to: Self.chain, &batch)
+    }
+    for (deadline, entries) in Dictionary(grouping: deadlines, by: \.value) {
+      add(Set(entries.map(\.key)), until: deadline, &batch)
+    }
+  }
+
+  private func add(_ addresses: Set<IPAddress>, until deadline: Instant, _ batch: inout NetfilterBatch) {
+    // Less than a tick would be for ever.
+    let milliseconds = UInt64(clamping: max(deadline - BootClock.now, LeaseGate.tick * 2).nanoseconds / 1_000_000)
+    for family in Self.families {
+      table.add(Self.keys(of: addresses, family), to: Self.set(of: family), milliseconds: milliseconds, &batch)
+    }
+  }
+
+  private static func set(of family: IPAddress.Family) -> String { family == .v4 ? "held4" : "held6" }
+
+  private static func keys(of addresses: Set<IPAddress>, _ family: IPAddress.Family) -> [[UInt8]] {
+    addresses.filter { $0.family == family }.map(\.bytes)
+  }
+
+  private static func rule(for family: IPAddress.Family) -> [NetfilterExpression] {
+    let (rst, ack): (UInt8, UInt8) = (0x04, 0x10)
+    var rule: [NetfilterExpression] = .isTCP
+    rule += [.transport(13, count: 1), .mask([rst | ack]), .compare(NFT_CMP_EQ, [rst])]
+    rule += .meta(NFT_META_NFPROTO, NFT_CMP_EQ, UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6))
+    rule += [family == .v4 ? .network(12, count: 4) : .network(8, count: 16), .lookup(set(of: family), isMember: true)]
+    return rule + [.counter, .drop]
+  }
+}
