@@ -51,6 +51,12 @@ final class RouterLink {
 
   var status: BGPSessionStatus { session.status }
 
+  /// Whether the session is established, and the kernel has taken all that the router is to be told.
+  var isUpToDate: Bool {
+    guard case .open(let socket, _) = connection else { return false }
+    return socket.backlog == 0 && status.state == .established
+  }
+
   func handle(_ input: BGPSession.Input) {
     let actions: [BGPSession.Action] = session.handle(input, at: BootClock.now)
     for action in actions {

@@ -18,13 +18,18 @@ package final class SpeakerProcess {
   private var families: Set<IPAddress.Family> = []
   private var addresses: [String: [IPAddress]] = [:]
   private var routes: [BGPRoute] = []
-  /// Whether the lease lived when it was last looked at. Only then are there sessions.
+  /// Whether the lease lived when it was last looked at. Only then are routes announced and sessions begun.
   private var isLeased: Bool = false
+  /// When the sessions that have outlasted the lease end.
+  private var closeAt: Instant?
   private var reported: [BGPSessionStatus] = []
   private var reportAt: Instant = BootClock.now
 
   /// How soon a new lease is noticed, which wakes nobody.
   private static let leaseCheck: Duration = .milliseconds(50)
+  /// How long sessions outlast the lease. Routers turn a neighbor away for a while after a session has ended, which would prolong a stall.
+  private static let linger: Duration = .seconds(5)
+  private static let expiry: String = "the lease of Baton's agent has expired"
 
   package init(agent: MessageStream, lease: LeaseTimer) { (self.agent, self.lease) = (agent, lease) }
 
@@ -56,14 +61,24 @@ package final class SpeakerProcess {
     }
   }
 
+  private var leasedRoutes: [BGPRoute] { isLeased ? routes : [] }
+
   private func tellAll(_ input: BGPSession.Input) {
     for link in links { link.handle(input) }
   }
 
   private func followLease() {
-    guard lease.hasRunOut == isLeased else { return }
-    isLeased.toggle()
-    tellAll(isLeased ? .start : .stop("the lease of Baton's agent has expired"))
+    if lease.hasRunOut == isLeased {
+      isLeased.toggle()
+      closeAt = isLeased ? nil : BootClock.now + Self.linger
+      tellAll(.announce(leasedRoutes))
+      if isLeased { tellAll(.start) }
+    }
+    guard let end = closeAt else { return }
+    let isOver: Bool = BootClock.now >= end
+    // A withdrawal that waits for the router to read would let the routes outlive the lease.
+    for link in links where isOver || !link.isUpToDate { link.handle(.stop(Self.expiry)) }
+    if isOver { closeAt = nil }
   }
 
   /// Does what the agent has said. Returns the text for the routers if that is to end.
@@ -81,7 +96,7 @@ package final class SpeakerProcess {
       case nil: return "Baton's agent and speaker are of different releases"
       }
     }
-    if hasNewRoutes { tellAll(.announce(routes)) }
+    if hasNewRoutes { tellAll(.announce(leasedRoutes)) }
     return nil
   }
 
@@ -105,7 +120,7 @@ package final class SpeakerProcess {
   private func begin(_ peer: BGPPeer, _ plan: SpeakerPlan) -> RouterLink {
     let link: RouterLink = RouterLink(peer, plan)
     link.take(addresses, needing: families)
-    link.handle(.announce(routes))
+    link.handle(.announce(leasedRoutes))
     if isLeased { link.handle(.start) }
     return link
   }

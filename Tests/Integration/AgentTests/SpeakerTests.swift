@@ -109,9 +109,15 @@ struct SpeakerTests {
     router.expectRoute()
   }
 
-  @Test func `sessions end with the lease, and get their routes again under the next`() throws {
+  @Test func `routes end with the lease and return on the same session, which only a long stall ends`() throws {
+    let withdrawal: [UInt8] = [0, 5, 32, 203, 0, 113, 10, 0, 0]
     try begin()
     timer.set(until: BootClock.now + .milliseconds(10))
+    #expect(router.next()?.body == withdrawal)
+    timer.set(until: BootClock.now + .seconds(600))
+    router.expectRoute()
+    timer.set(until: BootClock.now + .milliseconds(10))
+    #expect(router.next()?.body == withdrawal)
     try router.expectCease("has expired")
     timer.set(until: BootClock.now + .seconds(600))
     try router.establish()
