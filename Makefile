@@ -85,8 +85,8 @@ test-clouds: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies clouds
 	Tests/System/Clouds/run $(PROGRAMS) "$(CASES)"
 
-# Upgrades clusters from the previous release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
-# the previous release's programs, if they are built already.
+# Upgrades clusters from every earlier release and to an imagined next one, goes back, and prints tables. PREVIOUS=DIRECTORY has
+# the programs of one earlier release, if they are built already.
 test-upgrade: programs
 	etc/install-dependencies test
 	Tests/System/Upgrade/run

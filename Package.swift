@@ -230,8 +230,8 @@ let package = Package(
     unit.tests(
       "CompatibilityTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Configuration", "Control", "Election", "Guardian", "Journal", "Probes",
-        "StatusServer", "System", "Wire",
+        "Agent", "Balancing", "Base", "baton", "Cloud", "Configuration", "Connections", "Control", "Election",
+        "Guardian", "Journal", "Probes", "StatusServer", "System", "Wire",
       ],
       exclude: ["Inputs", "Releases", "keep-release"]
     ),

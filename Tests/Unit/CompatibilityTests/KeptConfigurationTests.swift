@@ -50,6 +50,24 @@ struct KeptConfigurationTests {
     #expect(first.settings.isGated && !routers.settings.isGated)
   }
 
+  @Test(arguments: Release.since("0.2.0")) func `each node's own keys of 0.2.0 are read`(release: Release) throws {
+    let own = try #require(try release.configuration("bgp.yaml").settings.bgp)
+    #expect(own.autonomousSystem == 4_200_000_001 && own.routerID?.description == "192.0.2.111")
+    let peer = try #require(own.peers.first)
+    #expect("\(peer.address)" == "192.0.2.1" && peer.port == 1179 && peer.autonomousSystem == 65002)
+    #expect(peer.holdTime == .seconds(12) && peer.passwordFile == "/etc/baton/other-password" && peer.isMultihop)
+    #expect(peer.interface == "eth0" && peer.source?.description == "192.0.2.11")
+    #expect(peer.nextHops.map { "\($0)" } == ["192.0.2.11", "2001:db8::11"])
+
+    let shared = try #require(try release.configuration("bgp.yaml", node: "beta").settings.bgp?.peers.first)
+    #expect("\(shared.address)" == "198.51.100.1" && shared.autonomousSystem == 65000)
+    #expect(shared.holdTime == .seconds(6) && shared.passwordFile == "/etc/baton/password")
+
+    #expect(try release.configuration("cloud.yaml").actionTokenFile == "/etc/baton/action-token")
+    #expect(try release.configuration("running.yaml").settings.pingsVIP)
+    #expect(try !release.configuration("every-key.yaml").settings.pingsVIP)
+  }
+
   /// An unknown key is a mistake, so a key in a file that is read is one that the code has.
   @Test(arguments: Release.all) func `each key is in a file that is read`(release: Release) throws {
     var used: Set<[String]> = []
@@ -59,6 +77,8 @@ struct KeptConfigurationTests {
       let root = ConfigurationText.root(of: bytes, DiagnosticCollector(file: row[0]))
       used.formUnion(keys(in: try #require(root)))
     }
+    // The manual lists the keys of a node's own `bgp` under the cluster's, although some are allowed only in a node.
+    used.formUnion(used.filter { $0.first == "nodes" && $0.dropFirst(2).first == "bgp" }.map { Array($0.dropFirst(2)) })
     try release.expect("configuration-keys") { key in
       // Words in capitals stand for any name.
       let wanted = key.split(separator: ".").map(String.init)
@@ -81,6 +101,7 @@ struct KeptConfigurationTests {
       try release.text("web.yaml").write(toFile: "\(directory)/web.yaml", atomically: false, encoding: .utf8)
       let options = try WebConfiguration.load(path: "\(directory)/web.yaml")
       #expect("\(options.listen)" == "127.0.0.1:7200" && options.token == token)
+      #expect(options.hostNames == (release.isAtLeast("0.2.0") ? ["baton.example.org"] : []))
       #expect(options.tls?.certificate == "/etc/baton/tls.crt" && options.tls?.key == "/etc/baton/tls.key")
     }
   }

@@ -13,7 +13,7 @@ struct KeptNameTests {
     "events": EventRecord.self, "record": RecordingReport.self, "report": AvailabilityReport.self,
     "why": WhyReport.self, "stats": StatsReport.self, "spans": SpansReport.self, "probes": ProbesReport.self,
     "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": DrainReport.self,
-    "failure": Failure.self, "hook": HookMessage.self,
+    "failure": Failure.self, "hook": HookMessage.self, "reload": ReloadReport.self,
   ]
 
   @Test(arguments: Release.all) func `keys of JSON, with their types`(release: Release) throws {
@@ -31,11 +31,13 @@ struct KeptNameTests {
 
   @Test(arguments: Release.all) func `requests of the control socket, with their keys`(release: Release) throws {
     let filter = EventFilter(group: "web", kind: "peer", node: "beta", from: .now, until: .now)
+    let earlier = EventFilter(before: EventPosition(time: .now, sequence: 1))
     let commands: [Command] = [
       .status(group: "web", watch: true), .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
       .events(since: 1, limit: 1, follow: true, matching: filter), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .events(since: nil, limit: 1, follow: false, matching: earlier), .reload(check: true, all: true),
     ]
     let coded: [String] = try commands.flatMap { command in
       let keys = try JSONDecoder().decode([String: JSON].self, from: Data(try Request(command).encoded())).keys

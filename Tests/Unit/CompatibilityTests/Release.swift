@@ -12,6 +12,11 @@ struct Release: Sendable, CustomTestStringConvertible {
 
   static let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted().map(Release.init)
 
+  /// The releases that have what came with a version.
+  static func since(_ version: String) -> [Release] { all.filter { $0.isAtLeast(version) } }
+
+  func isAtLeast(_ other: String) -> Bool { version.compare(other, options: .numeric) != .orderedAscending }
+
   var testDescription: String { version }
 
   func path(_ name: String) -> String { "\(Self.folder)/\(version)/\(name)" }
@@ -50,8 +55,12 @@ struct Release: Sendable, CustomTestStringConvertible {
 }
 
 /// Without a folder, the other tests would pass by having nothing to do.
-@Test func `the first release is kept`() {
-  #expect(Release.all.map(\.version).contains("0.1.0"))
+@Test func `each release of the upgrade test is kept`() throws {
+  let list = URL(fileURLWithPath: #filePath + "/../../../../etc/previous-release").standardized
+  let lines = try String(contentsOf: list, encoding: .utf8).split(separator: "\n").filter { !$0.hasPrefix("#") }
+  let versions = Set(lines.map { String($0.prefix { $0 != " " }) })
+  #expect(versions == Set(Release.all.map(\.version)))
+  #expect(versions.isSuperset(of: ["0.1.0", "0.2.0"]))
 }
 
 /// Does something in a directory that is removed afterwards.

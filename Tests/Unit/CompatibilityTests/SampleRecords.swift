@@ -2,6 +2,8 @@
 
 import Balancing
 import Base
+import Cloud
+import Connections
 import Control
 import Guardian
 import Probes
@@ -25,6 +27,7 @@ private let events: [Event] = [
   .kept(group: "web", though: .maintenance),
   .drainBegan(group: "web", to: "beta", limit: .seconds(30)),
   .drainEnded(group: "web", .deadline, finished: 3, left: 1, after: .seconds(30)),
+  .movePending(group: "web", PendingMove(node: "beta", cause: .noMaster)),
   .masterSeen(group: "web", node: "beta", term: 1),
   .vacant(group: "web", for: .seconds(1)),
   .heartbeatsBlocked(group: "web", node: "beta"),
@@ -43,6 +46,8 @@ private let events: [Event] = [
   .leaseLost(.expired),
   .damped(losses: 2, for: .seconds(1)),
   .configurationsDisagree(Disagreement(group: "web", node: 1, address: address), node: "beta"),
+  .addressesDropped(group: "web", MissingAddresses(named: AddressSpans(of: [address])), node: "beta"),
+  .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1))),
   .defect("web does not settle"),
 ]
 
@@ -75,7 +80,23 @@ private let hostEvents: [HostEvent] =
     .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
     .clockSet(by: .seconds(1)),
     .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
+    .reset(group: "web", ResetCount(aborted: 1)),
+    .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: true)),
+    .bgp(.down(peer: "192.0.2.1", nil)),
+    .bgp(.announced(peer: "192.0.2.1", prefixes: 1)),
+    .provider(group: "web", .moved(isRepair: false, after: .seconds(1))),
+    .provider(group: "web", .misplaced(.nowhere)),
+    .provider(group: "web", .failed(ProviderFailure(.move, .denied, "bad token"))),
+    .outage(outage, by: "alpha", at: moment),
   ] + routingEvents
+
+private let moment = Instant(nanoseconds: 0)
+private let outage = MeasuredOutage(
+  groups: ["web"],
+  from: moment,
+  until: moment,
+  cause: OutageCause(.people, isPlanned: true, "handed over")
+)
 
 private let routingEvents: [HostEvent] =
   RoutingEntry("rule from 192.0.2.10 table 100").map { [.routing(.refused($0, Errno(code: 101)))] } ?? []

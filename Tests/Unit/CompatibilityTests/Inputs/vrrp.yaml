@@ -19,8 +19,8 @@ groups:
     protocol: vrrp
     virtual-router: 52
     direct-return: true
-    vrrp: { checksum: message }
-    virtual-addresses: [192.0.2.20/24 on eth0]
+    vrrp: { checksum: message, interface: eth1, multicast-group: 224.0.0.19 }
+    virtual-addresses: [192.0.2.20/24 on eth0, { address: 192.0.2.21/24, interface: eth0, advertise: false }]
     priority: { alpha: 100, beta: 150 }
     require: { at-least: 1, of: [web, mail] }
     probes: { web: { tcp: 127.0.0.1:80 }, mail: { tcp: 127.0.0.1:25 } }
