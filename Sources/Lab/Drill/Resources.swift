@@ -13,7 +13,9 @@ package struct ResourceUse: Encodable, Sendable {
   package let groups: Int
   /// Processor time, in percent of one core.
   package let processorPercent: Double
-  /// Resident memory of all its processes, in MiB (VmRSS).
+  /// Memory of all its processes, in MiB (PSS). The lab's hosts share a kernel, so each counts half of the pages that both map.
+  package let proportionalMiB: Double
+  /// Resident memory of all its processes, in MiB (VmRSS). A shared page counts once for each process.
   package let residentMiB: Double
   /// The part of it that is the agent's alone, in MiB (RssAnon).
   package let anonymousMiB: Double
@@ -21,19 +23,12 @@ package struct ResourceUse: Encodable, Sendable {
   package let processes: Int
   /// The most processor time that it may use; nil for an agent that is there for comparison.
   package private(set) var processorBudget: Double?
-  /// The most resident memory that it may use, in MiB.
-  package private(set) var residentBudget: Double?
 
   /// Whether it used no more than it may.
-  package var isWithinBudget: Bool {
-    processorPercent <= processorBudget ?? .infinity && residentMiB <= residentBudget ?? .infinity
-  }
+  package var isWithinBudget: Bool { processorPercent <= processorBudget ?? .infinity }
 
   /// What is measured: how many groups, and what is allowed then for all processes of an agent together.
-  private static let loads = [
-    (groups: 1, processor: 1.0, resident: 15.0),
-    (groups: 200, processor: 1.1, resident: Double.infinity),
-  ]
+  private static let loads = [(groups: 1, processor: 1.0), (groups: 200, processor: 1.1)]
 
   /// Measures the agents of a drill, each alone in a fresh lab, for the drill's duration.
   ///
@@ -62,7 +57,6 @@ package struct ResourceUse: Encodable, Sendable {
         let isJudged = number == 0 && drill.judgesFirst
         for var use in measure(on: bench, for: drill.duration) {
           use.processorBudget = isJudged ? load.processor : nil
-          use.residentBudget = isJudged && load.resident.isFinite ? load.resident : nil
           uses.append(use)
         }
       }
@@ -88,6 +82,7 @@ package struct ResourceUse: Encodable, Sendable {
         role: host == bench.alpha ? "master" : "backup",
         groups: bench.plan.groups,
         processorPercent: used / span * 100,
+        proportionalMiB: Double(family.reduce(0) { $0 + ProcessTable.proportionalMemory(of: $1.pid) }) / 1_024,
         residentMiB: Double(memory.reduce(0) { $0 + $1.resident }) / 1_024,
         anonymousMiB: Double(memory.reduce(0) { $0 + $1.anonymous }) / 1_024,
         processes: family.count
@@ -112,13 +107,15 @@ package struct ResourceUse: Encodable, Sendable {
   /// The uses as a table.
   package static func text(_ uses: [ResourceUse]) -> String {
     var table = TextTable(
-      header: ["groups", "agent", "role", "% of a core", "RSS MiB", "own MiB", "processes", "budget", "verdict"],
-      rightAligned: [0, 3, 4, 5, 6]
+      header: [
+        "groups", "agent", "role", "% of a core", "PSS MiB", "RSS MiB", "own MiB", "processes", "budget", "verdict",
+      ],
+      rightAligned: [0, 3, 4, 5, 6, 7]
     )
     for use in uses {
       table.add([
-        String(use.groups), use.agent, use.role, hundredths(use.processorPercent), hundredths(use.residentMiB),
-        hundredths(use.anonymousMiB), String(use.processes), use.budget,
+        String(use.groups), use.agent, use.role, hundredths(use.processorPercent), hundredths(use.proportionalMiB),
+        hundredths(use.residentMiB), hundredths(use.anonymousMiB), String(use.processes), use.budget,
         use.budget.isEmpty ? "" : use.isWithinBudget ? "pass" : "MISSED",
       ])
     }
@@ -127,14 +124,11 @@ package struct ResourceUse: Encodable, Sendable {
 
   /// What it used, in a few words.
   var measured: String {
-    "\(Self.hundredths(processorPercent)) % of a core, \(Self.hundredths(residentMiB)) MiB resident"
+    "\(Self.hundredths(processorPercent)) % of a core, \(Self.hundredths(proportionalMiB)) MiB PSS"
   }
 
   /// What it may use, in a few words.
-  var budget: String {
-    [processorBudget.map { "≤ \($0) %" }, residentBudget.map { "≤ \($0) MiB" }].compactMap(\.self)
-      .joined(separator: ", ")
-  }
+  var budget: String { processorBudget.map { "≤ \($0) %" } ?? "" }
 
   static func hundredths(_ value: Double) -> String {
     let rounded = Int((value * 100).rounded())

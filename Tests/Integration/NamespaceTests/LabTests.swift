@@ -253,6 +253,22 @@ struct LabTests {
     #expect(access(path, F_OK) != 0)
   }
 
+  @Test("PSS counts only a part of the pages that a process shares")
+  func proportionalMemory() throws {
+    // The child maps the same libc as this process.
+    let child = try Spawn.start(["sleep", "60"], descriptors: (nil, nil, nil))
+    defer {
+      kill(child, SIGKILL)
+      waitpid(child, nil, 0)
+    }
+    #expect(
+      waits {
+        let (share, memory) = (ProcessTable.proportionalMemory(of: child), ProcessTable.memory(of: child))
+        return share > memory.anonymous && share < memory.resident
+      }
+    )
+  }
+
   @Test("Two labs stand side by side")
   func twoLabs() throws {
     let workspace = try Workspace()

@@ -130,6 +130,12 @@ package enum ProcessTable {
     return (resident, anonymous)
   }
 
+  /// A process's proportional set size in KiB: each resident page is divided among the processes that map it.
+  package static func proportionalMemory(of pid: pid_t) -> Int {
+    let lines: [Substring] = (Files.text(of: "/proc/\(pid)/smaps_rollup") ?? "").split(separator: "\n")
+    return lines.first { $0.hasPrefix("Pss:") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
+  }
+
   /// The fields of /proc/PID/stat from the third (state) on; the second, the name, may itself hold spaces.
   private static func fields(of pid: pid_t) -> [Substring]? {
     guard let text = Files.text(of: "/proc/\(pid)/stat"), let end = text.lastIndex(of: ")") else { return nil }
