@@ -45,6 +45,7 @@ package final class Bench {
     do throws(DrillError) {
       watch = try ARPWatch(in: lab, oneByOne: plan.virtualMAC)
       if plan.virtualMAC { try lab.fixVirtualMAC() }
+      if plan.hasIPv6 { try lab.enableIPv6() }
       if plan.hasRoute { try lab.moveClientAway() }
     } catch {
       lab.tearDown()

@@ -28,7 +28,7 @@ struct MeasureCommand: ParsableCommand {
   /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
     case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
-    case routed
+    case routed, hiccups
   }
 
   static let configuration = CommandConfiguration(
@@ -86,6 +86,10 @@ struct MeasureCommand: ParsableCommand {
       no BFD. Each --row is a fault: how long a client behind the router has no answer, how much of that the router itself \
       takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place.
 
+      hiccups: the master's daemon stalls, its host pauses, or its frames are dropped (blip), beside keepalived's defaults: how \
+      many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
+      failure beside --baseline. --hold injects nothing, and counts the hiccups that the load of this machine causes.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -108,7 +112,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How long the use of resources is measured.")
   var duration = Span(duration: .seconds(60))
 
-  @Option(help: "With renewal and connections: the directory of another build of Baton to compare with.")
+  @Option(help: "With renewal, connections and hiccups: the directory of another build of Baton to compare with.")
   var baseline: String?
 
   @Option(help: "With connections: how many, in place of 10000 and 100000; may be repeated.")
@@ -132,7 +136,9 @@ struct MeasureCommand: ParsableCommand {
   @Option(name: .customLong("part"), help: "With services: what to measure; may be repeated. All parts unless given.")
   var parts: [ServiceMeasurement.Part] = []
 
-  @Option(help: "With services, quorum, vrrp and routed: how often each event is measured. (default: 11; routed: 1)")
+  @Option(
+    help: "How often each event is measured. (default: services, quorum, vrrp 11; routed 1; hiccups 5 power-offs)"
+  )
   var runs: Int?
 
   @Option(name: .customLong("event"), help: "With quorum: what happens; may be repeated. All events unless given.")
@@ -175,6 +181,8 @@ struct MeasureCommand: ParsableCommand {
   var json = false
 
   @OptionGroup var routed: RoutedOptions
+
+  @OptionGroup var hiccups: HiccupOptions
 
   @OptionGroup var place: Place
 
@@ -223,6 +231,7 @@ struct MeasureCommand: ParsableCommand {
         case .drain: try drains(site, narrate)
         case .memory: try memory(site, narrate)
         case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
+        case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
         }
       let title = subject.rawValue
       write(

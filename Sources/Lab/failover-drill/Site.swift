@@ -60,9 +60,12 @@ struct Span: ExpressibleByArgument {
   }
 
   init?(argument: String) {
-    let units: [(String, Duration)] = [("ms", .milliseconds(1)), ("s", .seconds(1)), ("m", .seconds(60))]
+    let units: [(String, Duration)] = [
+      ("ms", .milliseconds(1)), ("s", .seconds(1)), ("m", .seconds(60)), ("h", .seconds(3_600)),
+    ]
     guard let (suffix, unit) = units.first(where: { argument.hasSuffix($0.0) }),
-      let count = Int(argument.dropLast(suffix.count)), count > 0, count <= 86_400_000
+      let count = Int(argument.dropLast(suffix.count)), count > 0, count <= 86_400_000,
+      unit * count <= .seconds(86_400_000)
     else { return nil }
     duration = unit * count
   }

@@ -210,11 +210,12 @@ package struct Baton: FailoverAgent {
       let questions = plan.questions(ofGroup: number).map { $0.question(on: host) }
       let asked = questions.map { "      \($0.name): { \($0.text) }" }
       let probes = (plan.probes ? ["      http: \(probe)"] : []) + asked + many
-      let addresses = plan.virtualAddresses(number).map { address in
+      var addresses = plan.virtualAddresses(number).map { address in
         // Of those in a subnet of their own none is to take the others along when it goes.
         let length = address == Lab.virtualAddress ? Lab.prefixLength : 32
         return "{ address: \(address)/\(length), interface: eth0 }"
       }
+      if plan.hasIPv6, number == 0 { addresses.append("{ address: \"\(Lab.virtualAddress6)/64\", interface: eth0 }") }
       return """
           \(ClusterPlan.groupName(number)):
             virtual-addresses: [ \(addresses.joined(separator: ", ")) ]
@@ -223,6 +224,7 @@ package struct Baton: FailoverAgent {
         \(plan.virtualMAC && number == 0 ? "    virtual-mac: true\n    virtual-router: 1" : "")
         \(plan.resetsConnections ? "" : "    reset-connections: false")
         \(plan.drain.map { "    drain: \(milliseconds($0))" } ?? "")
+        \(plan.rideThrough.map { "    ride-through: \(milliseconds($0))" } ?? "")
         \(plan.allowsQuorum ? "" : "    safety: available")
         \(plan.hasRoute ? "    routes: [\(Lab.routeBack)]" : "")
         \(probes.isEmpty ? "" : "    probes:\n" + probes.joined(separator: "\n") + "\n")
@@ -232,7 +234,7 @@ package struct Baton: FailoverAgent {
       cluster: drill
       node: \(host.name)
       key-file: \(key)
-      heartbeat: { interval: \(milliseconds(plan.interval)) }
+      heartbeat: { interval: \(milliseconds(plan.interval))\(plan.timeout.map { ", timeout: \(milliseconds($0))" } ?? "") }
       \(plan.gate ? "" : "gate: off")
       \(plan.hasWitness && plan.etcd == nil ? "safety: quorum" : "")
       \(plan.etcd.flatMap { etcd in lab.hosts.last.map { Etcd(plan: etcd, host: $0).configuration } } ?? "")

@@ -42,6 +42,12 @@ package struct ClusterPlan: Hashable, Sendable {
   package var allowsQuorum: Bool = true
   /// How long a planned move lets open connections finish, for a product that can.
   package var drain: Duration?
+  /// How long a takeover is provisional, for a product that can; its default unless given.
+  package var rideThrough: Duration?
+  /// How long silence lasts before anything moves, for a product that can; its default unless given.
+  package var timeout: Duration?
+  /// Whether the first group also has an IPv6 address, `Lab.virtualAddress6`.
+  package var hasIPv6: Bool = false
 
   /// Probes of one kind, spread over the groups.
   package struct ManyProbes: Hashable, Sendable {

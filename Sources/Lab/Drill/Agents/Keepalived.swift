@@ -9,15 +9,21 @@ import Testbed
 /// The installed keepalived.
 package struct Keepalived: FailoverAgent {
   private let program: String
+  private let usesDefaults: Bool
 
   package let name = "keepalived"
   package let meanIntervalShare = 1.0
   package let guardian: String? = nil
 
+  /// Its time between two advertisements where a file names none.
+  static let defaultInterval: Duration = .seconds(1)
+
+  /// - Parameter usesDefaults: Whether its file has only what is required, whatever interval and probes a plan asks for.
   /// - Throws: When it is not installed.
-  package init() throws(DrillError) {
+  package init(usesDefaults: Bool = false) throws(DrillError) {
     guard let program = Tool.find("keepalived") else { throw DrillError("find", "keepalived", "not installed") }
     self.program = program
+    self.usesDefaults = usesDefaults
   }
 
   /// Its check scripts start with setgroups(2), which a user namespace made without privilege forbids.
@@ -36,7 +42,9 @@ package struct Keepalived: FailoverAgent {
   }
 
   package func start(on host: Host, in lab: Lab, plan: ClusterPlan) throws(DrillError) -> ChildProcess {
-    try start(Self.configuration(of: host, in: lab, plan: plan, check: host.directory + "/check"), on: host, in: lab)
+    if usesDefaults { return try start(Self.minimalConfiguration(of: host, plan: plan), on: host, in: lab) }
+    let text: String = Self.configuration(of: host, in: lab, plan: plan, check: host.directory + "/check")
+    return try start(text, on: host, in: lab)
   }
 
   /// Starts it with a configuration, which may ask the service by the script `check` in the host's directory.
@@ -83,6 +91,26 @@ package struct Keepalived: FailoverAgent {
     [ "$status" = 200 ]
 
     """
+  }
+
+  /// VRRP needs an instance for each address family.
+  private static func minimalConfiguration(of host: Host, plan: ClusterPlan) -> String {
+    let name: String = ClusterPlan.groupName(0)
+    var instances: [(String, String)] = [(name, "\(Lab.virtualAddress)/\(Lab.prefixLength)")]
+    if plan.hasIPv6 { instances.append((name + "-ipv6", Lab.virtualAddress6 + "/64")) }
+    return instances.map { name, address in
+      """
+      vrrp_instance \(name) {
+        interface eth0
+        virtual_router_id 1
+        priority \(ClusterPlan.priorities[host.number])
+        virtual_ipaddress {
+          \(address)
+        }
+      }
+
+      """
+    }.joined()
   }
 
   private static func configuration(of host: Host, in lab: Lab, plan: ClusterPlan, check: String) -> String {

@@ -3,6 +3,7 @@
 
 import Base
 import Glibc
+import Settings
 import Testbed
 
 /// One run of a scenario.
@@ -81,9 +82,9 @@ package struct ScenarioRun {
     let end = MonotonicClock.now
     let (client, answers) = try bench.finish()
     let machine = try processors.stop()
-    // A client that missed the first tickle answers another only half a second later.
+    // Tickles wait until the move is final, and a client that missed the first answers another only half a second later.
     if promisesResets, partition == nil, scenario.budget(interval: interval).takeovers != 0 {
-      _ = MonotonicClock.wait(atMost: .seconds(1)) { waiting.haveAllEnded }
+      _ = MonotonicClock.wait(atMost: GroupSettings.defaultRideThrough + .seconds(1)) { waiting.haveAllEnded }
     }
 
     var measurement = Measurement(

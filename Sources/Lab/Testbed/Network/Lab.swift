@@ -27,6 +27,8 @@ package struct Lab: Sendable {
 
   /// The address that is kept alive, without its prefix length.
   package static let virtualAddress = "10.77.0.100"
+  /// Its counterpart in a lab with IPv6.
+  package static let virtualAddress6: String = "2001:db8::100"
   /// The prefix length of every network in the lab.
   package static let prefixLength = 24
   /// The names of the hosts, as many as there may be.
@@ -88,6 +90,14 @@ package struct Lab: Sendable {
       "eth0",
       "nud", "permanent",
     ])
+  }
+
+  /// Gives the hosts and the client an address in the network of `virtualAddress6`.
+  package func enableIPv6() throws(DrillError) {
+    for (namespace, number) in hosts.map({ ($0.namespace, $0.number + 1) }) + [(clientNamespace, 9)] {
+      try Self.set(in: namespace, ["net/ipv6/conf/all/disable_ipv6": "0"])
+      try Tool.run(["ip", "-n", namespace, "address", "add", "2001:db8::\(number)/64", "dev", "eth0", "nodad"])
+    }
   }
 
   /// How a host gets to the client's own network, in the words of `ip route`.

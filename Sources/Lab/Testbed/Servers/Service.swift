@@ -42,6 +42,9 @@ package struct Service: Sendable {
   /// Whether it has not ended.
   package var isRunning: Bool { process.isRunning }
 
+  /// Its processes, parents first.
+  package var processes: [ProcessIdentity] { process.family }
+
   /// Whether it accepts connections, by the kernel's tables of its namespace.
   package var isListening: Bool {
     let port = String(server.port, radix: 16, uppercase: true)

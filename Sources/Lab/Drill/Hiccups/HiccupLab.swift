@@ -1,0 +1,85 @@
+// A pair with a VIP of each family and open connections to both, whose master can be interrupted for a while.
+
+import Base
+import Glibc
+import Testbed
+
+/// A short interruption of the master.
+package enum Hiccup: String, CaseIterable, Sendable {
+  /// The processes of the failover daemon stop.
+  case stall
+  /// All processes of the host stop, and its frames are dropped: a virtual machine during a snapshot.
+  case pause
+  /// The frames of the host are dropped.
+  case blip
+}
+
+/// A settled bench with open connections to alpha.
+package struct HiccupLab {
+  package let bench: Bench
+  package let connections: OpenConnections
+
+  package static let addresses: [String] = [Lab.virtualAddress, Lab.virtualAddress6]
+
+  /// Builds the lab, with IPv6 whatever the plan says.
+  package init(agent: any FailoverAgent, plan: ClusterPlan, workspace: Workspace) throws(DrillError) {
+    // The drill's own web server has no IPv6.
+    guard Tool.find("nginx") != nil else { throw DrillError("find", "nginx", "not installed") }
+    var plan: ClusterPlan = plan
+    plan.hasIPv6 = true
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    do throws(DrillError) {
+      try bench.settle()
+      connections = try OpenConnections(to: Self.addresses, in: bench.lab)
+    } catch {
+      bench.tearDown()
+      throw error
+    }
+    self.bench = bench
+  }
+
+  /// Ends everything and takes the lab away.
+  package func tearDown() {
+    connections.end()
+    bench.tearDown()
+  }
+
+  /// Waits until beta knows the connections, and so could reset them.
+  package func awaitReplication() {
+    guard bench.agent.resetsConnections else { return }
+    bench.expect("beta to list the connections", every: .milliseconds(50)) {
+      bench.agent.listedConnections(on: bench.beta) >= connections.count
+    }
+  }
+
+  /// Interrupts alpha, and returns when that is over.
+  package func inflict(_ hiccup: Hiccup, for length: Duration) throws(DrillError) {
+    let alpha: Host = bench.alpha
+    var sleepers: [ProcessIdentity] = hiccup == .blip ? [] : bench.agents[alpha.number].family
+    if hiccup == .pause { sleepers += bench.services[alpha.number].processes + connections.server(on: alpha) }
+    if hiccup != .stall { try bench.lab.inject(.powerOff(alpha)) }
+    for process in sleepers { process.signal(SIGSTOP) }
+    defer { for process in sleepers.reversed() { process.signal(SIGCONT) } }
+    MonotonicClock.sleep(for: length)
+    if hiccup != .stall { try bench.lab.heal() }
+  }
+
+  /// Waits until alpha alone serves the group, and beta stands ready.
+  package func awaitReturn() {
+    bench.expect("alpha to be master again", every: .milliseconds(50)) {
+      bench.watch.answered(by: [bench.alpha]) && bench.isSettled
+    }
+  }
+
+  /// The hiccups that the successors have logged as ridden through.
+  package var returns: Int { rideThroughEvents.count { $0.contains("tookMilliseconds=") } }
+
+  /// The provisional takeovers that have become final.
+  package var finalMoves: Int { rideThroughEvents.count { $0.contains("phase=final") } }
+
+  /// The lines of both agents' logs about ride-through.
+  var rideThroughEvents: [Substring] {
+    let logs: String = bench.lab.hosts.compactMap { Files.text(of: bench.agent.logPath(on: $0)) }.joined()
+    return logs.split(separator: "\n").filter { $0.contains("kind=ride-through") }
+  }
+}
