@@ -25,7 +25,7 @@ struct ForwardingOrder: Sendable {
 
   /// - Parameters:
   ///   - group: Nil when a reload has removed it.
-  ///   - hasConnections: Whether this host has the VIPs still, from a drain of its own.
+  ///   - hasConnections: Whether this host has live connections, from a drain of its own or from before a hiccup.
   init(
     _ forwarding: Forwarding,
     group: GroupSettings?,

@@ -15,6 +15,8 @@ final class HostDrains {
   private let journal: JournalService
   /// The addresses that are here for a drain.
   private var draining: Set<VirtualAddress> = []
+  /// The groups whose connections live on here without the addresses, because a hiccup may yet be ridden through.
+  private var awaited: Set<String> = []
   private var links: [Int32: Link] = [:]
   /// The interfaces of the groups that drain or did: a reload does not end a drain.
   private var interfaces: Set<String> = []
@@ -98,6 +100,11 @@ final class HostDrains {
 
   // MARK: The successor
 
+  /// Takes whether this node waits for a group to come back to its connections.
+  func keepSockets(of group: String, _ isOn: Bool) {
+    if isOn { awaited.insert(group) } else { awaited.remove(group) }
+  }
+
   /// Has the kernel forward to draining nodes. The answer is an input of the node.
   func forward(
     _ forwarding: Forwarding,
@@ -105,14 +112,16 @@ final class HostDrains {
     ports: [String: PingExchange.Port],
     for driver: NodeDriver
   ) {
+    let group: GroupSettings? = driver.settings(of: request.group)
+    let isAwaited: Bool = group.map { awaited.contains($0.name) } ?? false
     let order: ForwardingOrder = ForwardingOrder(
       forwarding,
-      group: driver.settings(of: request.group),
+      group: group,
       id: request.group,
       settings: driver.settings,
       ports: ports,
-      // Without the addresses, what sockets there may be are leftovers.
-      hasConnections: !draining.isDisjoint(with: forwarding.addresses)
+      // Any other sockets are leftovers.
+      hasConnections: isAwaited || !draining.isDisjoint(with: forwarding.addresses)
     )
     forwarder.forward(order, operation: request.operation, for: driver.bound)
   }

@@ -62,8 +62,7 @@ final class HostEffects {
     case .limit, .answer: break
     // `NodeEffects` does these, for a witness too.
     case .send, .keepTerm, .keepInterval, .keepVoters, .keepMaintenance: break
-    // The connections follow it.
-    case .keepSockets: break
+    case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding):
       speaker.renew(until: until)
