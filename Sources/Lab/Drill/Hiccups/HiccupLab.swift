@@ -22,7 +22,9 @@ package struct HiccupLab {
   package static let addresses: [String] = [Lab.virtualAddress, Lab.virtualAddress6]
 
   /// Builds the lab, with IPv6 whatever the plan says.
-  package init(agent: any FailoverAgent, plan: ClusterPlan, workspace: Workspace) throws(DrillError) {
+  ///
+  /// - Parameter turns: See `OpenConnections`.
+  package init(agent: any FailoverAgent, plan: ClusterPlan, turns: Int = 1, workspace: Workspace) throws(DrillError) {
     // The drill's own web server has no IPv6.
     guard Tool.find("nginx") != nil else { throw DrillError("find", "nginx", "not installed") }
     var plan: ClusterPlan = plan
@@ -30,7 +32,7 @@ package struct HiccupLab {
     let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
     do throws(DrillError) {
       try bench.settle()
-      connections = try OpenConnections(to: Self.addresses, in: bench.lab)
+      connections = try OpenConnections(to: Self.addresses, turns: turns, in: bench.lab)
     } catch {
       bench.tearDown()
       throw error
@@ -54,14 +56,27 @@ package struct HiccupLab {
 
   /// Interrupts alpha, and returns when that is over.
   package func inflict(_ hiccup: Hiccup, for length: Duration) throws(DrillError) {
+    let sleepers: [ProcessIdentity] = try begin(hiccup)
+    MonotonicClock.sleep(for: length)
+    try end(waking: sleepers)
+  }
+
+  /// Begins to interrupt alpha.
+  ///
+  /// - Returns: The processes that were stopped.
+  package func begin(_ hiccup: Hiccup) throws(DrillError) -> [ProcessIdentity] {
     let alpha: Host = bench.alpha
     var sleepers: [ProcessIdentity] = hiccup == .blip ? [] : bench.agents[alpha.number].family
     if hiccup == .pause { sleepers += bench.services[alpha.number].processes + connections.server(on: alpha) }
     if hiccup != .stall { try bench.lab.inject(.powerOff(alpha)) }
     for process in sleepers { process.signal(SIGSTOP) }
-    defer { for process in sleepers.reversed() { process.signal(SIGCONT) } }
-    MonotonicClock.sleep(for: length)
-    if hiccup != .stall { try bench.lab.heal() }
+    return sleepers
+  }
+
+  /// Ends the interruption.
+  package func end(waking sleepers: [ProcessIdentity]) throws(DrillError) {
+    try bench.lab.heal()
+    for process in sleepers.reversed() { process.signal(SIGCONT) }
   }
 
   /// Waits until alpha alone serves the group, and beta stands ready.

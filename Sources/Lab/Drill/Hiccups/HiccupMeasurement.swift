@@ -34,7 +34,6 @@ package struct HiccupMeasurement: Sendable {
     let family: String
     let ends: [OpenConnections.End]
     let measurement: Measurement
-    let moves: Int
   }
 
   package init(agent: Baton) {
@@ -134,16 +133,16 @@ package struct HiccupMeasurement: Sendable {
     if !bench.problems.isEmpty || ends.finished < lab.connections.count {
       narrate((bench.problems + bench.logTails(lines: 25)).joined(separator: "\n"))
     }
-    let moves: Int = agent.stateChanges(on: bench.beta) - changes
+    let newChanges: Int = agent.stateChanges(on: bench.beta) - changes
     let watched: AnswerLog = answers.within(begin - answers.period..<MonotonicClock.now)
     return zip(HiccupLab.addresses, logs).map { address, log in
       var measurement = Measurement(client: log, answers: watched, partition: nil, machine: machine)
-      (measurement.problems, measurement.stateChanges) = (bench.problems, moves)
+      (measurement.problems, measurement.stateChanges) = (bench.problems, newChanges)
+      measurement.arrival = log.firstAnswer(of: bench.beta.number, after: begin).map { $0 - begin }
       return Outcome(
         family: address == Lab.virtualAddress ? "IPv4" : "IPv6",
         ends: ends.filter { $0.address == address },
-        measurement: measurement,
-        moves: moves
+        measurement: measurement
       )
     }
   }
@@ -159,12 +158,13 @@ package struct HiccupMeasurement: Sendable {
       case .missed: false
       case .notJudged: outcome.ends.finished == all ? nil : false
       }
-    var figures: [String: Double] = ["outage": outcome.measurement.outage.milliseconds, "moves": Double(outcome.moves)]
+    var figures: [String: Double] = ["outage": outcome.measurement.outage.milliseconds]
+    figures["arrival"] = outcome.measurement.arrival?.milliseconds
     for kind in OpenConnections.Kind.allCases {
       figures[kind.rawValue] = Double(outcome.ends.filter { $0.kind == kind }.finished)
     }
-    let facts: String =
-      "\(outcome.ends.summary(of: all)); outage \(outcome.measurement.outage.readable), \(outcome.moves) moves"
+    let move: String = outcome.measurement.arrival == nil ? "no move" : "beta stood in"
+    let facts: String = "\(outcome.ends.summary(of: all)); outage \(outcome.measurement.outage.readable), \(move)"
     return Finding(
       subject: "\(title), \(outcome.family)",
       measured: ([facts] + (verdict?.reasons ?? [])).joined(separator: "; "),

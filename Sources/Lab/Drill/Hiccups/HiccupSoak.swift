@@ -13,6 +13,8 @@ package struct HiccupSoak: Sendable {
 
   /// The time between two looks at the logs.
   private static let period: Duration = .seconds(10)
+  /// Some clients still write every 50 ms, so even the shortest takeover meets one.
+  private static let turns: Int = 10
 
   /// - Parameter directory: Where `batond` is.
   package init(directory: String, duration: Duration) throws(DrillError) {
@@ -24,7 +26,7 @@ package struct HiccupSoak: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let lab = try HiccupLab(agent: agent, plan: plan, workspace: workspace)
+    let lab = try HiccupLab(agent: agent, plan: plan, turns: Self.turns, workspace: workspace)
     defer { lab.tearDown() }
     let (bench, connections): (Bench, OpenConnections) = (lab.bench, lab.connections)
     // The bystander would keep every one of its questions.
@@ -41,16 +43,16 @@ package struct HiccupSoak: Sendable {
       narrate((["hiccups: \(broken) connections are broken"] + bench.logTails(lines: 40)).joined(separator: "\n"))
     }
     let ends: [OpenConnections.End] = connections.finish()
-    let moves: Int = agent.stateChanges(on: bench.beta) - changes
+    let terms: Int = agent.stateChanges(on: bench.beta) - changes
     let finding = Finding(
       subject: "open for \(duration.readable)",
-      measured: "\(ends.summary(of: connections.count)); \(lab.returns) hiccups ridden through, "
-        + "\(lab.finalMoves) final failovers, \(moves) moves",
+      measured: "\(ends.summary(of: connections.count)); hiccups ridden through: \(lab.returns), "
+        + "final failovers: \(lab.finalMoves), new terms: \(terms)",
       budget: "all finish",
       passed: ends.finished == connections.count,
       figures: [
         "finished": Double(ends.finished), "broken": Double(connections.count - ends.finished),
-        "riddenThrough": Double(lab.returns), "final": Double(lab.finalMoves), "moves": Double(moves),
+        "riddenThrough": Double(lab.returns), "final": Double(lab.finalMoves), "terms": Double(terms),
       ]
     )
     return [finding]

@@ -34,12 +34,14 @@ package struct OpenConnections {
   package static let perAddress: Int = perKind * Kind.allCases.count
 
   /// Opens the connections. After a failure, tearing down the lab ends the processes that have started.
-  package init(to addresses: [String], in lab: Lab) throws(DrillError) {
+  ///
+  /// - Parameter turns: The connections take so many turns, which divides their pace and the processor time.
+  package init(to addresses: [String], turns: Int = 1, in lab: Lab) throws(DrillError) {
     guard Tool.find("python3") != nil else { throw DrillError("find", "python3", "not installed") }
     func start(_ role: String, in namespace: String, directory: String) throws(DrillError) -> ChildProcess {
       let log: String = "\(directory)/open-\(role).log"
       try Files.write("", to: log)
-      let command: [String] = ["python3", "-c", Self.program, role, "\(Self.perKind)"] + addresses
+      let command: [String] = ["python3", "-c", Self.program, role, "\(Self.perKind)", "\(turns)"] + addresses
       return try ChildProcess(command, in: namespace, logPath: log, workspace: lab.workspace)
     }
     self.addresses = addresses
@@ -95,7 +97,8 @@ package struct OpenConnections {
   /// client's port: one at once, then as the kind demands, and a marked last one after SIGUSR1.
   private static let program: String = """
     import select, signal, socket, sys, time
-    role, count, addresses, PORT, SIZE, PACE = sys.argv[1], int(sys.argv[2]), sys.argv[3:], 691, 256, 0.05
+    role, count, turns, addresses = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4:]
+    PORT, SIZE, PACE = 691, 256, 0.05
     events, peers, finishing = select.epoll(), {}, []
     def block(port: int, number: int, is_last: bool) -> bytes:
         return (b"%d %d %d;" % (port, number, is_last) * SIZE)[:SIZE]
@@ -155,7 +158,7 @@ package struct OpenConnections {
                 link.recv(1, socket.MSG_PEEK)
                 Client(link, link.getsockname()[1], kind, address)
     print("ready", flush=True)
-    due = time.monotonic()
+    due, turn = time.monotonic(), 0
     while True:
         for number, _ in events.poll(max(due - time.monotonic(), 0)):
             if number in peers: peers[number].attempt(peers[number].read)
@@ -163,8 +166,8 @@ package struct OpenConnections {
                 link, source = listener.accept()
                 Server(link, source[1])
         if time.monotonic() >= due:
-            for peer in list(peers.values()): peer.attempt(peer.tick)
-            due = time.monotonic() + PACE
+            for peer in list(peers.values())[turn::turns]: peer.attempt(peer.tick)
+            due, turn = time.monotonic() + PACE, (turn + 1) % turns
         # Each wakeup then serves many connections.
         time.sleep(0.002)
     """
