@@ -5,18 +5,23 @@ import Election
 
 private let fileRefused: UInt8 = 1
 private let maintenanceEnds: UInt8 = 2
+private let tellsLateness: UInt8 = 4
 
 extension ByteWriter {
   /// Writes the record as a block.
   mutating func write(_ host: HostRecord) {
     writeBlock(BlockType.host.rawValue) { writer in
-      writer.write((host.hasRefusedFile ? fileRefused : 0) | (host.maintenanceEnd == nil ? 0 : maintenanceEnds))
+      var flags: UInt8 = host.hasRefusedFile ? fileRefused : 0
+      if host.maintenanceEnd != nil { flags |= maintenanceEnds }
+      if host.worstLateness != nil { flags |= tellsLateness }
+      writer.write(flags)
       writer.write(UInt8(clamping: host.keys.count))
       for key in host.keys {
         writer.write(key.id)
         writer.write(key.check)
       }
       if let end = host.maintenanceEnd { writer.write(end.nanoseconds) }
+      if let lateness = host.worstLateness { writer.write(UInt32(clamping: lateness.nanoseconds / 1000)) }
     }
   }
 }
@@ -32,9 +37,14 @@ extension ByteReader {
       keys.append(KeyTag(id: id, check: check))
     }
     var host: HostRecord = HostRecord(keys: keys, hasRefusedFile: flags & fileRefused != 0)
-    guard flags & maintenanceEnds != 0 else { return host }
-    guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return nil }
-    host.maintenanceEnd = Instant(nanoseconds: end)
+    if flags & maintenanceEnds != 0 {
+      guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return nil }
+      host.maintenanceEnd = Instant(nanoseconds: end)
+    }
+    if flags & tellsLateness != 0 {
+      guard let microseconds = read(UInt32.self) else { return nil }
+      host.worstLateness = .microseconds(microseconds)
+    }
     return host
   }
 }

@@ -153,7 +153,7 @@ struct LoadedConfiguration: Sendable {
     guard count > Self.mostRegrouped else { return nil }
     // What a slow host takes, with the heartbeats before and after.
     let needed = Duration.microseconds(100) * count + .microseconds(20) * groups
-    let interval = min(running.settings.interval, configuration.settings.interval)
+    let interval = min(running.settings.timing.interval, configuration.settings.timing.interval)
     return needed > interval ? (count, needed) : nil
   }
 

@@ -19,12 +19,21 @@ package struct Tally {
 
   package private(set) var transitions: [Change: UInt64] = [:]
   package private(set) var hooks: [HookName: (runs: UInt64, failures: UInt64)] = [:]
+  /// By group. The successor alone counts, so that the sum over the nodes is right.
+  package private(set) var rideThroughs: [String: (returned: UInt64, final: UInt64)] = [:]
 
   /// Counts what happened to the node.
   mutating func note(_ events: [Event]) {
     for case .transition(let group, _, let state, _, let reason) in events {
       let change = Change(group: group, state: state, reason: Reason.summary(code: reason.code) ?? "\(reason.code)")
       transitions[change, default: 0] += 1
+    }
+    for case .rideThrough(let group, _, let step) in events {
+      switch step {
+      case .returned(after: .some): rideThroughs[group, default: (0, 0)].returned += 1
+      case .final: rideThroughs[group, default: (0, 0)].final += 1
+      case .began, .returned(after: nil): break
+      }
     }
   }
 
@@ -40,6 +49,7 @@ package struct Tally {
   /// Forgets the groups that are not configured any more.
   mutating func keep(_ groups: Set<String>) {
     transitions = transitions.filter { groups.contains($0.key.group) }
+    rideThroughs = rideThroughs.filter { groups.contains($0.key) }
     hooks = hooks.filter { groups.contains($0.key.group) }
   }
 }

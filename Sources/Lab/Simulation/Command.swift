@@ -208,6 +208,8 @@ package enum Command: Hashable, Sendable {
     case unreachable(group: Int, atMost: Duration)
     /// So many connections to a group have been reset.
     case resets(group: Int, Int)
+    /// The host that answered for a group at the mark does so again, and nothing has ended its connections.
+    case kept(group: Int)
     /// One host answers for each group, and if `best`, the one that should.
     case settled(best: Bool)
     /// Since the mark, nobody answered for a group for at most this long at a stretch.

@@ -270,6 +270,7 @@ extension Command.Expectation {
       self = .unreachable(group: group, atMost: span)
       return
     }
+    if words.take("kept") { self = .kept(group: group); return }
     if words.take("hooked") {
       guard let host = words.host() else { return nil }
       self = .hooked(group: group, host)

@@ -107,6 +107,7 @@ extension Command.Expectation: CustomStringConvertible {
     case .routed(let group, let hosts): "\(Plan.groupName(group)) routed to \(names(hosts))"
     case .unreachable(let group, let span): "\(Plan.groupName(group)) unreachable <= \(span.spelled)"
     case .resets(let group, let count): "\(Plan.groupName(group)) resets \(count)"
+    case .kept(let group): "\(Plan.groupName(group)) kept"
     case .settled(let best): best ? "settled best" : "settled"
     case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"
     case .hooked(let group, let host): "\(Plan.groupName(group)) hooked \(Plan.names[host])"

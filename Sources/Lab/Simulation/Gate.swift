@@ -18,6 +18,8 @@ struct Gate {
   private(set) var draining: [VirtualAddress] = []
   /// The addresses that need a quorum lease.
   var elected: Set<VirtualAddress> = []
+  /// Whether an agent has set the table up and not removed it.
+  var isInstalled = false
 
   private func isAlive(_ kind: LeaseKind, at now: Int64) -> Bool { ends[kind].map { now < $0 } ?? false }
 

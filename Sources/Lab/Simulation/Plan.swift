@@ -14,8 +14,12 @@ package struct Plan: Hashable, Sendable {
   package var nodes = 2
   /// How many paths there are between any two hosts, 1 to 3; path n runs over interface `ethn` of both.
   package var paths = 1
-  /// The heartbeat interval.
+  /// The heartbeat interval, as it is announced.
   package var interval: Duration = .milliseconds(100)
+  /// How many heartbeats are sent in an interval, though none within 10 ms. More than one is a file with `heartbeat.timeout`.
+  package var beats = 1
+  /// The groups' `ride-through`; nil for the default.
+  package var rideThrough: Duration?
   /// How many groups there are.
   package var groups = 1
   /// How many addresses each group has.
@@ -126,7 +130,10 @@ package struct Plan: Hashable, Sendable {
   /// The configuration file of a host.
   func text(for host: Int) -> String {
     let ping: String = pingsVIP ? "" : ", ping-vip: false"
-    var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(interval.spelled)\(ping) }"]
+    let pace: Duration = min(max(interval / beats, .milliseconds(10)), interval)
+    let hasTimeout: Bool = pace < interval && interval <= .seconds(10)
+    let heartbeat: String = hasTimeout ? "\(pace.spelled), timeout: \((interval * 7 / 4).spelled)" : interval.spelled
+    var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(heartbeat)\(ping) }"]
     if startupDelay > .zero { lines.append("startup-delay: \(startupDelay.spelled)") }
     if carrierDelay > .zero { lines.append("carrier-delay: \(carrierDelay.spelled)") }
     lines.append("safety: \(hasQuorum && !isMixed ? "quorum" : "available")")
@@ -156,6 +163,7 @@ package struct Plan: Hashable, Sendable {
       if !manual.isEmpty {
         lines.append("    handover-only: [\(manual.map { name(of: $0, for: host) }.joined(separator: ", "))]")
       }
+      if let rideThrough { lines.append("    ride-through: \(rideThrough.spelled)") }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != .keep, !isAnycast { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
       if hasHooks {

@@ -74,6 +74,8 @@ package struct Scenario: Hashable, Sendable {
     case "preempt": plan.preempt = words.isOn() ?? plan.preempt
     case "preempt-delay": plan.preemptDelay = words.span() ?? plan.preemptDelay
     case "startup-delay": plan.startupDelay = words.span() ?? plan.startupDelay
+    case "beats": plan.beats = max(words.number() ?? plan.beats, 1)
+    case "ride-through": plan.rideThrough = words.span() ?? plan.rideThrough
     case "drain": plan.drain = words.span() ?? plan.drain
     case "bgp": plan.isRouted = words.isOn() ?? plan.isRouted
     case "anycast": plan.isAnycast = words.isOn() ?? plan.isAnycast
@@ -111,6 +113,8 @@ package struct Scenario: Hashable, Sendable {
     if plan.preempt != standard.preempt { lines.append("preempt off") }
     if plan.preemptDelay != standard.preemptDelay { lines.append("preempt-delay \(plan.preemptDelay.spelled)") }
     if plan.startupDelay != standard.startupDelay { lines.append("startup-delay \(plan.startupDelay.spelled)") }
+    if plan.beats != standard.beats { lines.append("beats \(plan.beats)") }
+    if let time = plan.rideThrough { lines.append("ride-through \(time.spelled)") }
     if let drain = plan.drain { lines.append("drain \(drain.spelled)") }
     if plan.isRouted { lines.append("bgp on") }
     if plan.isAnycast { lines.append("anycast on") }

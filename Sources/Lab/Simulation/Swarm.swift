@@ -236,6 +236,7 @@ package struct Swarm {
     drawSickness()
     scenario.commands += FinalFault.commands(after: scenario)
     BlockedHeartbeats.draw(into: &scenario)
+    if climate != .hostile, climate != .divided { HiccupDraw.draw(into: &scenario) }
   }
 
   private mutating func drawPlan(_ size: Size) {

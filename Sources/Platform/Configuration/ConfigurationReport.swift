@@ -127,7 +127,7 @@ package struct ConfigurationReport: Hashable, Sendable {
 
 extension ConfigurationReport.Detection {
   fileprivate init(_ settings: ClusterSettings) {
-    let timing = Timing(interval: settings.interval)
+    let timing: Timing = settings.timing
     let verdict = timing.detectionTime()
     // A challenge fails when it or its answer is lost on every path.
     let arrives = 1 - Double(Self.lossPercent) / 100
@@ -143,11 +143,11 @@ extension ConfigurationReport.Detection {
 
 extension ConfigurationReport.Lease {
   fileprivate init(_ settings: ClusterSettings, tick: Duration) {
-    let timing = Timing(interval: settings.interval)
+    let timing: Timing = settings.timing
     self.init(
       latestAnswer: timing.latestAnswer,
       earliestTakeover: timing.leaseRunsOut,
-      margin: settings.isGated ? timing.gateMargin(tick: tick) : nil,
+      margin: settings.isGated ? timing.gateMargin(tick: tick) + (timing.interval - settings.interval) : nil,
       lifetime: settings.addressLifetime
     )
   }

@@ -48,8 +48,11 @@ struct Draft {
 /// `heartbeat:`
 struct DraftHeartbeat {
   var interval: Located<Duration>?
+  var timeout: Located<Duration>?
   var port: UInt16?
   var pingsVIP: Located<Bool>?
+
+  var timing: Timing { Timing(interval: interval?.value ?? ClusterSettings.defaultInterval, timeout: timeout?.value) }
 }
 
 /// One entry of `nodes:`.

@@ -145,7 +145,7 @@ extension FirstConfiguration {
       # `baton check` says what follows from it, and `systemctl reload batond` has it read again.
       cluster: \(name)
       key-file: key  # beside this file
-      \(safety)
+      \(timeout)\(safety)
       nodes:
       \(hosts)
       groups:
@@ -169,6 +169,16 @@ extension FirstConfiguration {
           # Lets open connections finish on the old master after a planned move. Two hosts serve meanwhile.
           #drain: 30s
       \(safety)
+      """
+  }
+
+  /// A group that follows a primary has no ride-through.
+  private var timeout: String {
+    guard probe?.followsPrimary == true else { return "" }
+    return """
+      # A host may be silent for this long before anything moves, so that a hiccup resets no connection.
+      heartbeat: { timeout: \(DurationText.format(TimeoutAdvice.usual)) }
+
       """
   }
 

@@ -27,6 +27,9 @@ extension ConfigurationReport {
       "            with \(Detection.lossPercent) % packet loss: after \(detection.verdictUnderLoss.readable)",
     ]
     lines += failoverLines
+    if let advice = TimeoutAdvice(settings) {
+      lines += ["Hiccups     \(advice.problem)", "            \(advice.remedy)"]
+    }
     lines += lease.lines
     lines += safetyLines
     let routed: RoutedText = RoutedText(configuration: configuration)

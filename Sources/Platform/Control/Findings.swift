@@ -89,10 +89,13 @@ extension StatusReport {
   package func headline(of group: GroupReport) -> String {
     let span: String = (time - group.since).readable
     if group.isAnycast { return "\(group.name) (anycast): \(group.servedText); \(localState(in: group, for: span))." }
-    if group.master == node { return "\(node) has been master of \(group.name) for \(span): \(group.reason)." }
+    let hiccup: String = group.rideThroughNotes.map { "; \($0)" }.joined()
+    if group.master == node {
+      return "\(node) has been master of \(group.name) for \(span): \(group.reason)\(hiccup)."
+    }
     let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
     let move: String = group.pendingMove.map { "; \($0.note(group: group.name))" } ?? ""
-    return "\(master); \(localState(in: group, for: span))\(move)."
+    return "\(master); \(localState(in: group, for: span))\(move)\(hiccup)."
   }
 
   /// That the reporting node is in maintenance, and until when.

@@ -48,6 +48,9 @@ extension GroupReport {
       }
   }
 
+  /// What is under way or held back between the nodes, and is no fault.
+  package var moveNotes: [String] { rideThroughNotes + drainingNotes + failbackNotes }
+
   /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
   package var failbackNotes: [String] {
     if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] }

@@ -56,7 +56,10 @@ struct Diagnose: ParsableCommand {
       let own = try Check.examine(config, node: nil, withoutKey: geteuid() != 0)
       // The daemon's own word on a file that is not in force is among the findings.
       diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
-      if let status { diagnosis.tryPaths(status, port: own.settings.port) }
+      if let status {
+        diagnosis.tryPaths(status, port: own.settings.port)
+        diagnosis.takeLateness(status, usual: TimeoutAdvice.timeout(for: own.settings))
+      }
       for path in compare {
         let other = try Check.examine(path, node: own.settings.node.name, withoutKey: true)
         diagnosis.compare(own, with: other, at: path, showsArguments: geteuid() == 0 && bundle == nil)

@@ -67,6 +67,7 @@ struct Diagnosis {
       add(.warning, "\(path) is valid, but differs from the running configuration", "run `baton reload`")
     }
     for warning in configuration.warnings { add(.warning, warning.message, warning.suggestion) }
+    if let advice = TimeoutAdvice(configuration.settings) { add(.warning, advice.problem, advice.remedy) }
   }
 
   mutating func take(_ errors: ConfigurationErrors) {
@@ -74,6 +75,26 @@ struct Diagnosis {
   }
 
   // MARK: Other hosts
+
+  /// How close each agent has come to losing its lease by being late.
+  ///
+  /// - Parameter usual: The timeout that suits the configuration.
+  mutating func takeLateness(_ status: StatusReport, usual: Duration) {
+    for node in status.nodes {
+      guard let lateness = node.lateness else { continue }
+      let worst: Duration = .milliseconds(lateness.worstMilliseconds)
+      let tolerated: Duration = .milliseconds(lateness.toleratedMilliseconds)
+      let text: String = "\(node.name)'s agent has been up to \(worst.readable) late"
+      guard lateness.isClose, node.role != .witness else {
+        add(.good, text)
+        continue
+      }
+      let remedy: String =
+        usual > worst && usual > tolerated * 2
+        ? "set `heartbeat: { timeout: \(DurationText.format(usual)) }`" : "raise `heartbeat.timeout`"
+      add(.warning, "\(text); \(tolerated.readable) cost it the lease", "\(remedy), or find what stalls that host")
+    }
+  }
 
   /// Tries the paths to nodes that are not heard.
   mutating func tryPaths(_ status: StatusReport, port: UInt16) {

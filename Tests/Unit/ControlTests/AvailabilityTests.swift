@@ -88,6 +88,17 @@ struct AvailabilityReportTests {
     #expect(try report([here]).unknownSeconds == 52)
   }
 
+  @Test func `the outages of a hiccup are told from those of a failover`() throws {
+    let returned = record("ride-through", ["phase": "returned", "tookMilliseconds": "900"], ago: .seconds(299))
+    let journal: [EventRecord] = [
+      beta[0], outage("1", began: 300, lasted: 0.15, notedAgo: 299.8), returned,
+      outage("2", began: 299, lasted: 0.002, notedAgo: 298.9), outage("3", began: 200, lasted: 0.15, notedAgo: 199),
+    ]
+    let report = try report([journal])
+    #expect(report.outages.map(\.riddenThrough) == [true, true, false] && report.hiccups == [returned.time])
+    #expect(availabilityText(report, on: Canvas()).contains("1 hiccup ridden through"))
+  }
+
   @Test func `a failing service is an outage until it is told to be over, or another node takes over`() throws {
     let failing: [EventRecord] = [beta[0], outage("1", began: 203, lasted: nil, notedAgo: 200)]
     #expect(try report([failing]).outages.map(\.until) == [nil])

@@ -113,14 +113,14 @@ struct FingerprintTests {
     let rule = try VirtualRule("from 10.0.0.5 table 100")
     check(
       settings(),
-      own: ["here", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp"],
+      own: ["here", "timeout", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp"],
       [
         "cluster": { $0.cluster = "other" }, "interval": { $0.interval = .milliseconds(101) },
         "port": { $0.port = 7113 }, "nodes": { $0.nodes[0].name = "gamma" }, "here": { $0.here = 1 },
         "isGated": { $0.isGated = false }, "startupDelay": { $0.startupDelay = .seconds(1) },
         "carrierDelay": { $0.carrierDelay = .seconds(1) }, "pingsVIP": { $0.pingsVIP.toggle() },
         "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) },
-        "bgp": { $0.bgp = BGPSettings(autonomousSystem: 65001) },
+        "bgp": { $0.bgp = BGPSettings(autonomousSystem: 65001) }, "timeout": { $0.timeout = .seconds(3) },
         "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") }, "groups": { $0.groups.removeLast() },
       ],
       { $0 = $1 }
@@ -152,6 +152,8 @@ struct FingerprintTests {
         "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
         "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
         "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = .init() }, "provider": { $0.provider = .init(arguments: []) },
+        "rideThrough": { ($0.rideThrough, $0.isRideThroughDefault) = (.seconds(5), false) },
+        "isRideThroughDefault": { $0.isRideThroughDefault = false },
         "formerPolicy": { $0.formerPolicy = .init(preempt: false, whenAllFail: .keep) },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],

@@ -62,6 +62,9 @@ package struct Group: Hashable, Codable, Sendable {
   /// Whether the operator moved the group away from here, so that this node does not take it back by preemption.
   package var isPreemptionHeld: Bool { handovers.isPreemptionHeld }
 
+  /// The node that has had too many hiccups to take the group from this one.
+  package var barred: WireID? { rideThrough.standIn.displaced.flatMap { $0.isBarred ? $0.node : nil } }
+
   /// The handover that this node takes part in.
   package var handover: Handover? { handovers.current }
 

@@ -78,8 +78,8 @@ extension GroupRecord {
 }
 
 extension HostRecord {
-  /// The bytes of its block: type and length, flags and count, the keys, and the end of maintenance.
-  var encodedSize: Int { 3 + 2 + 5 * keys.count + (maintenanceEnd == nil ? 0 : 8) }
+  /// The bytes of its block: type and length, flags and count, the keys, the end of maintenance, and the lateness.
+  var encodedSize: Int { 3 + 2 + 5 * keys.count + (maintenanceEnd == nil ? 0 : 8) + (worstLateness == nil ? 0 : 4) }
 }
 
 extension AddressSpans {

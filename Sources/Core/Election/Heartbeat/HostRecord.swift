@@ -11,6 +11,8 @@ package struct HostRecord: Hashable, Codable, Sendable {
   package var hasRefusedFile: Bool
   /// When its maintenance ends by itself, by its clock.
   package var maintenanceEnd: Instant?
+  /// The longest time by which its agent has been late; nil before release 0.3.0.
+  package var worstLateness: Duration?
 
   package static let mostKeys: Int = 16
 

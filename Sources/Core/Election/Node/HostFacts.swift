@@ -19,6 +19,8 @@ package enum HostNews: Hashable, Codable, Sendable {
 package struct HostFacts: Hashable, Codable, Sendable {
   package private(set) var keys: [KeyTag] = []
   package private(set) var hasRefusedFile: Bool = false
+  /// The longest time by which this agent has been late.
+  package private(set) var worstLateness: Duration = .zero
   /// Only groups that have any.
   package private(set) var failedHooks: [WireID: HookSet] = [:]
 
@@ -34,6 +36,8 @@ package struct HostFacts: Hashable, Codable, Sendable {
     }
   }
 
+  mutating func note(lateness: Duration) { worstLateness = max(worstLateness, lateness) }
+
   private mutating func setFailures(_ hooks: HookSet, of group: WireID) -> Bool {
     let new: HookSet? = hooks.isEmpty ? nil : hooks
     return exchange(&failedHooks[group], with: new) != new
@@ -41,7 +45,10 @@ package struct HostFacts: Hashable, Codable, Sendable {
 
   /// What a heartbeat says of the host.
   func record(maintenanceEnd: Instant?) -> HostRecord? {
-    keys.isEmpty ? nil : HostRecord(keys: keys, hasRefusedFile: hasRefusedFile, maintenanceEnd: maintenanceEnd)
+    guard !keys.isEmpty else { return nil }
+    var record = HostRecord(keys: keys, hasRefusedFile: hasRefusedFile, maintenanceEnd: maintenanceEnd)
+    record.worstLateness = worstLateness
+    return record
   }
 
   /// Adds to a group's record what only status shows.

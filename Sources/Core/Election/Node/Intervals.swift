@@ -1,5 +1,6 @@
 // The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while to
-// be heard of. Whoever waits for another's lease to run out waits for the longest that it may have.
+// be heard of. All of them are announced intervals, which a timeout makes longer than the time between two heartbeats.
+// Whoever waits for another's lease to run out waits for the longest that it may have.
 
 import Base
 import Settings
@@ -51,7 +52,7 @@ struct IntervalChange: Hashable, Codable, Sendable {
 extension Node {
   /// The longest interval by which this node, or one whose lease may still run, is known to live.
   func longestInterval(at now: Instant) -> Duration {
-    var longest = schedule.intervals.change?.longest ?? settings.interval
+    var longest = schedule.intervals.change?.longest ?? settings.timing.interval
     if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
     for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
     return longest

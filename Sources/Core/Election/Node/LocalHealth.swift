@@ -19,6 +19,26 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   var lastTurn: Instant?
   /// This agent was late, and its timer has not fired since.
   var isNoted = false
+  /// How many absences in a row have interrupted a hold-down.
+  fileprivate var restarts = 0
+
+  /// So often an absence restarts the hold-down and failure detection. After that they only pause, or an agent that is late again
+  /// and again would never take over.
+  private static let mostRestarts: Int = 2
+
+  /// Begins or prolongs the hold-down.
+  ///
+  /// - Returns: Since when the agent was away, if the time that it had listened until then still counts.
+  fileprivate mutating func holdDown(for span: Duration, at now: Instant) -> Instant? {
+    let left: Duration? = lastTurn.flatMap { last in holdDownUntil.map { $0 - last } }
+    restarts = left == nil ? 0 : restarts + (isNoted ? 0 : 1)
+    guard restarts > Self.mostRestarts, let left else {
+      holdDownUntil = now + span
+      return nil
+    }
+    holdDownUntil = now + min(max(left, Timing.catchUp), span)
+    return lastTurn
+  }
 }
 
 extension Node {
@@ -35,11 +55,12 @@ extension Node {
     if lateness > Timing.catchUp, health.catchUpUntil.map({ turn.now > $0 + timing.interval }) ?? true {
       health.catchUpUntil = turn.now + Timing.catchUp
     }
-    guard lateness > min(timing.interval, Timing.phaseDeadline / 2) || isOver else { return }
+    host.note(lateness: lateness)
+    guard lateness > timing.interval || isOver else { return }
     if health.isNoted {
       // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But the
       // lease may have run out only now.
-      health.holdDownUntil = turn.now + timing.detectionTime()
+      _ = health.holdDown(for: timing.detectionTime(), at: turn.now)
       guard isOver else { return }
     } else {
       turn.outbox.journal(.late(lateness))
@@ -71,11 +92,11 @@ extension Node {
 
   /// Whoever was late promotes nothing for a detection time, and judges nobody by a silence that may be its own.
   mutating func holdDown(at now: Instant) {
+    let pausedAt: Instant? = health.holdDown(for: timing.detectionTime(), at: now)
     // Once for one absence, whatever has queued up meanwhile.
     health.isNoted = true
     health.timesLate += 1
-    health.holdDownUntil = now + timing.detectionTime()
-    for index in sessions.indices { sessions[index].restartSuspicion(at: now) }
+    for index in sessions.indices { sessions[index].restartSuspicion(at: now, pausedAt: pausedAt) }
   }
 
   /// Groups are about to be let go because this node was late.

@@ -21,15 +21,15 @@ extension Node {
       }
       return session.moved(to: node, in: new)
     }
-    if new.interval != old.interval, schedule.next != nil {
+    if new.timing != old.timing, schedule.next != nil {
       schedule.intervals.change = IntervalChange(
         from: schedule.intervals.change,
-        old.interval,
-        to: new.interval,
+        old.timing.interval,
+        to: new.timing.interval,
         at: turn.now
       )
-      schedule.next = turn.now
     }
+    if new.timing != old.timing || new.interval != old.interval, schedule.next != nil { schedule.next = turn.now }
     reconfigureGroups(from: old.groups, formerPositions, &turn)
     // Groups have other positions now, and all of them are reported anyway.
     turn.changed.removeAll()

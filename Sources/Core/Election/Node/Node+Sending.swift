@@ -24,14 +24,14 @@ extension Node {
     schedule.isMute = false
     if !turn.changed.isEmpty { schedule.repeats = max(schedule.repeats, Self.repeatsOfChange) }
     if let change = schedule.intervals.change, turn.now >= change.until { schedule.intervals.change = nil }
-    let rhythm = rhythm
+    let pace: Duration = pace
     let spoken = sessions.indices.filter { !isLeftAlone(sessions[$0], at: turn.now) }
-    var interval = rhythm
+    var interval = pace
     if schedule.repeats > 0 { interval = min(interval, Self.repeatDelay) }
     if let end = schedule.fastUntil, turn.now < end, counters.contains(.isListening) {
       interval = min(interval, max(interval / 16, .milliseconds(5)))
     }
-    interval = min(rhythm, max(interval, speakingTime))
+    interval = min(pace, max(interval, speakingTime))
     schedule.repeats = max(schedule.repeats - 1, 0)
     schedule.next = turn.now + interval.scaled(by: generator.number(in: Timing.earliest...1))
     turn.changed.removeAll()
@@ -170,7 +170,7 @@ extension Node {
       challenge: 0,
       response: 0,
       loss: 0,
-      interval: UInt32(clamping: (schedule.intervals.change?.longest ?? settings.interval).nanoseconds / 1000),
+      interval: UInt32(clamping: (schedule.intervals.change?.longest ?? settings.timing.interval).nanoseconds / 1000),
       flags: [],
       version: .current,
       fingerprint: settingsIndex.fingerprint,

@@ -82,7 +82,7 @@ package struct Node: Hashable, Codable, Sendable {
   /// When a stop is over at the latest; nil unless one is under way.
   package var stopDeadline: Instant? { if case .under(let deadline, _) = shutdown { deadline } else { nil } }
   /// The time spans of the interval that this node lives by.
-  package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.interval) }
+  package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.timing.interval) }
   /// Whether any group is on its way to another node or from there.
   package var isMoving: Bool { counters.contains(.isMoving) }
   /// How long the kernel keeps an address that nobody refreshes.
@@ -240,7 +240,7 @@ package struct Node: Hashable, Codable, Sendable {
   }
 
   private mutating func start(_ turn: inout Turn) {
-    schedule.intervals.start(settings.interval, at: turn.now)
+    schedule.intervals.start(settings.timing.interval, at: turn.now)
     let listeningTime = context(at: turn.now).listeningTime
     quorumState.muteUntil = turn.now + listeningTime
     quorumState.reviewVoters(settingsIndex.members)

@@ -14,16 +14,19 @@ extension ClusterSettings {
 }
 
 extension Node {
-  /// The time between two of this node's regular heartbeats: longer where it serves nothing, and hears everybody.
-  var rhythm: Duration {
-    guard settingsIndex.servesNothing, !lease.isRunning, sessions.allSatisfy(\.isTwoWay) else { return timing.interval }
-    return max(timing.interval, Timing.demandInterval)
-  }
+  /// Whether this node serves nothing and hears everybody, so that its heartbeats may be rare.
+  private var isIdle: Bool { settingsIndex.servesNothing && !lease.isRunning && sessions.allSatisfy(\.isTwoWay) }
+
+  /// The longest time between two of this node's heartbeats that its peers reckon with.
+  var rhythm: Duration { max(timing.interval, isIdle ? Timing.demandInterval : .zero) }
+
+  /// The time between two of its regular heartbeats. With a timeout, that is shorter.
+  var pace: Duration { max(min(settings.interval, timing.interval), isIdle ? Timing.demandInterval : .zero) }
 
   /// Whether a peer can do without the regular heartbeat that is due: it gets another one in time.
   func isLeftAlone(_ session: PeerSession, at now: Instant) -> Bool {
     guard session.isOnDemand, session.isTwoWay, !session.isChallenged(at: now), schedule.repeats == 0,
-      let spokenAt = session.spokenAt, now + rhythm <= spokenAt + Timing.demandInterval
+      let spokenAt = session.spokenAt, now + pace <= spokenAt + Timing.demandInterval
     else { return false }
     return !counters.contains(.needsGrants) || !needsVote(of: session)
   }

@@ -91,7 +91,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
       node: node,
       id: WireID(name: peer.name),
       paths: peer.addresses.count,
-      interval: settings.interval,
+      interval: settings.timing.interval,
       lastSent: lastSent
     )
     isOnDemand = settings.isOnDemand(with: node)

@@ -159,7 +159,9 @@ extension PeerSession {
 
   /// Doubts a verdict that would rest on this agent's own lateness: a suspicion starts anew, with all its challenges, and
   /// with as long a silence as any verdict takes.
-  package mutating func restartSuspicion(at now: Instant) {
+  ///
+  /// - Parameter pausedAt: When the agent last ran, if the silence that it had listened to until then counts.
+  package mutating func restartSuspicion(at now: Instant, pausedAt: Instant? = nil) {
     switch liveness {
     case .alive(let lastHeard) where now - lastHeard >= suspectAfter:
       liveness = .suspect(
@@ -176,7 +178,8 @@ extension PeerSession {
       suspicion.challengesSent = 0
       suspicion.enoughSince = nil
       suspicion.nextChallenge = now
-      suspicion.earliestVerdict = now + timing.leaseRunsOut
+      let left: Duration = pausedAt.map { max(suspicion.earliestVerdict - $0, .zero) } ?? timing.leaseRunsOut
+      suspicion.earliestVerdict = now + left
       liveness = .suspect(suspicion)
     case .alive, .unheard, .dead:
       break

@@ -81,7 +81,7 @@ extension ClusterSettings {
     addresses.ports.elected = ownGroups.filter { $0.safety == .quorum }.compactMap(\.healthPort)
     addresses.ports.hasIPv6 = !addresses.ports.all.isEmpty && HealthSocket.hasIPv6
     addresses.mayDrain = ownGroups.contains { $0.drain != nil }
-    addresses.timeouts = RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: LeaseGate.tick)
+    addresses.timeouts = RenewalTimeouts(longest: timing.gateTime, tick: LeaseGate.tick)
     return addresses
   }
 }

@@ -71,7 +71,7 @@ struct RunningHost {
     var plan = CleanupPlan(
       addresses: settings.groups.flatMap(\.virtualAddresses),
       gate: isGated ? settings.gateName : nil,
-      timeout: Watch.timeout(for: Timing(interval: settings.interval)),
+      timeout: Watch.timeout(for: settings.timing),
       isRealtime: host.isRealtime
     )
     // The kernel goes on telling others of connections: they need that now.

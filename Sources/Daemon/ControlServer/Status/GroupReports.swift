@@ -54,7 +54,19 @@ extension Snapshot {
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
+    report.rideThrough = rideThrough(of: group)
     return report
+  }
+
+  private func rideThrough(of group: GroupStatus) -> RideThroughReport? {
+    guard group.settings.rideThrough > .zero, settings.isGated else { return nil }
+    let displaced: Displacement? = group.master.flatMap { group.records[$0]?.displaced }
+    let name: String? = settings.nodes.first { WireID(name: $0.name) == displaced?.node }?.name
+    return RideThroughReport(
+      limit: group.settings.rideThrough,
+      provisionalFor: displaced?.isBarred == false ? name : nil,
+      barred: displaced?.isBarred == true ? name : nil
+    )
   }
 
   private func addresses(of group: GroupStatus) -> [VirtualAddressReport] {
@@ -138,8 +150,8 @@ extension Snapshot {
 
   /// That the arbiter is about to fail, or too slow: a master whose peer has died must have its word before its quorum lease is over.
   private var slowArbiter: [String] {
-    let timing = Timing(interval: settings.interval)
-    let time = (timing.heldLease - timing.interval) * 2 / 3
+    let timing = settings.timing
+    let time = (timing.heldLease - settings.interval) * 2 / 3
     var warnings = arbiter?.warning.map { ["the arbiter's \($0)"] } ?? []
     if let latency = arbiter?.latency, latency > time {
       warnings.append(

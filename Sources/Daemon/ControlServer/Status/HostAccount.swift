@@ -37,6 +37,11 @@ struct HostAccount {
     report.conflictingKeyIDs = host?.keys.filter { key in own.contains { $0.id == key.id && $0 != key } }.map {
       Int($0.id)
     }
+    let lateness: Duration? = session == nil ? snapshot.node.host.worstLateness : host?.worstLateness
+    let lease: Duration = (session?.timing ?? snapshot.settings.timing).heldLease
+    report.lateness = lateness.map {
+      LatenessReport(worst: $0, tolerated: max(lease - snapshot.settings.interval, .zero))
+    }
     report.signingKeyID = snapshot.signingKeys[index].map(Int.init)
     return report
   }

@@ -59,5 +59,9 @@ extension StatsReport {
       }.sorted { ($0.group, $0.hook) < ($1.group, $1.hook) },
       services: services
     )
+    rideThroughs = status.groups.filter { $0.rideThrough != nil }.map { group in
+      let count: (returned: UInt64, final: UInt64) = tally.rideThroughs[group.name] ?? (0, 0)
+      return RideThroughStats(group: group.name, returned: count.returned, final: count.final)
+    }
   }
 }

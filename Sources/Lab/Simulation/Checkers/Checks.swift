@@ -26,6 +26,7 @@ struct Checks {
   let routes: RouteCheck = RouteCheck()
   let anycast: AnycastCheck = AnycastCheck()
   let manual: ManualCheck = ManualCheck()
+  let hiccups = HiccupCheck()
   let authenticity = AuthenticityCheck()
 
   init(hosts: Int) {
@@ -51,6 +52,7 @@ struct Checks {
     sickness.disturb(command, world)
     blocked.willApply(command, world)
     manual.willApply(command, world)
+    hiccups.willApply(command, world)
   }
 
   /// A host puts something onto the wire.

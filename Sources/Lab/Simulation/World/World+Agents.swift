@@ -17,15 +17,17 @@ extension World {
     // In a calm nobody is in maintenance, whatever the last agent kept.
     if isCalm { hosts[host].maintenance = Maintenance(isOn: false) }
     let incarnation = hosts[host].incarnations
+    var memory = Node.Memory(
+      terms: hosts[host].terms,
+      maintenance: hosts[host].maintenance,
+      interval: hosts[host].longestInterval,
+      voters: hosts[host].voters
+    )
+    memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(
       settings: settings,
       bootID: UInt64.random(in: 1...UInt64.max, using: &hosts[host].nodeDice),
-      memory: Node.Memory(
-        terms: hosts[host].terms,
-        maintenance: hosts[host].maintenance,
-        interval: hosts[host].longestInterval,
-        voters: hosts[host].voters
-      ),
+      memory: memory,
       at: hosts[host].clock.time(at: now)
     )
     let born = hosts[host].clock.time(at: now)

@@ -56,6 +56,7 @@ extension World {
 
   /// Carries one effect out; how the lease was lost, if it was.
   private func carryOut(_ effect: Effect, _ host: Int) -> LeaseLoss? {
+    checks.hiccups.willCarryOut(effect, host, self)
     switch effect {
     case .limit: break
     case .allowAddresses(let until): hosts[host].agent?.addressesUntil = until
@@ -91,7 +92,7 @@ extension World {
       countConnections(to: addresses, of: group, operation, host)
     case .forward(let group, let operation, let forwarding): forward(forwarding, of: group, operation, host)
     case .stopForwarding(let group): stopForwarding(group, host)
-    // TCP's resets are not modelled.
+    // `HiccupCheck` follows them.
     case .holdClients, .keepSockets: break
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
@@ -118,6 +119,7 @@ extension World {
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
     case .left:
       hosts[host].agent?.hasLeft = true
+      hosts[host].kernel.gate.isInstalled = false
       send(.input(.resting), host)
       if let incarnation = hosts[host].agent?.incarnation {
         schedule(.exit(host: host, incarnation: incarnation), in: .microseconds(500))
@@ -204,7 +206,7 @@ extension World {
   }
 
   private func renewalTimeouts(of host: Int) -> RenewalTimeouts? {
-    guard let interval = hosts[host].agent?.node.settings.interval else { return nil }
+    guard let interval = hosts[host].agent?.node.settings.timing.interval else { return nil }
     return RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: Timing.kernelTick)
   }
 

@@ -55,6 +55,8 @@ extension World {
     case .resets(let group, let wanted):
       let found: Int = clients.broken[group] ?? 0
       return found == wanted ? nil : ("Expectation", "\(expectation), but it is \(found)")
+    case .kept(let group):
+      return checks.hiccups.complaint(of: group, self).map { ("Expectation", "\(expectation), but \($0)") }
     case .settled(let best):
       let complaint = (0..<plan.groups).lazy.compactMap { self.complaintOfUnrest($0, best: best) }.first
       return (complaint ?? complaintOfLeftovers()).map { ("I3", $0) }
@@ -111,7 +113,8 @@ extension World {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
     let first = hosts.indices.max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) } ?? master
-    guard first != master, !isPreemptionHeld(by: first, of: group) else { return nil }
+    let isBarred: Bool = self.group(group, on: hosts[master])?.barred == WireID(name: Plan.names[first])
+    guard first != master, !isPreemptionHeld(by: first, of: group), !isBarred else { return nil }
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"
   }
 

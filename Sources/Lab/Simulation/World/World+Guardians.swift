@@ -75,7 +75,7 @@ extension World {
 
   func sendPlan(_ agent: Agent, _ host: Int) {
     (agent.owesPlan, agent.hasSentPlan) = (false, true)
-    let timing = Timing(interval: agent.node.settings.interval)
+    let timing = agent.node.settings.timing
     send(.input(.plan(timeout: Watch.timeout(for: timing))), host)
   }
 

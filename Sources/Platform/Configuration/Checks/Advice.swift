@@ -35,7 +35,8 @@ struct Advice {
   }
 
   private func adviseOnInterval() {
-    guard let interval = draft.heartbeat.interval, interval.value < Self.shortestWithoutRealtime, !draft.realtime
+    guard let interval = draft.heartbeat.interval, settings.timing.interval < Self.shortestWithoutRealtime,
+      !draft.realtime
     else { return }
     diagnostics.warning(
       at: interval.position,

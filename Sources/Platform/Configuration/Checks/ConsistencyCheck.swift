@@ -30,6 +30,7 @@ struct ConsistencyCheck {
     ServicesCheck(draft: draft, diagnostics: diagnostics).check()
     VirtualMACCheck(draft: draft, diagnostics: diagnostics).check()
     checkLease()
+    checkTimeout()
     checkPing()
     VRRPCheck(draft: draft, diagnostics: diagnostics).check()
     AdvertisementCheck(draft: draft, diagnostics: diagnostics).check()
@@ -64,6 +65,7 @@ struct ConsistencyCheck {
     settings.arbiter = draft.arbiter.map { arbiter in
       ArbiterSettings(prefix: arbiter.prefix(of: cluster), onLoss: draft.arbiterLoss?.value ?? .keep)
     }
+    settings.timeout = draft.heartbeat.timeout?.value
     settings.isGated = draft.gate
     settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
     settings.startupDelay = draft.startupDelay
@@ -85,10 +87,22 @@ struct ConsistencyCheck {
     )
   }
 
+  /// A timeout can only lengthen the lease that the interval needs.
+  private func checkTimeout() {
+    let interval: Duration = draft.heartbeat.interval?.value ?? ClusterSettings.defaultInterval
+    let least: Duration = Timing(interval: interval).lease
+    guard let timeout = draft.heartbeat.timeout, timeout.value < least else { return }
+    diagnostics.error(
+      at: timeout.position,
+      "`timeout` is too short for a heartbeat every \(DurationText.format(interval)): it must last 1.75 intervals",
+      "use \(DurationText.format(least)) or more, or a shorter `interval`"
+    )
+  }
+
   /// A gate that closes before the next heartbeat is due can never stay open.
   private func checkLease() {
     guard draft.gate, let interval = draft.heartbeat.interval,
-      Timing(interval: interval.value).gateMargin(tick: tick) <= .zero
+      draft.heartbeat.timing.gateMargin(tick: tick) + (draft.heartbeat.timing.interval - interval.value) <= .zero
     else { return }
     let enough = (1...1000).lazy.map { interval.value + .milliseconds($0) }
       .first { Timing(interval: $0).gateMargin(tick: tick) > .zero }

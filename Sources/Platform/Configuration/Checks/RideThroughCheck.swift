@@ -16,7 +16,7 @@ struct RideThroughCheck {
       diagnostics.error(
         at: written.position,
         "`ride-through` in group \(quoted(group.name.value)): \(cause)",
-        "remove it; with a longer `heartbeat.interval` a hiccup moves nothing"
+        "remove it; with `heartbeat.timeout`, a shorter hiccup moves nothing"
       )
     }
   }

@@ -119,13 +119,12 @@ struct VRRPCheck {
       )
     }
     // A host dies at any moment between two advertisements. The others wait for three intervals from the last one.
-    let heartbeat = draft.heartbeat.interval?.value ?? ClusterSettings.defaultInterval
-    let answer = Timing(interval: heartbeat).latestAnswer
+    let answer: Duration = draft.heartbeat.timing.latestAnswer
     guard router.interval * 2 < answer else { return }
     diagnostics.error(
       at: position,
       "a host that dies could answer for \(answer.readable), and another router takes over after \((router.interval * 2).readable)",
-      "use a longer `interval` here, or a shorter one in `heartbeat`"
+      "use a longer `interval` here, or a shorter \(draft.heartbeat.timeout == nil ? "one" : "`timeout`") in `heartbeat`"
     )
   }
 

@@ -76,6 +76,7 @@ extension Reader where Value == DraftHeartbeat {
     section("the heartbeat's settings", example: "{ interval: 100ms }") { map in
       DraftHeartbeat(
         interval: map.located("interval", .duration(in: ClusterSettings.intervalRange)),
+        timeout: map.located("timeout", .duration(in: .milliseconds(10) ... .seconds(100))),
         port: map.optional("port", .port),
         pingsVIP: map.located("ping-vip", .bool)
       )

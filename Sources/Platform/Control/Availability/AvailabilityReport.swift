@@ -15,6 +15,8 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     /// Where it came from: `hardware`, `software`, `people`, `environment` or `unknown`.
     package var origin: String
     package var cause: String
+    /// Whether it was part of a hiccup that was ridden through, so that the old master's connections went on.
+    @Nullable package var riddenThrough: Bool? = false
   }
 
   /// A time of which nothing is known.
@@ -40,6 +42,8 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
   package var outages: [Outage]
   /// The times of which nothing is known.
   package var gaps: [Gap]
+  /// When the old master got the group back after a hiccup.
+  @Nullable package var hiccups: [Timestamp]? = []
 
   package init(_ availability: Availability, of group: GroupReport, from: Timestamp, until: Timestamp) {
     (self.group, self.from, self.until) = (group.name, from, until)
@@ -78,6 +82,10 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     let aligned = [first] + journals.dropFirst().map { $0.aligned(to: first) }
     let histories = aligned.map { ServiceHistory.all(of: groups.map(\.name), in: $0) }
     let noted = NotedOutages.all(of: groups.map(\.name), in: aligned, until: until.instant)
+    let returns: [String?: [EventRecord]] = Dictionary(
+      grouping: aligned.joined().filter { $0.kind == "ride-through" && $0.fields["phase"] == "returned" },
+      by: \.group
+    )
     return groups.map { group in
       var availability = Availability(
         histories.compactMap { $0[group.name] },
@@ -88,9 +96,34 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
       if let outages = noted[group.name]?.replacing(availability.outages, until: until.instant) {
         availability.adopt(outages, from: from.instant, until: until.instant)
       }
-      return AvailabilityReport(availability, of: group, from: from, until: until)
+      var report = AvailabilityReport(availability, of: group, from: from, until: until)
+      report.noteHiccups(returns[group.name] ?? [], limit: group.rideThrough?.limit ?? .zero)
+      return report
     }
   }
+
+  /// Marks the two outages of each hiccup: the takeover, and the move back.
+  private mutating func noteHiccups(_ returns: [EventRecord], limit: Duration) {
+    var times: [Timestamp] = []
+    for record in returns.sorted(by: { $0.time < $1.time }) where record.time >= from && record.time <= until {
+      // Both nodes note a return.
+      if times.last.map({ record.time - $0 > Self.sameMoment }) ?? true { times.append(record.time) }
+      // Only the successor knows when it took over; the old master's record leaves the last outage within the limit.
+      let took: Duration? = record.fields["tookMilliseconds"].flatMap { Int32($0) }.map { .milliseconds($0) }
+      let earliest: Timestamp = record.time + (.zero - (took ?? limit) - Self.sameMoment)
+      let isMoveBack = { (outage: Outage) -> Bool in
+        outage.from - record.time < Self.sameMoment && record.time - outage.from < Self.sameMoment
+      }
+      let takeover: Int? = outages.lastIndex { $0.from < record.time && !isMoveBack($0) }
+      for index in outages.indices where !outages[index].planned && outages[index].until ?? until >= earliest {
+        if index == takeover || isMoveBack(outages[index]) { outages[index].riddenThrough = true }
+      }
+    }
+    hiccups = times
+  }
+
+  /// Less than two hiccups are apart, and more than two nodes' records of one.
+  private static let sameMoment: Duration = .milliseconds(100)
 }
 
 extension Duration {

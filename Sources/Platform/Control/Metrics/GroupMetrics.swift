@@ -110,6 +110,16 @@ extension Metrics {
       labels: ["group", "to", "reason"]
     ) { $0.transitions.map { .init($0.group, $0.to.rawValue, $0.reason, value: $0.count) } },
     Definition(
+      "baton_group_ride_throughs_total",
+      .counter,
+      "Provisional takeovers by this node: `returned` to the old master after a hiccup, or `final` as a failover.",
+      labels: ["group", "outcome"]
+    ) {
+      ($0.rideThroughs ?? []).flatMap {
+        [.init($0.group, "returned", value: $0.returned), .init($0.group, "final", value: $0.final)]
+      }
+    },
+    Definition(
       "baton_failover_duration_seconds",
       .histogram,
       "Time from the last heartbeat of a failed master to this node's first announcement of the VIPs."

@@ -75,6 +75,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var pendingMove: PendingMoveReport? = nil
   /// The cloud's view; nil without `provider`.
   @Nullable package var provider: ProviderReport? = nil
+  /// Nil where ride-through is off.
+  @Nullable package var rideThrough: RideThroughReport? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.

@@ -33,6 +33,8 @@ package struct StatsReport: Codable, Hashable, Sendable {
   package var hooks: [HookStats]
   /// The virtual services of this node; nil from an agent that knows of none.
   @Nullable package var services: [ServicesOfGroup]?
+  /// The groups that have ride-through; nil from an agent before 0.3.0.
+  @Nullable package var rideThroughs: [RideThroughStats]? = nil
 
   package init(
     status: StatusReport,

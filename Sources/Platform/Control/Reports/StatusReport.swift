@@ -182,6 +182,8 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var conflictingKeyIDs: [Int]? = nil
   /// The key with which the reporting node signs what it sends there; nil for itself, and for a node that is not alive.
   @Nullable package var signingKeyID: Int? = nil
+  /// How late its agent has been; nil when it is not alive or does not say.
+  @Nullable package var lateness: LatenessReport? = nil
 
   /// A node that lists so many keys may have more.
   package static let mostKeys: Int = 16

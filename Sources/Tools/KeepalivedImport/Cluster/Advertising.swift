@@ -32,6 +32,12 @@ struct Advertising {
     return .milliseconds(min(max(steps, 1), most) * step)
   }
 
+  /// How long the instance waits for a silent master: the Master_Down_Interval of RFC 3768 and RFC 5798, section 6.1.
+  var timeout: Duration {
+    let skew: Duration = (version == 2 ? .seconds(1) : interval) * (256 - instance.priority) / 256
+    return interval * (words.missedAdvertisements ?? defaults.missedAdvertisements ?? 3) + skew
+  }
+
   /// Nil for that of the standard, and with unicast.
   var multicastGroup: IPAddress? {
     let group: IPAddress? = words.multicastGroups[family] ?? defaults.multicastGroups[family]

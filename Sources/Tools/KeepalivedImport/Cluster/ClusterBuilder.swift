@@ -21,6 +21,7 @@ struct ClusterBuilder {
     cluster.carrierDelay = files.compactMap(\.carrierDelay).max()
     cluster.isRealtime = files.contains(where: \.isRealtime)
     if !options.keepsVRRP { cluster.interval = interval(files.flatMap(\.instances)) }
+    cluster.timeout = timeout(files, keepsVRRP: options.keepsVRRP)
     if options.keepsVRRP { refuseSyncGroups(files) }
     for bundle in Bundle.all(on: hosts, isApart: options.keepsVRRP) {
       var group = GroupBuilder(bundle: bundle, hosts: hosts)
@@ -37,8 +38,22 @@ struct ClusterBuilder {
     for file in files { findings += KeepalivedControl.findings(in: file, readScript: options.readScript) }
   }
 
-  /// A second is keepalived's default and its smallest whole number. Whoever wanted to be quick wrote it, and Baton is quicker by
-  /// itself. Anything else was chosen. There is one heartbeat for all groups, and none may become slower.
+  /// The shortest silence that moves an instance, so that no hiccup moves a group which keepalived would have left alone. Beside
+  /// VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
+  private func timeout(_ files: [HostFile], keepsVRRP: Bool) -> Duration? {
+    let all: [Advertising] = files.flatMap { file in
+      file.instances.map { Advertising(instance: $0, defaults: file.packets) }
+    }
+    guard let least = all.map({ keepsVRRP ? $0.interval * 2 - .milliseconds(10) : $0.timeout }).min() else {
+      return nil
+    }
+    let timeout: Duration = min(.milliseconds(least.nanoseconds / 10_000_000 * 10), .seconds(100))
+    // Baton waits 1.75 intervals in any case.
+    return timeout * 4 > (cluster.interval ?? .milliseconds(100)) * 7 ? timeout : nil
+  }
+
+  /// A second is keepalived's default and its smallest whole number, and says nothing of how often Baton should speak.
+  /// Anything else was chosen. There is one heartbeat for all groups, and none may become slower.
   private func interval(_ instances: [Instance]) -> Duration? {
     let least: Duration? = instances.map { $0.advertInterval > .zero ? $0.advertInterval : .seconds(1) }.min()
     guard let least, least != .seconds(1) else { return nil }

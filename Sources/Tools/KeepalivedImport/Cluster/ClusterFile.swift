@@ -7,6 +7,7 @@ struct ClusterFile: Hashable {
   var name: String
   /// Nil for Baton's own.
   var interval: Duration?
+  var timeout: Duration?
   var startupDelay: Duration?
   var carrierDelay: Duration?
   var isRealtime = false

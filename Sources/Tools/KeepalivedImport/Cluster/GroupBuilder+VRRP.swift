@@ -105,7 +105,7 @@ extension Finding {
 
   /// The same where the groups go on speaking VRRP.
   var besideVRRP: Finding {
-    guard kind >= .dropped, let word else { return self }
+    guard let word, kind >= .dropped || word.hasSuffix("down_timer_adverts") else { return self }
     if let fate = Self.wordsOfVRRP.first(where: { $0.words.contains(word) }) {
       return Finding(fate.kind, at: place, word: word, fate.text)
     }

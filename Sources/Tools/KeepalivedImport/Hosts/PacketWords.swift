@@ -23,6 +23,8 @@ struct PacketWords {
   var limitsTimeToLive: Bool = false
   /// `unicast_fault_no_peer`
   var needsPeers: Bool = false
+  /// `down_timer_adverts`
+  var missedAdvertisements: Int?
 
   /// Takes a statement, if it is one of them in its section.
   mutating func read(_ statement: Statement, in section: Section) {
@@ -43,6 +45,8 @@ struct PacketWords {
       }
     case (_, "v3_checksum_as_v2"): hasPlainChecksum = BlockReader.isOn(statement)
     case (_, "old_unicast_checksum"): hasOldChecksum = statement.value == nil
+    case (_, "down_timer_adverts"), (_, "vrrp_down_timer_adverts"):
+      missedAdvertisements = statement.value.flatMap { Int($0) }.flatMap { (1...100).contains($0) ? $0 : nil }
     case (_, "native_ipv6"): isIPv6 = true
     case (_, "unicast_ttl"): timeToLive = statement.value.flatMap { Int($0) }
     case (_, "unicast_fault_no_peer"): needsPeers = true

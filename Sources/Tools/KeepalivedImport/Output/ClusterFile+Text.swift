@@ -1,5 +1,6 @@
 // Baton's file as text. It says in a few words where each part comes from, because people go on from there.
-// Keys are spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), since its nodes may share the file.
+// Keys are spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only the line with `timeout` keeps its nodes
+// from sharing the file.
 
 import Base
 
@@ -13,7 +14,13 @@ extension ClusterFile {
       "cluster: " + name,
       "key-file: key  # beside this file",
     ]
-    if let interval { lines += ["heartbeat: { interval: \(DurationText.format(interval)) }  # was: advert_int"] }
+    let heartbeat: [String] = [("interval", interval), ("timeout", timeout)].compactMap { key, span in
+      span.map { "\(key): \(DurationText.format($0))" }
+    }
+    if timeout != nil {
+      lines.append("# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.")
+    }
+    if !heartbeat.isEmpty { lines.append("heartbeat: { \(heartbeat.joined(separator: ", ")) }  # was: advert_int") }
     if let startupDelay, startupDelay > .zero {
       lines.append("startup-delay: \(DurationText.format(min(startupDelay, .seconds(3600))))")
     }

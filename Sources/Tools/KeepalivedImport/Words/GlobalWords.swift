@@ -70,12 +70,13 @@ extension KnownWords {
     (.dropped("programs run with the groups of their user"), ["set_supplementary_groups", "use_symlink_paths"]),
     (.dropped("an interface may come and go at any time"), ["dynamic_interfaces"]),
     (.dropped("Baton blocks the VIPs on a backup with its own nf_tables rules"), filters),
+    (.translated("`heartbeat.timeout`"), ["vrrp_down_timer_adverts"]),
     (
       packets,
       [
         "vrrp_version", "version", "vrrp_strict", "vrrp_skip_check_adv_addr", "vrrp_check_unicast_src",
         "vrrp_mcast_group4",
-        "vrrp_mcast_group6", "vrrp_higher_prio_send_advert", "vrrp_lower_prio_no_advert", "vrrp_down_timer_adverts",
+        "vrrp_mcast_group6", "vrrp_higher_prio_send_advert", "vrrp_lower_prio_no_advert",
         "vrrp_owner_ignore_adverts", "v3_checksum_as_v2", "log_unknown_vrids", "vrrp_rx_bufs_policy",
         "vrrp_rx_bufs_multiplier", "disable_local_igmp",
       ]

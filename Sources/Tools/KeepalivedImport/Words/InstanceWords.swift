@@ -6,7 +6,8 @@ extension KnownWords {
     (.translated("`priority`, for each node"), ["priority"]),
     (.translated("`virtual-addresses`"), ["virtual_ipaddress", "virtual_ipaddress_excluded"]),
     (.translated("`nodes`"), ["unicast_peer", "unicast_src_ip", "mcast_src_ip"]),
-    (.translated("`heartbeat`, if it is not 1"), ["advert_int"]),
+    (.translated("`heartbeat.timeout`, and `heartbeat.interval` if it is not 1"), ["advert_int"]),
+    (.translated("`heartbeat.timeout`"), ["down_timer_adverts"]),
     (.translated("`preempt`"), ["nopreempt", "preempt"]),
     (.translated("`preempt-delay`"), ["preempt_delay"]),
     (.translated("`probes`"), ["track_script", "track_interface", "track_process", "track_file", "vrrp_track_file"]),
@@ -32,7 +33,7 @@ extension KnownWords {
         "version", "vrrp_version", "native_ipv6", "skip_check_adv_addr", "strict_mode", "check_unicast_src",
         "unicast_ttl",
         "old_unicast_checksum", "v3_checksum_as_v2", "mcast_dst_ip", "higher_prio_send_advert", "lower_prio_no_advert",
-        "down_timer_adverts", "owner_ignore_adverts", "kernel_rx_buf_size", "unicast_fault_no_peer",
+        "owner_ignore_adverts", "kernel_rx_buf_size", "unicast_fault_no_peer",
       ]
     ),
     (

@@ -38,6 +38,7 @@ package struct DaemonState: Hashable, Sendable {
   var groups: [String: Group]
   /// Whether it says that the file on disk takes a restart.
   var needsRestart: Bool = false
+  var version: String = "\(Version.current)"
   /// Its BGP sessions, by their peers.
   var sessions: [String: BGPSessionReport] = [:]
 
@@ -63,6 +64,7 @@ extension DaemonState {
     // The others are warnings.
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     (peers, groups) = ([:], [:])
+    version = report.version
     needsRestart = report.unappliedFile?.cause == .needsRestart
     for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
     for other in report.nodes where !other.isHere {

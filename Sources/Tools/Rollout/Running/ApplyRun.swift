@@ -79,13 +79,17 @@ package struct ApplyRun {
       guard let file = step.file else { continue }
       let host: any RemoteHost = try fleet.host(step.node)
       let bytes: [UInt8] = file.bytes(for: step.host)
-      var answer: HostAnswer = try host.check(bytes, at: step.host.place, withKey: !withoutKey.contains(step.node))
+      let tooNew: [String] = step.host.daemon.map { NewKeys.refusals(of: file.tree, by: $0) } ?? []
+      var answer: HostAnswer =
+        tooNew.isEmpty
+        ? try host.check(bytes, at: step.host.place, withKey: !withoutKey.contains(step.node))
+        : HostAnswer(isSuccess: false, lines: tooNew)
       if answer.isSuccess, !file.isIntermediate {
         let missing: [String] = try host.missing(try newPaths(for: step.node, cluster))
         let lines: [String] = missing.map { "\(printable($0)) does not exist; copy it to this host first" }
         if !lines.isEmpty { answer = HostAnswer(isSuccess: false, lines: lines) }
       }
-      let lines: [String] = answer.lines.map { "\(step.node): \($0)" }
+      let lines: [String] = NewKeys.explaining(answer.lines).map { "\(step.node): \($0)" }
       if !answer.isSuccess {
         refusing.insert(step.node)
         refusals += lines
@@ -177,7 +181,7 @@ extension RolloutOptions {
   /// The same, with the time that a cluster takes by its own settings.
   func allowing(_ file: ClusterFile) -> RolloutOptions {
     var options: RolloutOptions = self
-    options.timeout += file.settings.interval * 10 + file.settings.startupDelay
+    options.timeout += file.settings.timing.interval * 10 + file.settings.startupDelay
     return options
   }
 

@@ -48,7 +48,7 @@ struct GroupsPart {
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
       \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\
-      \((group.drainingNotes + group.failbackNotes).map { "<p class=\"resets\">\($0)</p>" as HTML })\
+      \(group.moveNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.providerNote(on: status.node).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\

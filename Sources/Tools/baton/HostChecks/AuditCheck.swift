@@ -36,7 +36,9 @@ package struct AuditCheck {
     if !isLoopbackUp { return "`lo` is down" }
     if needsIPv6, !hasLoopbackIPv6 { return "IPv6 is disabled on `lo`" }
     // etcd's lease is renewed after a quarter of its time, and packets cover the last quarter of the node's.
-    if let etcdLease, etcdLease < lease { return "etcd's `lease` is shorter than 1.75 heartbeat intervals" }
+    if let etcdLease, etcdLease < lease {
+      return "etcd's `lease` is shorter than 1.75 heartbeat intervals or `heartbeat.timeout`"
+    }
     return nil
   }
 

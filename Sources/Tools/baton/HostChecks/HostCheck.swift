@@ -126,7 +126,7 @@ package struct HostCheck {
     guard settings.isGated, !groups.isEmpty, processes.contains(where: { $0.name == "auditd" }) else { return [] }
     let cause: String? = AuditCheck().cause(
       needsIPv6: groups.contains { $0.virtualMAC != nil || $0.virtualAddresses.contains { $0.address.family == .v6 } },
-      lease: Timing(interval: settings.interval).lease,
+      lease: settings.timing.lease,
       etcdLease: configuration.etcd?.span
     )
     guard let cause else { return [] }

@@ -19,6 +19,9 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
       isMissed ? "error budget exceeded by \(rest)" : "\(rest) of error budget left"
     lines.append("  \(canvas.paint("target \(percentText(target)): \(text)", isMissed ? .bad : .plain))")
   }
+  if let count = report.hiccups?.count, count > 0 {
+    lines.append("  \(counted(count, "hiccup")) ridden through: the master came back and kept its connections")
+  }
   guard !report.outages.isEmpty else { return (lines + ["  no outages", ""]).joined(separator: "\n") }
   let lengths = report.outages.map(\.seconds).sorted()
   let total = Duration.seconds(report.unservedSeconds).readable
@@ -34,7 +37,8 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
     table.add(
       Cell("\(outage.from)"),
       Cell(Duration.seconds(outage.seconds).readable, outage.planned ? .plain : .warning),
-      outage.until == nil ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : ""),
+      outage.until == nil
+        ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : outage.riddenThrough == true ? "hiccup" : ""),
       Cell(outage.origin == "people" ? "operator" : outage.origin, outage.origin == "unknown" ? .faint : .plain),
       Cell(outage.cause)
     )

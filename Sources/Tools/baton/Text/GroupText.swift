@@ -39,7 +39,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
     lines.append(canvas.paint(note, .warning))
   }
   lines += ([group.pendingFinding].compactMap(\.self) + group.routeFindings).map { canvas.paint($0.text, $0.style) }
-  lines += group.drainingNotes + group.failbackNotes
+  lines += group.moveNotes
   lines += group.providerFindings(on: report.node).map { canvas.paint($0.text, $0.style) }
   if let note = group.providerNote(on: report.node) { lines.append(note) }
   if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }

@@ -216,7 +216,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     {
       table.note("↳ \(group.reason)")
     }
-    for note in group.drainingNotes + group.failbackNotes { table.note("↳ \(note)") }
+    for note in group.moveNotes { table.note("↳ \(note)") }
     for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes {
       table.note("↳ \(note)", .warning)
     }

@@ -1,0 +1,73 @@
+// Whether the connections that a master had at the mark would still be open. They end when another host answers for their address
+// without holding its resets back, or when their own host hears of another master and does not keep its sockets.
+
+import Base
+import Election
+
+/// Follows what each host does about the connections of a master that has a hiccup.
+final class HiccupCheck {
+  private struct Place<Subject: Hashable>: Hashable {
+    let host: Int
+    let subject: Subject
+  }
+
+  /// Until when a kernel drops its resets from an address.
+  private var holds: [Place<VirtualAddress>: Int64] = [:]
+  /// The groups whose sockets an agent keeps, and whether it has seen another master meanwhile.
+  private var kept: [Place<String>: Bool] = [:]
+  /// By the group's position: who answered at the mark, and what has ended its connections since.
+  private var owners: [Int: Int] = [:]
+  private var harm: [Int: String] = [:]
+  /// The groups in which a node has had too many hiccups to be ridden through.
+  private var barred: Set<Int> = []
+
+  func willApply(_ command: Command, _ world: World) {
+    guard command == .mark else { return }
+    (owners, harm, barred) = ([:], [:], [])
+    for group in 0..<world.plan.groups { owners[group] = world.answering(group: group).first }
+  }
+
+  /// A host is about to carry an effect out.
+  func willCarryOut(_ effect: Effect, _ host: Int, _ world: World) {
+    switch effect {
+    case .holdClients(let addresses, let time):
+      look(world)
+      for address in addresses { holds[Place(host: host, subject: address)] = time.map { world.now + $0.nanoseconds } }
+    case .keepSockets(let group, true): kept[Place(host: host, subject: group)] = false
+    case .keepSockets(let group, false):
+      let isMaster: Bool = world.hosts[host].agent?.node.groups.first { $0.settings.name == group }?.isMaster ?? false
+      if kept.removeValue(forKey: Place(host: host, subject: group)) == true, !isMaster { abort(group, host, world) }
+    case .journal(.masterSeen(let group, let node, _)) where node != Plan.names[host]:
+      let place = Place(host: host, subject: group)
+      if kept[place] == nil { abort(group, host, world) } else { kept[place] = true }
+    case .journal(.rideThrough(let group, _, .final(.barred))):
+      if let position = world.plan.position(of: group) { barred.insert(position) }
+    case .closeGate, .removeAddresses, .announce: look(world)
+    default: break
+    }
+  }
+
+  /// What has ended the connections of a group; nil when they go on.
+  func complaint(of group: Int, _ world: World) -> String? {
+    guard !barred.contains(group) else { return nil }
+    look(world)
+    guard let owner = owners[group] else { return "nobody answered at the mark" }
+    return harm[group] ?? (world.answering(group: group) == [owner] ? nil : "\(Plan.names[owner]) does not serve alone")
+  }
+
+  private func abort(_ name: String, _ host: Int, _ world: World) {
+    guard let group = world.plan.position(of: name), owners[group] == host, harm[group] == nil else { return }
+    harm[group] = "\(Plan.names[host]) has aborted its sockets"
+  }
+
+  private func look(_ world: World) {
+    for (group, owner) in owners where harm[group] == nil && group < world.plan.groups {
+      for address in world.addresses(of: group) {
+        for host in world.answering(address)
+        where host != owner && holds[Place(host: host, subject: address)] ?? .min < world.now {
+          harm[group] = "\(Plan.names[host]) has answered without holding its resets back"
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,33 @@
+// Hiccups: in some histories the file has a `heartbeat.timeout`, and some end with a host that is away for a moment, which must break no
+// connection. Drawn from dice of their own, so that the rest of a history is as it would be without.
+
+import Base
+import Settings
+
+/// Adds timeouts and hiccups to a history.
+enum HiccupDraw {
+  /// Changes a scenario that has ended in a calm.
+  static func draw(into scenario: inout Scenario) {
+    var dice = Dice(seed: scenario.seed, for: "hiccups")
+    var plan: Plan = scenario.plan
+    for case .reload(_, let change) in scenario.commands { plan.change(change) }
+    if dice.chance(0.1) { scenario.plan.beats = dice.pick([2, 4, 10], else: 2) }
+    // Ride-through is on by default, and a longer interval would leave the hiccup unnoticed.
+    guard dice.chance(0.4), plan.preempt, plan.hasGate, !plan.hasHooks, !plan.isAnycast,
+      plan.interval <= .milliseconds(200)
+    else { return }
+    let host: Int = (0..<plan.nodes).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) } ?? 0
+    let others: [Int] = (0..<plan.nodes).filter { $0 != host }
+    let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
+    let hiccup: [Command] =
+      switch dice.number(0...4) {
+      case 0: [.pause(host, span), .advance(span)]
+      case 1: [.suspend(host, span), .advance(span)]
+      case 2: [.freeze(host, span), .advance(span)]
+      case 3: [.crash(host), .advance(span / 2), .start(host)]
+      default: [.cut([host], others, path: nil, bothWays: true), .advance(span), .heal]
+      }
+    scenario.commands += [.advance(GroupSettings.defaultRideThrough + (plan.drain ?? .zero)), .mark]
+    scenario.commands += hiccup + [.advance(.seconds(2))] + (0..<plan.groups).map { .expect(.kept(group: $0)) }
+  }
+}

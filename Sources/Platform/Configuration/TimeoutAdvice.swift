@@ -1,0 +1,37 @@
+// Where ride-through is off, only `heartbeat.timeout` keeps a hiccup from resetting connections.
+
+import Base
+import Settings
+
+/// What `baton check` and `baton diagnose` say of groups that a short stall moves for good.
+package struct TimeoutAdvice {
+  package let problem: String
+  package let remedy: String
+
+  /// Longer than the freeze of a virtual machine's snapshot, and about what keepalived waits.
+  package static let usual: Duration = .seconds(3)
+  private static let mostNamed: Int = 4
+
+  /// Nil where the operator has chosen a timeout, or one would add little.
+  package init?(_ settings: ClusterSettings) {
+    let exposed: [String] = settings.groups.filter { $0.rideThrough == .zero }.map(\.name)
+    let timeout: Duration = Self.timeout(for: settings)
+    guard settings.timeout == nil, settings.nodes.count > 1, !exposed.isEmpty, settings.timing.lease * 2 <= timeout
+    else { return nil }
+    let more: String = exposed.count > Self.mostNamed ? " and \(exposed.count - Self.mostNamed) more" : ""
+    problem =
+      "ride-through is off for \(exposed.prefix(Self.mostNamed).joined(separator: ", "))\(more): "
+      + "a stall of \(settings.timing.lease.readable) causes a failover"
+    remedy =
+      "with `heartbeat: { timeout: \(DurationText.format(timeout)) }` a shorter hiccup moves nothing, "
+      + "and a host's death takes that long to detect"
+  }
+
+  /// The timeout to advise.
+  package static func timeout(for settings: ClusterSettings) -> Duration {
+    settings.groups.compactMap(\.vrrp).map { longest(besideVRRP: $0.interval) }.reduce(usual, min)
+  }
+
+  /// The lease must end before a VRRP backup takes over, which may be two advertisement intervals after a host's death.
+  private static func longest(besideVRRP interval: Duration) -> Duration { interval * 2 - .milliseconds(10) }
+}

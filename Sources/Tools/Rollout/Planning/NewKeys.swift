@@ -1,0 +1,39 @@
+// The keys that a daemon of an earlier release refuses. `baton check` on its host cannot tell: the package may be newer than the daemon.
+
+import Base
+import Configuration
+
+/// Finds the keys of a file that are too new for a node.
+enum NewKeys {
+  private struct Key: Sendable {
+    let name: String
+    let since: Version
+    let isUsed: @Sendable (ConfigurationTree) -> Bool
+  }
+
+  private static let all: [Key] = [
+    Key(name: "heartbeat.timeout", since: Version(0, 3, 0)) { $0["heartbeat"]?["timeout"] != nil },
+    Key(name: "ride-through", since: Version(0, 3, 0)) { tree in
+      tree["groups"]?.entries.contains { $0.value["ride-through"] != nil } ?? false
+    },
+  ]
+
+  /// A sentence for each key of the file that a daemon does not know.
+  static func refusals(of tree: ConfigurationTree, by daemon: DaemonState) -> [String] {
+    let running: [Int] = daemon.version.split(separator: ".").compactMap { Int($0) }
+    return all.filter { key in
+      key.isUsed(tree)
+        && running.lexicographicallyPrecedes([key.since.major, key.since.minor, key.since.patch].map(Int.init))
+    }.map { key in
+      "batond \(printable(daemon.version)) is too old for `\(key.name)`; upgrade this host to \(key.since) first, or remove the key"
+    }
+  }
+
+  /// What it means that a host's `baton check` does not know a key which this release has accepted.
+  static func explaining(_ lines: [String]) -> [String] {
+    guard lines.contains(where: { $0.contains("unknown key") }) else { return lines }
+    return lines + [
+      "its Baton is too old for that key; upgrade this host to \(Version.current) first, or remove the key"
+    ]
+  }
+}
