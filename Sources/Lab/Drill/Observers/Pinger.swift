@@ -1,6 +1,7 @@
 // A client that needs no service: it pings the virtual address every millisecond, and never waits for an answer.
 
 import Base
+import CLinux
 import Glibc
 import Synchronization
 import Testbed
