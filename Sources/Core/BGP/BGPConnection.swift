@@ -22,6 +22,7 @@ struct BGPConnection: Sendable {
   private var stream: BGPStream = BGPStream()
   private var output: [UInt8]
   private var heardAt: Instant
+  private var isSilent = false
   /// Nil until the hold time is agreed.
   private var keepaliveAt: Instant?
   /// The families that the router has asked for again, and the earliest time for that.
@@ -47,13 +48,13 @@ struct BGPConnection: Sendable {
 
   var deadline: Instant {
     let expiry: Instant = heardAt + holdTime
-    return min(expiry, keepaliveAt ?? expiry, refresh.families.isEmpty ? expiry : refresh.at)
+    return min(expiry, silentAt ?? expiry, keepaliveAt ?? expiry, refresh.families.isEmpty ? expiry : refresh.at)
   }
 
   func describe(in status: inout BGPSessionStatus) {
     status.state = state
     guard case .established(let holdTime, let announcer) = phase else { return }
-    (status.holdTime, status.families) = (holdTime, announcer.families)
+    (status.holdTime, status.families, status.isSilent) = (holdTime, announcer.families, isSilent)
     (status.announced, status.withheld) = (announcer.count, announcer.withheld)
   }
 
@@ -85,11 +86,15 @@ struct BGPConnection: Sendable {
 
   mutating func wake(at now: Instant) {
     guard now < heardAt + holdTime else { return end(.holdTimerExpired, diagnosis.silent(for: holdTime)) }
+    if let silentAt, now >= silentAt { isSilent = true }
     if let keepaliveAt, now >= keepaliveAt { sendKeepalive(at: now) }
     repeatRoutes(at: now)
   }
 
   private var diagnosis: BGPDiagnosis { BGPDiagnosis(peer: peer, ownAS: open.autonomousSystem) }
+
+  /// When the router will have left out two keepalives; nil if it has, or the session is not established.
+  private var silentAt: Instant? { state == .established && !isSilent ? heardAt + holdTime * 2 / 3 : nil }
 
   private var holdTime: Duration {
     switch phase {
@@ -100,7 +105,7 @@ struct BGPConnection: Sendable {
   }
 
   private mutating func receive(_ message: BGPMessage, wanted: BGPAnnouncer.Routes, at now: Instant) {
-    heardAt = now
+    (heardAt, isSilent) = (now, false)
     switch (message, phase) {
     case (.notification(let notification), _): failure = diagnosis.received(notification, after: open)
     case (.open(let theirs), .openSent):

@@ -39,6 +39,8 @@ package struct BGPSessionStatus: Hashable, Codable, Sendable {
   package var since: Instant?
   /// The negotiated hold time, while established.
   package var holdTime: Duration?
+  /// Whether the session is established, and the router has sent nothing for two keepalive intervals.
+  package var isSilent = false
   /// The families that can be announced; empty unless established.
   package var families: [IPAddress.Family] = []
   /// How many prefixes the router has been sent and not been told to withdraw.

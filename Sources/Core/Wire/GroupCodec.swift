@@ -51,6 +51,10 @@ enum BlockType: UInt8, CaseIterable {
   case displaced = 41
   /// The sender keeps its sockets, and wants the group back if the takeover is provisional.
   case awaitsReturn = 42
+  /// The master asks its backups to probe afresh.
+  case recheck = 45
+  /// The sender has done so, and its weighted probes pass.
+  case rechecked = 46
 }
 
 extension ByteWriter {
@@ -105,6 +109,8 @@ extension ByteWriter {
         }
       }
       if record.awaitsReturn { writer.writeBlock(BlockType.awaitsReturn.rawValue) { _ in } }
+      if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
+      if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
     }
   }
 
@@ -234,6 +240,9 @@ extension ByteReader {
       guard let node = read(UInt32.self), let flags = read(UInt8.self) else { return false }
       record.displaced = Displacement(node: WireID(rawValue: node), isBarred: flags & 1 != 0)
     case .awaitsReturn: record.awaitsReturn = true
+    case .recheck, .rechecked:
+      guard let round = read(UInt32.self) else { return false }
+      if type == .recheck { record.recheck = round } else { record.rechecked = round }
     }
     return true
   }

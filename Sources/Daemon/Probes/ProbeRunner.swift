@@ -127,6 +127,11 @@ package final class ProbeRunner: Sendable {
     }
   }
 
+  /// Has these probes make an attempt outside their schedule, which counts like any other. Not to be called after `stop`.
+  package func askAfresh(_ keys: [ProbeKey]) {
+    loop.execute { [probes] in for key in keys { probes.value[key]?.askAfresh() } }
+  }
+
   /// Has the prober speak with an arbiter for this node; with none when that is nil.
   package func arbitrate(_ arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?) {
     loop.execute { [prober] in prober.value?.arbitrate(arbiter) }

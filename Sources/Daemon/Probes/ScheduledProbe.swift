@@ -75,6 +75,15 @@ final class ScheduledProbe {
   /// Makes the first attempt now, or when it is its turn.
   func start() { due() }
 
+  /// Makes an attempt outside the schedule: now, or right after the one that is under way.
+  func askAfresh() {
+    switch state {
+    case .resting: schedule(at: loop.now)
+    case .asking(let since, _): state = .asking(since: since, isDue: true)
+    case .waiting, .stopped: break
+    }
+  }
+
   /// Ends the probe.
   func stop() {
     timer?.cancel()

@@ -66,6 +66,15 @@ extension BufferedSocket {
     return code == 0 ? nil : Errno(code: code)
   }
 
+  /// Whether the kernel holds bytes that it could not send yet, as behind a closed window.
+  var isBlocked: Bool {
+    // With this limit the socket is writable only while nothing is unsent. 0 restores the default.
+    setSocketOption(descriptor, level: Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, to: 1)
+    defer { setSocketOption(descriptor, level: Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, to: 0) }
+    var look = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+    return poll(&look, 1, 0) == 0
+  }
+
   /// This host's end of the connection.
   var localAddress: IPAddress? {
     var (storage, length): (sockaddr_storage, socklen_t) = (

@@ -57,6 +57,9 @@ final class RouterLink {
     return socket.backlog == 0 && status.state == .established
   }
 
+  /// Whether the kernel has taken bytes that it cannot send to the router.
+  var isBlocked: Bool { if case .open(let socket, _) = connection { socket.isBlocked } else { false } }
+
   func handle(_ input: BGPSession.Input) {
     let actions: [BGPSession.Action] = session.handle(input, at: BootClock.now)
     for action in actions {

@@ -28,6 +28,8 @@ package enum SpeakerOrder: Hashable, Codable, Sendable {
   case addresses([String: [IPAddress]])
   /// All routes that the routers are to have.
   case routes([BGPRoute])
+  /// The agent knows that the lease had expired, and has sent the routes that still hold.
+  case resume
   /// End the sessions with this text for the routers' logs, and exit.
   case stop(String)
 

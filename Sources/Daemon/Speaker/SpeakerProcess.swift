@@ -20,8 +20,11 @@ package final class SpeakerProcess {
   private var routes: [BGPRoute] = []
   /// Whether the lease lived when it was last looked at. Only then are routes announced and sessions begun.
   private var isLeased: Bool = false
-  /// When the sessions that have outlasted the lease end.
-  private var closeAt: Instant?
+  /// Whether the lease has expired since the last `resume`. The timer is renewed before the agent's withdrawals arrive, so a new lease
+  /// alone would bring back the routes of groups that the node has lost.
+  private var hasLapsed: Bool = false
+  /// When the lease expired, for as long as sessions outlast it.
+  private var expiredAt: Instant?
   private var reported: [BGPSessionStatus] = []
   private var reportAt: Instant = BootClock.now
 
@@ -29,6 +32,8 @@ package final class SpeakerProcess {
   private static let leaseCheck: Duration = .milliseconds(50)
   /// How long sessions outlast the lease. Routers turn a neighbor away for a while after a session has ended, which would prolong a stall.
   private static let linger: Duration = .seconds(5)
+  /// How long the kernel has to send the withdrawals. Many of them take a few round trips.
+  private static let sendingTime: Duration = .milliseconds(100)
   private static let expiry: String = "the lease of Baton's agent has expired"
 
   package init(agent: MessageStream, lease: LeaseTimer) { (self.agent, self.lease) = (agent, lease) }
@@ -68,17 +73,20 @@ package final class SpeakerProcess {
   }
 
   private func followLease() {
-    if lease.hasRunOut == isLeased {
+    if !hasLapsed, lease.hasRunOut == isLeased {
       isLeased.toggle()
-      closeAt = isLeased ? nil : BootClock.now + Self.linger
+      hasLapsed = !isLeased
+      expiredAt = isLeased ? nil : BootClock.now
       tellAll(.announce(leasedRoutes))
       if isLeased { tellAll(.start) }
     }
-    guard let end = closeAt else { return }
-    let isOver: Bool = BootClock.now >= end
+    guard let age: Duration = expiredAt.map({ BootClock.now - $0 }) else { return }
+    let isOver: Bool = age >= Self.linger
     // A withdrawal that waits for the router to read would let the routes outlive the lease.
-    for link in links where isOver || !link.isUpToDate { link.handle(.stop(Self.expiry)) }
-    if isOver { closeAt = nil }
+    for link in links where isOver || !link.isUpToDate || age >= Self.sendingTime && link.isBlocked {
+      link.handle(.stop(Self.expiry))
+    }
+    if isOver { expiredAt = nil }
   }
 
   /// Does what the agent has said. Returns the text for the routers if that is to end.
@@ -92,6 +100,7 @@ package final class SpeakerProcess {
         addresses = new
         for link in links { link.take(new, needing: families) }
       case .routes(let new): (routes, hasNewRoutes) = (new, true)
+      case .resume: hasLapsed = false
       case .stop(let text): return text
       case nil: return "Baton's agent and speaker are of different releases"
       }

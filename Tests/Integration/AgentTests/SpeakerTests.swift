@@ -19,10 +19,14 @@ private final class FakeRouter {
 
   enum Kind: UInt8 { case open = 1, update, notification, keepalive }
 
-  init() throws {
+  /// - Parameter isNarrow: Whether the router's window closes after a kilobyte that it has not read.
+  init(isNarrow: Bool = false) throws {
     let number: Int32 = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     let address: IPAddress = IPAddress(v4: 0x7f00_0001)
     try SocketName(address).use(number, bind)
+    if isNarrow {
+      setSocketOption(number, level: SOL_SOCKET, SO_RCVBUF, to: 536)
+    }
     listen(number, 4)
     var (name, length): (sockaddr, socklen_t) = (sockaddr(), socklen_t(MemoryLayout<sockaddr>.size))
     getsockname(number, &name, &length)
@@ -74,6 +78,20 @@ private final class FakeRouter {
   }
 }
 
+/// What a speaker has said of its sessions.
+private final class Reports: Sendable {
+  let all = Mutex([[BGPSessionStatus]]())
+
+  /// Waits for the first such report, for 20 s at most.
+  func first(where matches: ([BGPSessionStatus]) -> Bool) -> [BGPSessionStatus]? {
+    for _ in 0..<2000 {
+      if let found = all.withLock({ $0 }).first(where: matches) { return found }
+      usleep(10_000)
+    }
+    return nil
+  }
+}
+
 @Suite("The BGP speaker")
 struct SpeakerTests {
   private let link: SpeakerLink = SpeakerLink()
@@ -94,7 +112,8 @@ struct SpeakerTests {
   }
 
   /// - Parameter hangsFirst: Whether the first speaker neither reads nor writes.
-  private func begin(hangsFirst: Bool = false) throws {
+  private func begin(hangsFirst: Bool = false, report: @escaping @Sendable (SpeakerLink.News) -> Void = { _ in }) throws
+  {
     let hangs: Mutex<Bool> = Mutex(hangsFirst)
     let start: SpeakerLink.Start = { [timer] () throws(Errno) in
       var ends: [Int32] = [-1, -1]
@@ -104,9 +123,54 @@ struct SpeakerTests {
       SideThread.start { SpeakerProcess(agent: MessageStream(owning: other), lease: timer).run() }
       return StartedProber(stream: ends[0]) {}
     }
-    try #require(link.begin(start) { _ in })
+    try #require(link.begin(start, report: report))
     try router.establish()
     router.expectRoute()
+  }
+
+  /// What the agent does when it is back from a stall.
+  private func resume() {
+    timer.set(until: BootClock.now + .seconds(600))
+    link.change { $0.resumptions += 1 }
+  }
+
+  @Test func `a new lease does not bring back the routes that the agent has yet to withdraw`() throws {
+    try begin()
+    timer.set(until: BootClock.now)
+    #expect(router.next()?.body == [0, 5, 32, 203, 0, 113, 10, 0, 0])
+    timer.set(until: BootClock.now + .seconds(600))
+    // The speaker looks at the timer several times.
+    usleep(200_000)
+    let other = IPAddress(v4: 0xcb00_710b)
+    link.change {
+      ($0.routes, $0.routesVersion) = ([other: BGPRoute(network: IPNetwork(of: other, prefixLength: 32))], 1)
+    }
+    resume()
+    #expect(router.next()?.body.suffix(5) == [32, 203, 0, 113, 11])
+    link.finish()
+  }
+
+  @Test func `a session that cannot take the withdrawal ends with the lease, before the others`() throws {
+    let reports = Reports()
+    try begin { if case .sessions(let all) = $0 { reports.all.withLock { $0.append(all) } } }
+    let deaf = try FakeRouter(isNarrow: true)
+    configure([router, deaf])
+    try deaf.establish()
+    link.change { wishes in
+      // Each route has its own preference, and so its own UPDATE.
+      for number: UInt32 in 1..<400 {
+        let address = IPAddress(v4: 0x0a00_0000 + number)
+        wishes.routes[address] = BGPRoute(network: IPNetwork(of: address, prefixLength: 32), preference: number)
+      }
+      wishes.routesVersion += 1
+    }
+    for _ in 1..<400 { try #require(router.next()?.kind == .update) }
+    let full = reports.first { $0.map(\.announced) == [400, 400] }
+    try #require(full != nil)
+    timer.set(until: BootClock.now)
+    let states = reports.first { $0.last?.lastError != nil }?.map(\.state)
+    #expect(states == [.established, .idle])
+    link.finish()
   }
 
   @Test func `routes end with the lease and return on the same session, which only a long stall ends`() throws {
@@ -114,12 +178,12 @@ struct SpeakerTests {
     try begin()
     timer.set(until: BootClock.now + .milliseconds(10))
     #expect(router.next()?.body == withdrawal)
-    timer.set(until: BootClock.now + .seconds(600))
+    resume()
     router.expectRoute()
     timer.set(until: BootClock.now + .milliseconds(10))
     #expect(router.next()?.body == withdrawal)
     try router.expectCease("has expired")
-    timer.set(until: BootClock.now + .seconds(600))
+    resume()
     try router.establish()
     router.expectRoute()
     link.finish()

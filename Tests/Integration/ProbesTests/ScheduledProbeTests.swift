@@ -104,6 +104,18 @@ private func specification(_ interval: Duration, timeout: Duration, fast: Durati
 }
 
 @Suite struct ScheduledProbeTests {
+  @Test func `a fresh attempt begins at once, or right after the one under way`() {
+    let stage = Stage()
+    stage.add(specification(.seconds(3600), timeout: .seconds(1)))
+    let start = stage.loop.now
+    stage.probes[0].askAfresh()
+    stage.loop.advanceTime(by: .milliseconds(5))
+    stage.probes[0].askAfresh()
+    stage.loop.advanceTime(by: .milliseconds(1))
+    #expect(stage.clients[0].asked.map { $0 - start } == [.zero, .milliseconds(2), .milliseconds(5)])
+    stage.stop()
+  }
+
   @Test func `a day of a healthy service brings no false verdict, and as many attempts as it has intervals`() {
     let stage = Stage()
     stage.add(specification(.seconds(1), timeout: .seconds(1), fast: .milliseconds(200)))

@@ -43,6 +43,20 @@ struct BGPSessionTests {
     #expect(bench.status.lastError?.kind == .holdTimerExpired && bench.status.state == .idle)
   }
 
+  @Test("a router that leaves out two keepalives is silent until its next message")
+  func silentRouter() {
+    var bench: Bench = Bench { $0.holdTime = .seconds(90) }
+    bench.establish()
+    bench.now = bench.now + .seconds(1)
+    bench.handle(.received(Router.keepalive))
+    for _ in 0..<2 { bench.wait() }
+    #expect(!bench.status.isSilent)
+    #expect(bench.wait() == (.seconds(1), []))
+    #expect(bench.status.isSilent && bench.status.state == .established)
+    bench.handle(.received(Router.keepalive))
+    #expect(!bench.status.isSilent)
+  }
+
   @Test("a router that accepts and says nothing is given up")
   func noOpen() {
     var bench: Bench = Bench()

@@ -111,9 +111,24 @@ struct RouteTests {
     for host in [0, 1] { cluster.tell(host, .bgpSessions([])) }
     cluster.run(for: .seconds(1))
     cluster.tell(1, .bgpSessions([.v4]))
-    cluster.run(for: .milliseconds(1500))
+    cluster.run(for: .seconds(3))
     #expect(cluster.masters == [0])
     cluster.run(for: .seconds(1))
+    #expect(cluster.masters == [1])
+  }
+
+  @Test func `do not move to a node whose router is silent, until it is heard again`() throws {
+    var cluster: SmallCluster = try .routed()
+    // A master's own silence is no reason to move: the other node may be about to notice the same.
+    for host in [0, 1] {
+      cluster.tell(host, .bgpSessions([.v4], silent: [.v4]))
+      cluster.run(for: .seconds(1))
+    }
+    cluster.tell(0, .bgpSessions([]))
+    cluster.run(for: .seconds(5))
+    #expect(cluster.masters == [0] && cluster[0].group.terms.current == 1)
+    cluster.tell(1, .bgpSessions([.v4]))
+    cluster.run(for: .seconds(4))
     #expect(cluster.masters == [1])
   }
 

@@ -126,6 +126,15 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(record.encodedSize == bytes.count)
 }
 
+@Test func `the question and the answer of a recheck are blocks of their own`() throws {
+  var record: GroupRecord = plainRecord()
+  (record.recheck, record.rechecked) = (0x0101_0101, 0x0202_0202)
+  let bytes: [UInt8] = block(1, plain + block(45, [1, 1, 1, 1]) + block(46, [2, 2, 2, 2]))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(45, [1]))) }
+}
+
 // MARK: Later versions
 
 @Test func `blocks that this version does not know are skipped, wherever they are`() throws {

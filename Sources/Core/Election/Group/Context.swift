@@ -61,6 +61,8 @@ package struct Context: Sendable {
   package var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   package var routedFamilies: Set<IPAddress.Family> = []
+  /// Those of them whose routers have all been silent for two keepalive intervals.
+  package var silentFamilies: Set<IPAddress.Family> = []
   /// The anycast groups whose real servers all have a verdict.
   package var probedGroups: Set<WireID> = []
 

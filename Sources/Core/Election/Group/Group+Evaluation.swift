@@ -21,6 +21,8 @@ extension Group {
       resolveRequest(context, &outbox)
       if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
         promotion.settleSlot(context, &alarms)
+        probes.recheck.settle(&outbox)
+        probes.recheck.answerMaster(of: id, isBackup: publicState == .backup, health, peers, context, &outbox)
         reviewRoutes(context, &outbox)
         sendPing(context, &outbox)
         settleMasterHook(context, &outbox)

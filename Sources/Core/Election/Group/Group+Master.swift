@@ -143,8 +143,8 @@ extension Group {
         return offer(to: node, cause: .hiccup, context, &outbox)
       case .request where record.handoverPeer == context.ids[context.here]:
         guard !ignoresRanks, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
-          rank > own,
-          missingAddresses(on: node, context) == nil
+          rank > own, missingAddresses(on: node, context) == nil,
+          rank.lacking < own.lacking || isRechecked(node, context, &outbox)
         else { continue }
         return offer(to: node, cause: isBetterRouted(node, context) ? .unrouted : .preempted, context, &outbox)
       case .demand:
@@ -160,6 +160,11 @@ extension Group {
     return !ignoresRanks && considerBetterSuccessor(than: own, context, &outbox)
   }
 
+  /// Whether fresh results confirm that a successor is healthier, where a weight has lowered this node's priority.
+  private mutating func isRechecked(_ successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
+    probes.recheck.permitsMove(of: id, to: successor, health, peers, context, &alarms, &outbox)
+  }
+
   private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {
     peers[node].record?.unrouted ?? .max < UInt16(clamping: unrouted(context))
   }
@@ -172,12 +177,14 @@ extension Group {
       if rank.lacking < own.lacking {
         return offer(to: successor, cause: isBetterRouted(successor, context) ? .unrouted : .coverage, context, &outbox)
       }
-      return isLowered && offer(to: successor, cause: .degraded, context, &outbox)
+      return isLowered && isRechecked(successor, context, &outbox)
+        && offer(to: successor, cause: .degraded, context, &outbox)
     }
     // Only a failing probe is worth the VIPs that a successor's configuration lacks.
     guard isLowered, let successor = peers.bestSuccessor(context),
       let rank = peers.eligibleRank(of: successor, context),
-      rank > Rank(lacking: min(own.lacking, rank.lacking), priority: own.priority, address: own.address)
+      rank > Rank(lacking: min(own.lacking, rank.lacking), priority: own.priority, address: own.address),
+      isRechecked(successor, context, &outbox)
     else { return false }
     return offer(to: successor, cause: .degraded, context, &outbox)
   }

@@ -150,9 +150,12 @@ package struct Group: Hashable, Codable, Sendable {
   }
 
   /// How many of the addresses that this host could serve it has no BGP session for.
+  ///
+  /// A successor does not count a silent session: when the router fails, the master's hold time only happens to end first.
   func unrouted(_ context: Context) -> Int {
     guard settings.bgp != nil, settings.priorities[context.here] != nil else { return 0 }
-    let isRouted: (IPAddress.Family) -> Bool = context.routedFamilies.contains
+    let silent: Set<IPAddress.Family> = isMaster || settings.isAnycast ? [] : context.silentFamilies
+    let isRouted: (IPAddress.Family) -> Bool = context.routedFamilies.subtracting(silent).contains
     return isRouted(.v4) && isRouted(.v6) ? 0 : servable.count { !isRouted($0.address.family) }
   }
 

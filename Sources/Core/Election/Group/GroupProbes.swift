@@ -9,6 +9,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   private(set) var health: GroupHealth
   /// Identifies the list of probes in heartbeats; nil unless nodes probe each other's services.
   private var list: WireID?
+  var recheck = Recheck()
 
   /// - Parameter peers: The names of the other nodes that take part.
   init(_ settings: GroupSettings, peers: [String]) {
@@ -43,13 +44,13 @@ struct GroupProbes: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) -> Bool {
     guard let index = health.index(of: name) else { return false }
-    let now = Duration.nanoseconds(now.nanoseconds)
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
     let gain = health.probes[index].gain
-    let change = health.record(result, at: index, of: node, now: now)
+    let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds))
     // Nearly all results: a thousand probes make a thousand of them in a second.
-    guard !isConfirmed else { return false }
+    guard !isConfirmed || recheck.isUnderWay else { return false }
     let probe = health.probes[index]
+    if node == nil { recheck.note(result, of: probe.specification, changesVerdict: change != nil, at: now) }
     if change != nil || probe.gain != gain { outbox.isDirty = true }
     if let change {
       outbox.journal(

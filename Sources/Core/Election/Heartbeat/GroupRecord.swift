@@ -76,6 +76,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var displaced: Displacement?
   /// Whether the sender may have lost the group in a hiccup, and keeps its sockets until the move is final.
   package var awaitsReturn: Bool = false
+  /// The round in which the sender asks its backups to probe afresh, before a move for a weight. Only a master says so.
+  package var recheck: UInt32?
+  /// The receiver's round in which the sender's weighted probes have passed.
+  package var rechecked: UInt32?
 
   package init(
     id: WireID,

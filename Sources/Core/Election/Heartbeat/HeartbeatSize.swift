@@ -66,6 +66,8 @@ extension GroupRecord {
     if isAnycast { size += Self.blockSize }
     if displaced != nil { size += Self.blockSize + 5 }
     if awaitsReturn { size += Self.blockSize }
+    if recheck != nil { size += Self.blockSize + 4 }
+    if rechecked != nil { size += Self.blockSize + 4 }
     if namesLastMaster { size += Self.blockSize }
     return size
   }

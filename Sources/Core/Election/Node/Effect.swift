@@ -65,6 +65,8 @@ package enum Effect: Hashable, Sendable {
   case askForOwners(group: WireID, [VirtualAddress])
   /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves them.
   case pingVIPs(group: WireID, [VirtualAddress], askedAt: Instant)
+  /// Run these probes of this host's service now, or right after an attempt that is under way; answered by `Input.probe`.
+  case probeAfresh(group: WireID, [String])
   /// Run the hook that is notified of this.
   case notifyHook(group: WireID, Transition)
   /// Run this hook, which is waited for; answered by `Input.hookFinished` with the same operation.
@@ -97,7 +99,7 @@ extension Effect {
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
-      .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets:
+      .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh:
       false
     }
   }

@@ -55,6 +55,8 @@ struct HostLinks: Hashable, Codable, Sendable {
   var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   var routedFamilies: Set<IPAddress.Family> = []
+  /// Those of them whose routers have all been silent for two keepalive intervals.
+  var silentFamilies: Set<IPAddress.Family> = []
   private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
   private var fading: [String: Instant] = [:]

@@ -32,8 +32,9 @@ package enum Input: Hashable, Codable, Sendable {
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the configuration has.
   case hardwareAddresses([String: HardwareAddress])
-  /// The address families that an established BGP session carries, whenever they have changed.
-  case bgpSessions(Set<IPAddress.Family>)
+  /// The address families that an established BGP session carries, and those of them whose routers have all been silent for two
+  /// keepalive intervals, whenever either has changed.
+  case bgpSessions(Set<IPAddress.Family>, silent: Set<IPAddress.Family> = [])
   /// `Effect.forward` is done.
   case forwardingChanged(group: WireID, operation: UInt64, failure: String?)
   /// The kernel cannot go on forwarding, for this cause.

@@ -35,9 +35,10 @@ extension Node {
   }
 
   /// Takes for which address families this host has a BGP session.
-  mutating func setRoutedFamilies(_ families: Set<IPAddress.Family>, _ turn: inout Turn) {
-    guard families != links.routedFamilies else { return }
-    links.routedFamilies = families
+  mutating func setRoutedFamilies(_ families: Set<IPAddress.Family>, silent: Set<IPAddress.Family>, _ turn: inout Turn)
+  {
+    guard (families, silent) != (links.routedFamilies, links.silentFamilies) else { return }
+    (links.routedFamilies, links.silentFamilies) = (families, silent)
     // Groups that have not started would conclude too early.
     guard schedule.next != nil else { return }
     update(groups.indices.filter { settings.groups[$0].isRouted }, &turn) { _, _, outbox in outbox.isDirty = true }

@@ -230,7 +230,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .leave: leave(isHurried: false, &turn)
     case .leaveNow: leave(isHurried: true, &turn)
     case .hardwareAddresses(let all): links.hardwareAddresses = all
-    case .bgpSessions(let families): setRoutedFamilies(families, &turn)
+    case .bgpSessions(let families, let silent): setRoutedFamilies(families, silent: silent, &turn)
     case .forwardingChanged(let id, let operation, let failure):
       update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
     case .forwardingLost(let id, let cause): update(id, &turn) { $0.forwardingFailed(cause, $1, &$2) }
@@ -306,6 +306,7 @@ package struct Node: Hashable, Codable, Sendable {
       isHurried: shutdown.isHurried,
       hardwareAddresses: links.hardwareAddresses,
       routedFamilies: links.routedFamilies,
+      silentFamilies: links.silentFamilies,
       probedGroups: probedGroups
     )
   }

@@ -13,8 +13,8 @@ enum SessionGrace: Hashable, Codable, Sendable {
 
   /// The time in which peers report that they have lost their sessions too.
   private static let afterLoss: Duration = .milliseconds(100)
-  /// The time in which this node's speaker reaches a router that another node's has reached.
-  private static let afterReturn: Duration = .seconds(2)
+  /// The time in which this node's speaker reaches a router that another node's has reached. Its SYNs are up to 3 s apart.
+  private static let afterReturn: Duration = .milliseconds(3500)
 
   /// - Parameter unrouted: How many VIPs this node has no session for.
   mutating func review(unrouted: Int, _ peers: PeerTable, _ context: Context) {

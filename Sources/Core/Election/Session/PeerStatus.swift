@@ -16,6 +16,8 @@ package struct PeerStatus: Hashable, Sendable {
   package let knowsDrains: Bool
   /// Whether its version keeps its sockets while a takeover is provisional.
   package let knowsRideThrough: Bool
+  /// Whether its version probes afresh when the master asks. That came with the same release.
+  var knowsRechecks: Bool { knowsRideThrough }
   /// What it is known to be dead by, if it was alive.
   package let death: Death?
 

@@ -23,9 +23,11 @@ final class HostSpeaker {
   /// Nil until there have been peers.
   private var timer: LeaseTimer?
   private var leaseEnds: Instant?
+  /// When the timer runs out.
+  private var timerEnds: Instant?
   private var hasRoutes: Bool = false
   /// What the node was told last.
-  private var families: Set<IPAddress.Family> = []
+  private var told: Input = .bgpSessions([])
 
   /// How long sessions without routes outlast the lease. They mislead nobody, and an agent that was only late needs them.
   private static let grace: Duration = .seconds(2)
@@ -56,7 +58,7 @@ final class HostSpeaker {
       return fail("out of threads or descriptors; reload batond to try again")
     }
     timer = new
-    if let leaseEnds { renew(until: leaseEnds) }
+    if let leaseEnds { renew(until: leaseEnds, for: driver) }
   }
 
   private func fail(_ cause: String) {
@@ -67,9 +69,15 @@ final class HostSpeaker {
   // MARK: What the node wants
 
   /// Lets the sessions live as long as the lease, and as the gate.
-  func renew(until end: Instant) {
+  func renew(until end: Instant, for driver: NodeDriver) {
     leaseEnds = end
-    timer?.set(until: end + (hasRoutes ? Timing.kernelTick : Self.grace))
+    guard let timer else { return }
+    let new: Instant = end + (hasRoutes ? Timing.kernelTick : Self.grace)
+    timer.set(until: new)
+    // The clock is read last, so that no expiry that the speaker has seen is missed here.
+    guard let former = exchange(&timerEnds, with: new), BootClock.now >= former else { return }
+    // Not within this turn: the node may have yet to learn that its lease is lost, and to withdraw its routes.
+    driver.eventLoop.execute { [link] in link.change { $0.resumptions += 1 } }
   }
 
   func announce(_ addresses: [VirtualAddress], of group: WireID, term: UInt64?, for driver: NodeDriver) {
@@ -77,7 +85,7 @@ final class HostSpeaker {
     let preference: UInt32? = term.map { min(UInt32(clamping: $0), BGPRoute.highestPreference) }
     if !hasRoutes {
       hasRoutes = true
-      if let end = driver.leaseEnds { renew(until: end) }
+      if let end = driver.leaseEnds { renew(until: end, for: driver) }
     }
     link.change { wishes in
       for virtual in addresses {
@@ -138,10 +146,11 @@ final class HostSpeaker {
       }
     }
     sessions = new
-    let carried: Set<IPAddress.Family> = Set(new.filter { $0.state == .established }.flatMap(\.families))
-    guard carried != families else { return }
-    families = carried
-    driver.handle(.bgpSessions(carried))
+    let established: [BGPSessionStatus] = new.filter { $0.state == .established }
+    let carried = Set(established.flatMap(\.families))
+    let heard: [IPAddress.Family] = established.filter { !$0.isSilent }.flatMap(\.families)
+    let input: Input = .bgpSessions(carried, silent: carried.subtracting(heard))
+    if exchange(&told, with: input) != input { driver.handle(input) }
   }
 }
 

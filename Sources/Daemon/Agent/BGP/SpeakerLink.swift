@@ -22,6 +22,8 @@ final class SpeakerLink: Sendable {
     /// These count up when the routes have changed, and when the host's addresses may have.
     var routesVersion: Int = 0
     var addressesVersion: Int = 0
+    /// Counts up when the lease had expired, and `routes` are those of the new one.
+    var resumptions: Int = 0
     /// What the routers are told when the plan is taken away.
     var farewell: String = "the peer was removed"
   }
@@ -126,6 +128,7 @@ private struct Briefing {
   private var plan: SpeakerPlan?
   private var routesVersion: Int?
   private var addressesVersion: Int?
+  private var resumptions: Int = 0
   private var addresses: [String: [IPAddress]]?
   private(set) var isOver: Bool = false
 
@@ -149,6 +152,7 @@ private struct Briefing {
       }
     }
     if new != plan { orders.append(.configure(new)) }
+    if exchange(&resumptions, with: wanted.resumptions) != wanted.resumptions { orders.append(.resume) }
     (plan, routesVersion, addressesVersion) = (new, wanted.routesVersion, wanted.addressesVersion)
     return orders
   }

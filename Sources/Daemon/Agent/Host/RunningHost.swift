@@ -45,6 +45,7 @@ struct RunningHost {
       for (_, result) in results { if case .notAsked(let cause) = result.outcome { journal.note(.shortage(cause)) } }
     }
     load = ProbeLoadWatch(probes, services)
+    node.execute { [probes] in $0.connect(probes) }
   }
 
   var isRealtime: Bool { host.isRealtime }

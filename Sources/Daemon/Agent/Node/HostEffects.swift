@@ -5,6 +5,7 @@ import Control
 import Election
 import Journal
 import NIOCore
+import Probes
 import Settings
 import System
 
@@ -23,6 +24,8 @@ final class HostEffects {
   let drains: HostDrains
   let healthPorts: HealthPorts
   let providers: HostProviders
+  /// Nil until the probes run.
+  var probes: ProbeRunner?
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
@@ -65,7 +68,7 @@ final class HostEffects {
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding):
-      speaker.renew(until: until)
+      speaker.renew(until: until, for: driver)
       // By then the kernel has closed the gate, too.
       guardian.beat(
         holds: isHolding,
@@ -111,6 +114,7 @@ final class HostEffects {
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
     case .pingVIPs(let group, let addresses, let time): pinger.ping(addresses, of: group, askedAt: time, for: driver)
+    case .probeAfresh(let group, let names): probeAfresh(names, of: group, for: driver)
     case .notifyHook(let group, let transition): services.hooks.notify(group, transition)
     case .runHook(let group, let operation, let hook, let transition):
       runHook(hook, group, operation, transition, for: driver)
@@ -140,6 +144,11 @@ final class HostEffects {
     services.hooks.watchFailures { group, hooks in
       bound.execute { $0.handle(.host(.failedHooks(group: group, hooks))) }
     }
+  }
+
+  private func probeAfresh(_ names: [String], of id: WireID, for driver: NodeDriver) {
+    guard let group: String = driver.settings(of: id)?.name else { return }
+    probes?.askAfresh(names.map { ProbeKey(group: group, probe: $0) })
   }
 
   private func runHook(

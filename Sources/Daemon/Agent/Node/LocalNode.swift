@@ -56,6 +56,9 @@ final class LocalNode {
     driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])
   }
 
+  /// Lets the node run probes outside their schedule.
+  func connect(_ probes: ProbeRunner) { host?.probes = probes }
+
   /// Takes what probes have found.
   func probed(_ results: [ProbeRunner.Finished]) {
     effects.outages.note(results)

@@ -114,7 +114,9 @@ final class OutageCheck {
       guard let probe = report.groups[group].probes.first(where: { $0.specification.name == name }),
         let effect = probe.effect
       else { return }
-      let verdict = probe.errorVerdict + (probe.askers?.delay ?? .zero)
+      var verdict = probe.errorVerdict + (probe.askers?.delay ?? .zero)
+      // Successor and master probe afresh, and the question or the answer may be overtaken and repeated.
+      if case .weight = probe.specification.consequence { verdict += World.freshProbeTime * 2 + .milliseconds(21) }
       switch effect {
       case .moves(from: Plan.names[host], _):
         begin(group, host, command, within: verdict + asking * 2, silentFor: answerTime(world), world)

@@ -83,8 +83,7 @@ extension World {
     case .obituary(let heartbeat, let peer):
       guard let agent = hosts[host].agent else { return nil }
       let route = Route(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
-      let isOfNextVersion = hosts[host].isOfNextVersion
-      agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: isOfNextVersion))
+      agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: hosts[host].isOfNextVersion))
     case .addAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .add)
     case .removeAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .remove)
     case .drainAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .drain)
@@ -102,6 +101,7 @@ extension World {
       announce(addresses, host)
     case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
     case .pingVIPs(let group, let addresses, let time): ping(addresses, of: group, askedAt: time, host)
+    case .probeAfresh(let group, let names): probeAfresh(names, of: group, host)
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
       if change.hook == .master { runMasterHook(group, host) }
@@ -347,7 +347,7 @@ extension Command.EffectKind {
       case .renewLease: .renew
       case .openGate: .open
       case .closeGate, .drainGate, .stopForwarding, .withdrawRoutes: .close
-      case .refreshAddresses, .countConnections: .refresh
+      case .refreshAddresses, .countConnections, .probeAfresh: .refresh
       case .obituary: .obituary
       case .addAddresses, .forward: .add
       case .removeAddresses, .drainAddresses: .remove

@@ -188,6 +188,20 @@ extension World {
     }
   }
 
+  /// Some probes of a host come to a result outside their schedule.
+  func probeAfresh(_ names: [String], of id: WireID, _ host: Int) {
+    guard let agent = hosts[host].agent, let index = agent.node.index(of: id) else { return }
+    note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host)
+    for (position, probe) in agent.node.settings.groups[index].probes.enumerated() where names.contains(probe.name) {
+      let found: ProbeOutcome = ask(hosts[host].services[index][position].state, of: host, index, position, for: host)
+      let input: Input = .probe(group: id, name: probe.name, result: ProbeResult(outcome: found))
+      schedule(.input(input, host: host, incarnation: agent.incarnation), in: Self.freshProbeTime)
+    }
+  }
+
+  /// A little longer than the millisecond that a success reports, whatever the host's clock does.
+  static let freshProbeTime: Duration = .microseconds(1100)
+
   /// What a host finds when it asks a service that is so.
   private func ask(
     _ state: Command.Service,

@@ -19,6 +19,8 @@ struct SmallCluster {
     var isDown: Bool = false
     /// Its heartbeats are those of 0.1.0.
     var isOld: Bool = false
+    /// What each probe finds when it runs afresh.
+    var services: [String: ProbeOutcome] = [:]
 
     var group: Group { node.groups[0] }
     var events: [Event] { effects.compactMap { if case .journal(let event) = $0 { event } else { nil } } }
@@ -70,6 +72,7 @@ struct SmallCluster {
   }
 
   mutating func probe(_ name: String, on host: Int, _ outcome: ProbeOutcome) {
+    hosts[host].services[name] = outcome.isSuccess ? .passed(.zero) : outcome
     for _ in 0..<5 { tell(host, .probe(group: Self.group, name: name, result: ProbeResult(outcome: outcome))) }
   }
 
@@ -118,6 +121,11 @@ struct SmallCluster {
       inputs.append((host, .forwardingChanged(group: group, operation: operation, failure: failure)))
     case .runHook(let group, let operation, _, _):
       inputs.append((host, .hookFinished(group: group, operation: operation, refusal: nil)))
+    case .probeAfresh(let group, let names):
+      for name in names {
+        guard let outcome = hosts[host].services[name] else { continue }
+        inputs.append((host, .probe(group: group, name: name, result: ProbeResult(outcome: outcome))))
+      }
     case .journal(.defect(let defect)): Issue.record("\(defect)")
     default: break
     }
