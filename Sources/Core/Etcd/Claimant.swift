@@ -327,7 +327,7 @@ extension ArbiterNews {
   /// The number of the claim that it is about.
   fileprivate var claim: UInt64? {
     switch self {
-    case .store, .lease: nil
+    case .store, .latency, .lease: nil
     case .granted(_, let claim, _, _), .withheld(_, let claim, _): claim
     }
   }

@@ -34,6 +34,8 @@ package struct Release: Hashable, Codable, Sendable {
 package enum ArbiterNews: Hashable, Codable, Sendable {
   /// What follows comes from this store; and whether no endpoint is known to belong to another one.
   case store(StoreIdentity, isUnanimous: Bool)
+  /// The store has taken so long to answer a request other than a renewal, which a proxy may hold back.
+  case latency(Duration)
   /// All that was granted under this lease counts for so long, from when that was asked for; no longer at all when that is zero.
   case lease(UInt64, since: Instant, for: Duration)
   /// The node has the arbiter's vote, and is to be master in this term or a later one.

@@ -86,8 +86,9 @@ struct Arbiter {
 
 /// What happens between a host and the arbiter.
 enum ArbiterEvent {
-  case hears(Claimant.Order)
-  case answers(UInt64, StoreAnswer)
+  case hears(Claimant.Order, askedAt: Int64)
+  /// The time of asking is nil for a renewal or a failure, which say nothing of the latency.
+  case answers(UInt64, StoreAnswer, askedAt: Int64?)
   case timer(Int)
 }
 
@@ -101,10 +102,14 @@ extension World {
     }
     for order in orders {
       if !arbiter.cutFrom.contains(host) {
-        let event = Happening.arbiter(.hears(order), host: host, incarnation: agent.incarnation)
+        let event = Happening.arbiter(.hears(order, askedAt: now), host: host, incarnation: agent.incarnation)
         schedule(event, in: hosts[host].luck.span(arbiter.delay) / 2 + arbiter.lateness[host, default: .zero])
       }
-      let end = Happening.arbiter(.answers(order.number, .failed), host: host, incarnation: agent.incarnation)
+      let end = Happening.arbiter(
+        .answers(order.number, .failed, askedAt: nil),
+        host: host,
+        incarnation: agent.incarnation
+      )
       schedule(end, in: Arbiter.patience)
     }
     guard let deadline = agent.claimant.nextDeadline else { return }
@@ -116,21 +121,26 @@ extension World {
 
   func arbiterHappens(_ event: ArbiterEvent, _ host: Int, _ incarnation: Int) {
     switch event {
-    case .hears(let order):
+    case .hears(let order, let askedAt):
       guard now >= arbiter.silentUntil else {
         return queue.schedule(.arbiter(event, host: host, incarnation: incarnation), at: arbiter.silentUntil)
       }
       // What was sent is done, whatever has become of the host.
       let answer = arbiter.answer(order.request, at: now)
       guard !arbiter.cutFrom.contains(host) else { return }
-      let news = Happening.arbiter(.answers(order.number, answer), host: host, incarnation: incarnation)
+      let start: Int64? = if case .renew = order.request { nil } else { askedAt }
+      let news = Happening.arbiter(.answers(order.number, answer, askedAt: start), host: host, incarnation: incarnation)
       schedule(news, in: hosts[host].luck.span(arbiter.delay) / 2 + arbiter.lateness[host, default: .zero])
     case .answers, .timer:
       guard let agent = hosts[host].agent, agent.incarnation == incarnation else { return }
       guard !hosts[host].isAsleep else {
         return schedule(.arbiter(event, host: host, incarnation: incarnation), in: .milliseconds(10))
       }
-      if case .answers(let number, let answer) = event {
+      if case .answers(let number, let answer, let askedAt) = event {
+        if let askedAt {
+          let news: ArbiterNews = .latency(.nanoseconds(now - askedAt))
+          schedule(.input(.arbiter([news]), host: host, incarnation: incarnation), in: .microseconds(50))
+        }
         agent.claimant.take(answer, to: number, at: hosts[host].clock.time(at: now))
       } else if case .timer(let number) = event, number != agent.claimTimer {
         return

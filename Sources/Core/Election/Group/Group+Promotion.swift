@@ -144,6 +144,8 @@ extension Group {
     promotion.permits.endWithdrawal()
     let start: Instant = promotion.permits.askPeers(since: readySince ?? context.now, &outbox)
     castVote(context, &outbox)
+    // A distant voter's vote is old when it arrives. The answers that renew it must be on their way by then.
+    if quorum.voteTiming.isDistant { peers.request.send(context, &alarms, &outbox) }
     // The node that has this one's vote may have given its own to this one. A node that has just started has none to give yet.
     if let holder = voting.promisedTo, holder != context.here {
       withdraw(requestOf: start, context, &outbox)

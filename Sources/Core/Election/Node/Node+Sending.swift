@@ -11,12 +11,14 @@ extension Node {
   /// How early they come.
   static let repeatDelay: Duration = .milliseconds(20)
 
+  /// How long a report on all groups keeps this node and its peers busy.
+  var reportingTime: Duration { Duration.microseconds(30) * (groups.count * sessions.count) }
+
   /// The least time between two heartbeats. Thousands of groups take a while to speak of, for this node and for those who listen.
   var speakingTime: Duration {
-    let usual = Duration.microseconds(30) * (groups.count * sessions.count)
-    guard settingsIndex.pacing > .zero else { return usual }
+    guard settingsIndex.pacing > .zero else { return reportingTime }
     // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching up.
-    return max(usual, min(askingPause, timing.interval))
+    return max(reportingTime, min(askingPause, timing.interval))
   }
 
   /// Sends the regular heartbeat, and sets the time of the next: a little early, so that nodes do not fall into step.

@@ -57,6 +57,11 @@ struct ArbiterState: Hashable, Codable, Sendable {
   private(set) var store: ArbiterStore?
   /// What the journal was told last.
   private var notedDispute: ArbiterDispute?
+  /// How long an answer takes: the lesser of the last two, so that one slow answer changes nothing.
+  private(set) var latency: Duration = .zero
+  private var lastLatency: Duration?
+
+  mutating func note(latency new: Duration) { (latency, lastLatency) = (min(lastLatency ?? new, new), new) }
 
   /// Takes in which etcd cluster is asked from now on.
   mutating func use(_ identity: StoreIdentity, isUnanimous: Bool, at now: Instant) {

@@ -27,6 +27,7 @@ extension Node {
     switch news {
     case .store(let identity, let isUnanimous):
       if settings.arbiter != nil { quorumState.arbiter.use(identity, isUnanimous: isUnanimous, at: turn.now) }
+    case .latency(let span): quorumState.arbiter.note(latency: span)
     case .lease(let id, let since, let span):
       // A group that found too little of it left waits for this, and for nothing else.
       let wasAway = quorumState.arbiter.lease.map { $0.ends <= turn.now + QuorumContext.arbiterMargin } ?? true
@@ -51,9 +52,9 @@ extension Node {
 
   /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.
   mutating func callArbiter(_ turn: inout Turn) {
-    guard settings.arbiter != nil, let end = lease.quorumEnds,
-      (turn.now - quorumState.sentAt) * 3 >= end - quorumState.sentAt
-    else { return }
+    guard settings.arbiter != nil, let end = lease.quorumEnds, end - turn.now <= voteTiming.arbiterReserve else {
+      return
+    }
     for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
       claimArbiter(for: index, &turn)
     }

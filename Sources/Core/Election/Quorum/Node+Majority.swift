@@ -20,6 +20,7 @@ extension Node {
       muteUntil: quorumState.muteUntil,
       answered: answered,
       leaseEnds: leaseEnds,
+      voteTiming: voteTiming,
       quorumLeaseEnds: counters.contains(.needsGrants) ? lease.quorumEnds.map { min($0, lease.ends ?? $0) } : nil,
       arbiterVotes: arbiterVotes,
       arbiterLease: quorumState.arbiter.lease,
@@ -42,7 +43,8 @@ extension Node {
     guard counters.contains(.needsQuorumLease) else { return lease.end(.quorum) }
     let isNew = lease.quorumEnds == nil
     // Until all voters know that they are asked, it lasts as long as the node lease.
-    let end = counters.contains(.needsGrants) ? grantedUntil.map { min($0, lease.ends ?? $0) } : lease.ends
+    let end =
+      counters.contains(.needsGrants) ? grantedUntil(at: turn.now).map { min($0, lease.ends ?? $0) } : lease.ends
     guard let end = end ?? (isNew ? turn.now : nil), lease.quorumEnds.map({ $0 < end }) ?? true else { return }
     lease.renew(.quorum, until: end)
     if isNew || end >= quorumState.sentAt + timing.heldLease { quorumState.askAt = nil }
@@ -50,11 +52,13 @@ extension Node {
   }
 
   /// Until when a majority lets this node have all that it holds and needs one for; nil when none does.
-  private var grantedUntil: Instant? {
+  private func grantedUntil(at now: Instant) -> Instant? {
     let hearers = hearers
     var earliest: Instant?
     for support in counters.tally.supports {
-      guard let end = grantedUntil(support, hearers) else { return nil }
+      guard let end = grantedByDistantNodes(support, hearers, at: now) ?? grantedUntil(support, hearers) else {
+        return nil
+      }
       earliest = min(earliest ?? end, end)
     }
     return earliest
@@ -63,6 +67,14 @@ extension Node {
   /// Until when a majority lets this node have a group, be it one of nodes or one with the arbiter; nil when none does.
   private func grantedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
     [grantedByNodes(support, hearers), arbitratedUntil(support, hearers)].compactMap(\.self).max()
+  }
+
+  /// Until when distant nodes grant a group, if they answer in time. The arbiter's vote can be returned only while the quorum lease
+  /// does not rest on it, and a lease that it renewed at each heartbeat would always be ahead of their answers.
+  private func grantedByDistantNodes(_ support: Support, _ hearers: [Hearer], at now: Instant) -> Instant? {
+    guard support.arbiterLease != nil, let end = grantedByNodes(support, hearers) else { return nil }
+    let voteTiming: VoteTiming = voteTiming
+    return voteTiming.isDistant && end - now > voteTiming.arbiterReserve ? end : nil
   }
 
   /// Until when a majority of nodes lets this one have a group; nil when none does.
@@ -133,7 +145,7 @@ extension Node {
   /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The voters' files may
   /// not have them.
   private mutating func dropUnsupported(_ turn: inout Turn) {
-    guard let end = lease.quorumEnds, end - turn.now <= max(askingPause * 2, timing.heldLease / 8) else { return }
+    guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, timing.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)
     let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
     guard ending.count < supports.count else { return }
@@ -162,19 +174,22 @@ extension Node {
 
   // MARK: Asking
 
-  /// A regular heartbeat has been sent: it is to be answered.
+  /// A regular heartbeat has been sent: it is to be answered, and followed by the next in time for distant voters.
   mutating func expectAnswers(_ turn: inout Turn) {
     guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
     spareArbiter(&turn)
     quorumState.sentAt = turn.now
-    quorumState.askAt = turn.now + askingPause
+    // Heartbeats that follow each other within the pause must not put a repetition off for ever.
+    quorumState.askAt = quorumState.askAt ?? turn.now + retryPause
+    let latest: Instant = turn.now + voteTiming.pace
+    schedule.next = min(schedule.next ?? latest, latest)
   }
 
   /// Asks those again that have not answered, while that matters.
   mutating func askVoters(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard let next = quorumState.askAt, turn.now >= next else { return }
     guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
-    quorumState.askAt = turn.now + askingPause
+    quorumState.askAt = turn.now + retryPause
     callArbiter(&turn)
     dropUnsupported(&turn)
     for index in sessions.indices where (sessions[index].heardUs ?? .init(nanoseconds: 0)) < quorumState.sentAt {
@@ -183,6 +198,9 @@ extension Node {
       }
     }
   }
+
+  /// The time until an unanswered question is repeated.
+  private var retryPause: Duration { min(askingPause, voteTiming.longestPause) }
 
   /// How long an answer may take before its question counts as lost.
   var askingPause: Duration {

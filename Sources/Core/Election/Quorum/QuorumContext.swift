@@ -14,6 +14,7 @@ package struct QuorumContext: Hashable, Sendable {
   package let answered: [Instant?]
   /// Until when each other one may be answering for what it held when it was last heard, by its position; nil before it was heard.
   package let leaseEnds: [Instant?]
+  let voteTiming: VoteTiming
   /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
   let quorumLeaseEnds: Instant?
   /// How many votes an arbiter outside of the cluster has, and what those count under.

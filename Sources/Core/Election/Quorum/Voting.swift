@@ -180,7 +180,8 @@ struct Voting: Hashable, Codable, Sendable {
   func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
     // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
     let lease: Duration = context.timing.heldLease
-    let latest: Instant = max(start, context.now - lease / 2, quorum.quorumLeaseEnds.map { $0 - lease } ?? start)
+    let oldest: Instant = context.now - quorum.voteTiming.oldestVote
+    let latest: Instant = max(start, oldest, quorum.quorumLeaseEnds.map { $0 - lease } ?? start)
     let heard: [Int] = peers.indices.filter { context.peers[$0].isTwoWay }
     let answered: [Int] = heard.filter { node in
       peers[node].answered.map { $0 >= latest } ?? false && quorum.answered[node].map { $0 >= latest } ?? false
@@ -261,7 +262,7 @@ struct Voting: Hashable, Codable, Sendable {
       arbiterVote?.lease = nil
       arbiterVote?.holder = holder
       return nil
-    case .store, .lease, .granted, .withheld: return nil
+    case .store, .latency, .lease, .granted, .withheld: return nil
     }
   }
 }

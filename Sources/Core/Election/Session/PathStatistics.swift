@@ -79,7 +79,14 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     roundTrip = roundTrip.map { $0 + (measured - $0) / 8 } ?? measured
     // One answer that loitered must not slow detection down for long, nor takeovers where a witness speaks rarely.
     for _ in 0..<Int(min(max(intervals.rounded(), 1), 50)) { worstRoundTrip -= worstRoundTrip / 8 }
-    worstRoundTrip = max(min(measured, .milliseconds(500)), worstRoundTrip)
+    worstRoundTrip = max(min(measured, Self.worstLimit), worstRoundTrip)
+  }
+
+  private static let worstLimit: Duration = .milliseconds(500)
+
+  /// The longest round trip of late, also on a path that always takes more than half a second.
+  var longestRoundTrip: Duration {
+    worstRoundTrip < Self.worstLimit ? worstRoundTrip : max(worstRoundTrip, roundTrip ?? .zero)
   }
 
   /// Forgets the peer's former incarnation; what this node has sent goes on counting, and the path is the same.

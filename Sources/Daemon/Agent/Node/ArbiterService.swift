@@ -45,7 +45,10 @@ final class ArbiterService: Sendable {
     after predecessor: UInt64?,
     report: @escaping @Sendable ([ArbiterNews]) -> Void
   ) {
-    probes.hearArbiter(news: report) { [self] arbiter in took(arbiter) }
+    probes.hearArbiter(news: report) { [self] arbiter in
+      if let latency = arbiter.latency, latency != current?.latency { report([.latency(latency)]) }
+      took(arbiter)
+    }
     state.withLock { ($0.probes, $0.incarnation, $0.predecessor) = (probes, incarnation, predecessor) }
     configure(configuration)
   }

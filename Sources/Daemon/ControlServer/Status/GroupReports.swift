@@ -48,6 +48,7 @@ extension Snapshot {
       heartbeatsBlocked: unheard != nil,
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
+    report.warnings += distantVoters(of: group)
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.isAnycast ? .anycast : .failover
@@ -138,7 +139,7 @@ extension Snapshot {
             ?? "a node failure now would take the VIPs down: \(dispute)"
         ]
       }
-      return words.map { ["\($0), and the arbiter decides; if that fails as well, the VIPs go down"] } ?? slowArbiter
+      return words.map { ["\($0), and the arbiter decides; if that fails as well, the VIPs go down"] } ?? arbiterWarning
     }
     let span = arbiter?.failsSince.map { node.time - $0 } ?? .zero
     let problem = "the arbiter has not answered for \(span.readable): \(fault)"
@@ -148,19 +149,8 @@ extension Snapshot {
 
   private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
 
-  /// That the arbiter is about to fail, or too slow: a master whose peer has died must have its word before its quorum lease is over.
-  private var slowArbiter: [String] {
-    let timing = settings.timing
-    let time = (timing.heldLease - settings.interval) * 2 / 3
-    var warnings = arbiter?.warning.map { ["the arbiter's \($0)"] } ?? []
-    if let latency = arbiter?.latency, latency > time {
-      warnings.append(
-        "the arbiter takes \(latency.readable) to answer; above \(time.readable) a node failure briefly takes the VIPs "
-          + "down: reduce its latency, or raise the heartbeat interval"
-      )
-    }
-    return warnings
-  }
+  /// That the arbiter is about to fail.
+  private var arbiterWarning: [String] { arbiter?.warning.map { ["the arbiter's \($0)"] } ?? [] }
 
   private func abstention(of nodes: [String]) -> String { sentence(nodes, "does not vote", "do not vote") }
 
