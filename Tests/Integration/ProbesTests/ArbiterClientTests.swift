@@ -43,7 +43,7 @@ extension ProbeTests {
       func answer() async -> ArbiterNews? {
         await news.first { item in
           switch item {
-          case .store, .lease: false
+          case .store, .latency, .lease: false
           case .granted, .withheld: true
           }
         }
