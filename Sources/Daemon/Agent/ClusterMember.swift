@@ -73,14 +73,7 @@ final class ClusterMember {
       )
       let effects: NodeEffects = Self.effects(settings, transport, opened, services, didLeave: didLeave)
       effects.host?.healthPorts.configure(ports)
-      let now: Instant = BootClock.now
-      var known: Node.Memory = memory.memory(at: now)
-      known.wasKilled = effects.host?.lease.wasLeftBehind ?? false
-      let node: LocalNode = LocalNode(
-        Node(settings: effects.gated(settings), bootID: bootID, memory: known, at: now),
-        effects,
-        on: loop
-      )
+      let node = LocalNode(Self.node(settings, bootID: bootID, memory, effects), effects, on: loop)
       node.start(on: opened)
       return (node.bound, node.driver.settings.isGated)
     }.wait()
@@ -100,6 +93,16 @@ final class ClusterMember {
         ? "\(settings.node.name) votes in cluster \(settings.cluster)"
         : "\(settings.node.name) joined cluster \(settings.cluster)"
     )
+  }
+
+  /// A node that begins now, with what the state file and the kernel tell of the last incarnation.
+  private static func node(_ settings: ClusterSettings, bootID: UInt64, _ file: StateFile, _ effects: NodeEffects)
+    -> Node
+  {
+    let now: Instant = BootClock.now
+    var memory: Node.Memory = file.memory(at: now)
+    memory.wasKilled = effects.host?.lease.wasLeftBehind ?? false
+    return Node(settings: effects.gated(settings), bootID: bootID, memory: memory, at: now)
   }
 
   /// To be called on the heartbeat loop.

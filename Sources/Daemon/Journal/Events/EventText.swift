@@ -154,9 +154,7 @@ extension Event {
     case .late(let lateness): "the agent woke up \(lateness.readable) late"
     case .stoodStill(let span, let node):
       "this host and its clock were paused for \(span.readable) (VM pause or suspend), according to the clock of \(node)"
-    case .leaseLost(.expired): "the lease expired before it was renewed"
-    case .leaseLost(.quorumExpired): "no majority answered before the quorum lease expired"
-    case .leaseLost(.refused(let cause)): "the lease is lost: \(cause)"
+    case .leaseLost(let loss): loss.sentence
     case .damped(let losses, let time):
       "the lease was lost \(losses) times in a row: no takeover until the agent has run without delays for "
         + time.readable
@@ -233,6 +231,16 @@ extension Event {
       ["node": node, "address": "\(disagreement.address)", "count": "\(disagreement.count)"]
     case .addressesDropped(_, let missing, let node): ["node": node, "addresses": "\(missing)"]
     case .defect(let what): ["cause": what]
+    }
+  }
+}
+
+extension LeaseLoss {
+  fileprivate var sentence: String {
+    switch self {
+    case .expired: "the lease expired before it was renewed"
+    case .quorumExpired: "no majority answered before the quorum lease expired"
+    case .refused(let cause): "the lease is lost: \(cause)"
     }
   }
 }
