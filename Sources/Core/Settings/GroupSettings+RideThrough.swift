@@ -5,12 +5,8 @@ import Health
 extension GroupSettings {
   package static let defaultRideThrough: Duration = .seconds(3)
 
-  /// Why moving twice would not be harmless, so that ride-through is off by default; nil if it is harmless.
-  package var sideEffectOfMoving: String? {
-    if !hooks.isEmpty { return "its hooks would run twice" }
-    if provider != nil { return "its provider would move the address twice" }
-    return preempt ? nil : "`preempt: false` asks for as few moves as possible"
-  }
+  /// Whether moving twice is harmless: no hook or provider acts on a move, and the file does not ask for few of them.
+  package var mayMoveTwice: Bool { hooks.isEmpty && provider == nil && preempt }
 
   /// Why the group cannot ride through a hiccup; nil if it can.
   package func obstacleToRideThrough(isGated: Bool) -> String? {

@@ -43,10 +43,12 @@ package struct Timing: Hashable, Codable, Sendable {
 
   /// How late a heartbeat may be before the gate has closed in spite of it, on a kernel with this tick. At or below zero
   /// a gate cannot be kept open.
-  package func gateMargin(tick: Duration) -> Duration {
+  ///
+  /// - Parameter pace: The time between two heartbeats, where a timeout makes the announced interval longer.
+  package func gateMargin(tick: Duration, pace: Duration? = nil) -> Duration {
     let ticks = gateTime.nanoseconds / tick.nanoseconds
     // The first tick may be nearly over when it is counted.
-    return tick * Int(ticks - 1) - interval
+    return tick * Int(ticks - 1) - (pace ?? interval)
   }
 
   /// The earliest moment, counted from the last heartbeat, at which a backup takes over: the old master's kernel must

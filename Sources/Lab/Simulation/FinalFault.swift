@@ -11,7 +11,7 @@ enum FinalFault {
   static func commands(after scenario: Scenario) -> [Command] {
     var dice = Dice(seed: scenario.seed, for: "epilogue")
     guard dice.chance(0.25) else { return [] }
-    let plan = plan(after: scenario)
+    let plan: Plan = scenario.lastPlan
     var commands: [Command] = []
     if plan.hasHooks {
       for host in 0..<plan.nodes { commands.append(.hooks(host, .quick(dice.span(.zero...Plan.hookTimeout * 9 / 10)))) }
@@ -38,14 +38,6 @@ enum FinalFault {
 
   /// Mostly the host that should hold the groups by then.
   private static func host(_ plan: Plan, _ dice: inout Dice) -> Int {
-    let best = (0..<plan.nodes).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) } ?? 0
-    return dice.chance(0.7) ? best : dice.number(0...plan.nodes - 1)
-  }
-
-  /// The cluster as reloads have left it, if none was refused.
-  private static func plan(after scenario: Scenario) -> Plan {
-    var plan = scenario.plan
-    for command in scenario.commands { if case .reload(_, let change) = command { plan.change(change) } }
-    return plan
+    dice.chance(0.7) ? plan.best : dice.number(0...plan.nodes - 1)
   }
 }

@@ -9,14 +9,13 @@ enum HiccupDraw {
   /// Changes a scenario that has ended in a calm.
   static func draw(into scenario: inout Scenario) {
     var dice = Dice(seed: scenario.seed, for: "hiccups")
-    var plan: Plan = scenario.plan
-    for case .reload(_, let change) in scenario.commands { plan.change(change) }
+    let plan: Plan = scenario.lastPlan
     if dice.chance(0.1) { scenario.plan.beats = dice.pick([2, 4, 10], else: 2) }
     // Ride-through is on by default, and a longer interval would leave the hiccup unnoticed.
     guard dice.chance(0.4), plan.preempt, plan.hasGate, !plan.hasHooks, !plan.isAnycast,
       plan.interval <= .milliseconds(200)
     else { return }
-    let host: Int = (0..<plan.nodes).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) } ?? 0
+    let host: Int = plan.best
     let others: [Int] = (0..<plan.nodes).filter { $0 != host }
     let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
     let hiccup: [Command] =

@@ -122,6 +122,9 @@ package struct Plan: Hashable, Sendable {
     priorities[host] ?? (hasWitness && host == nodes - 1 ? 0 : 200 - 30 * host)
   }
 
+  /// The host of the highest rank.
+  var best: Int { (0..<nodes).max { (priority(of: $0), $0) < (priority(of: $1), $1) } ?? 0 }
+
   /// The name of a host in another one's file.
   private func name(of node: Int, for host: Int) -> String {
     strangers.contains(node) && node != host ? Self.names[node] + "x" : Self.names[node]

@@ -32,6 +32,13 @@ package struct Scenario: Hashable, Sendable {
 
   package init() {}
 
+  /// The cluster as reloads have left it, if none was refused.
+  var lastPlan: Plan {
+    var last: Plan = plan
+    for case .reload(_, let change) in commands { last.change(change) }
+    return last
+  }
+
   /// The line that ends a scenario in its file.
   package static let end = "----"
 

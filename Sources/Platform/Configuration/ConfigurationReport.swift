@@ -147,7 +147,7 @@ extension ConfigurationReport.Lease {
     self.init(
       latestAnswer: timing.latestAnswer,
       earliestTakeover: timing.leaseRunsOut,
-      margin: settings.isGated ? timing.gateMargin(tick: tick) + (timing.interval - settings.interval) : nil,
+      margin: settings.isGated ? timing.gateMargin(tick: tick, pace: settings.interval) : nil,
       lifetime: settings.addressLifetime
     )
   }

@@ -64,11 +64,7 @@ extension ServiceSpecification {
   }
 
   /// The first few of many.
-  private static func list(_ texts: [String]) -> String {
-    let most = 8
-    let rest = texts.count - most
-    return texts.prefix(most).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-  }
+  private static func list(_ texts: [String]) -> String { abridged(texts, to: 8) }
 }
 
 extension RealServer {

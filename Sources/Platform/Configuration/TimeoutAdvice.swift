@@ -18,9 +18,8 @@ package struct TimeoutAdvice {
     let timeout: Duration = Self.timeout(for: settings)
     guard settings.timeout == nil, settings.nodes.count > 1, !exposed.isEmpty, settings.timing.lease * 2 <= timeout
     else { return nil }
-    let more: String = exposed.count > Self.mostNamed ? " and \(exposed.count - Self.mostNamed) more" : ""
     problem =
-      "ride-through is off for \(exposed.prefix(Self.mostNamed).joined(separator: ", "))\(more): "
+      "ride-through is off for \(abridged(exposed, to: Self.mostNamed)): "
       + "a stall of \(settings.timing.lease.readable) causes a failover"
     remedy =
       "with `heartbeat: { timeout: \(DurationText.format(timeout)) }` a shorter hiccup moves nothing, "

@@ -28,9 +28,8 @@ extension GroupReport {
     var notes: [String] = []
     let unserved: [String] = virtualAddresses.filter { $0.unserved == true }.map(\.address)
     if !unserved.isEmpty {
-      let more: String = unserved.count > Self.mostNamed ? " and \(unserved.count - Self.mostNamed) more" : ""
       notes.append(
-        "nobody serves \(unserved.prefix(Self.mostNamed).joined(separator: ", "))\(more), "
+        "nobody serves \(abridged(unserved, to: Self.mostNamed)), "
           + "which the configuration of master \(master) lacks: use the same configuration on all nodes"
       )
     }

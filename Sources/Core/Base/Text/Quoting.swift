@@ -28,3 +28,8 @@ package func alternatives(_ texts: [String], _ word: String = "or") -> String {
 package func counted(_ count: Int, _ noun: String, plural: String? = nil) -> String {
   count == 1 ? "1 \(noun)" : "\(count) \(plural ?? noun + "s")"
 }
+
+/// The first few of many: `a, b and 3 more`.
+package func abridged(_ texts: [String], to most: Int) -> String {
+  texts.prefix(most).joined(separator: ", ") + (texts.count > most ? " and \(texts.count - most) more" : "")
+}

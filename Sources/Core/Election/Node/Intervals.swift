@@ -1,6 +1,6 @@
 // The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while to
 // be heard of. All of them are announced intervals, which a timeout makes longer than the time between two heartbeats.
-// Whoever waits for another's lease to run out waits for the longest that it may have.
+// A node that waits for a peer's lease to expire assumes the longest interval that the peer may have announced.
 
 import Base
 import Settings

@@ -21,7 +21,10 @@ extension Node {
   var rhythm: Duration { max(timing.interval, isIdle ? Timing.demandInterval : .zero) }
 
   /// The time between two of its regular heartbeats. With a timeout, that is shorter.
-  var pace: Duration { max(min(settings.interval, timing.interval), isIdle ? Timing.demandInterval : .zero) }
+  var pace: Duration { max(sendingInterval, isIdle ? Timing.demandInterval : .zero) }
+
+  /// The configured time between two heartbeats, or the shorter one while a reload changes it.
+  var sendingInterval: Duration { min(settings.interval, timing.interval) }
 
   /// Whether a peer can do without the regular heartbeat that is due: it gets another one in time.
   func isLeftAlone(_ session: PeerSession, at now: Instant) -> Bool {

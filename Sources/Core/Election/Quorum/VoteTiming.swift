@@ -49,7 +49,7 @@ extension Node {
     let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
     return VoteTiming(
       timing: timing,
-      interval: min(settings.interval, timing.interval),
+      interval: sendingInterval,
       shortestInterval: reportingTime * 4,
       roundTrip: sessions.reduce(.zero) { $1.isAlive ? max($0, $1.longestRoundTrip) : $0 },
       arbiterLatency: settings.arbiter?.onLoss == .keep ? latency : .zero

@@ -161,7 +161,7 @@ extension PeerSession {
   /// with as long a silence as any verdict takes.
   ///
   /// - Parameter pausedAt: When the agent last ran, if the silence that it had listened to until then counts.
-  package mutating func restartSuspicion(at now: Instant, pausedAt: Instant? = nil) {
+  package mutating func restartSuspicion(at now: Instant, pausedAt: Instant?) {
     switch liveness {
     case .alive(let lastHeard) where now - lastHeard >= suspectAfter:
       liveness = .suspect(

@@ -117,15 +117,19 @@ extension World {
     case .keepInterval(let interval): hosts[host].longestInterval = interval
     case .keepVoters(let names): hosts[host].voters = Set(names)
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
-    case .left:
-      hosts[host].agent?.hasLeft = true
-      hosts[host].kernel.gate.isInstalled = false
-      send(.input(.resting), host)
-      if let incarnation = hosts[host].agent?.incarnation {
-        schedule(.exit(host: host, incarnation: incarnation), in: .microseconds(500))
-      }
+    case .left: leave(host)
     }
     return nil
+  }
+
+  /// An agent removes its gate and ends in order.
+  private func leave(_ host: Int) {
+    hosts[host].agent?.hasLeft = true
+    hosts[host].kernel.gate.isInstalled = false
+    send(.input(.resting), host)
+    if let incarnation = hosts[host].agent?.incarnation {
+      schedule(.exit(host: host, incarnation: incarnation), in: .microseconds(500))
+    }
   }
 
   private func words(_ answer: HandoverAnswer) -> String {
@@ -206,8 +210,8 @@ extension World {
   }
 
   private func renewalTimeouts(of host: Int) -> RenewalTimeouts? {
-    guard let interval = hosts[host].agent?.node.settings.timing.interval else { return nil }
-    return RenewalTimeouts(longest: Timing(interval: interval).gateTime, tick: Timing.kernelTick)
+    guard let timing = hosts[host].agent?.node.settings.timing else { return nil }
+    return RenewalTimeouts(longest: timing.gateTime, tick: Timing.kernelTick)
   }
 
   /// Changes the gate as `HostLease` does, with the real `GateChange`, which stays with the agent while the kernel must be asked again.

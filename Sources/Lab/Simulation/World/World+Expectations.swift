@@ -112,7 +112,7 @@ extension World {
     if let host = hosts.indices.first(where: { plan.priority(of: $0) > 0 && isHindered(group, on: hosts[$0]) }) {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
-    let first = hosts.indices.max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) } ?? master
+    let first: Int = plan.best
     let isBarred: Bool = self.group(group, on: hosts[master])?.barred == WireID(name: Plan.names[first])
     guard first != master, !isPreemptionHeld(by: first, of: group), !isBarred else { return nil }
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"

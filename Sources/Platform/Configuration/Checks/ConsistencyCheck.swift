@@ -102,7 +102,7 @@ struct ConsistencyCheck {
   /// A gate that closes before the next heartbeat is due can never stay open.
   private func checkLease() {
     guard draft.gate, let interval = draft.heartbeat.interval,
-      draft.heartbeat.timing.gateMargin(tick: tick) + (draft.heartbeat.timing.interval - interval.value) <= .zero
+      draft.heartbeat.timing.gateMargin(tick: tick, pace: interval.value) <= .zero
     else { return }
     let enough = (1...1000).lazy.map { interval.value + .milliseconds($0) }
       .first { Timing(interval: $0).gateMargin(tick: tick) > .zero }
@@ -157,7 +157,7 @@ struct ConsistencyCheck {
       settings.vrrp = router
     }
     settings.applyRoleDefaults(group)
-    let isHarmless: Bool = (settings.obstacleToRideThrough(isGated: draft.gate) ?? settings.sideEffectOfMoving) == nil
+    let isHarmless: Bool = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
     settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
     settings.isRideThroughDefault = group.rideThrough == nil
     return settings

@@ -101,8 +101,7 @@ package final class ResetFilter: Sendable {
   }
 
   private func add(_ addresses: Set<IPAddress>, until deadline: Instant, _ batch: inout NetfilterBatch) {
-    // Less than a tick would be for ever.
-    let milliseconds = UInt64(clamping: max(deadline - BootClock.now, LeaseGate.tick * 2).nanoseconds / 1_000_000)
+    let milliseconds: UInt64 = (deadline - BootClock.now).elementTimeout
     for family in Self.families {
       table.add(Self.keys(of: addresses, family), to: Self.set(of: family), milliseconds: milliseconds, &batch)
     }

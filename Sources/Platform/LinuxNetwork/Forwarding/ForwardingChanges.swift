@@ -66,8 +66,7 @@ struct ForwardingChanges {
   }
 
   private func fill(hooked: Set<Int32>, _ batch: inout NetfilterBatch) {
-    // Less than a tick would be for ever.
-    let milliseconds: UInt64 = UInt64(clamping: max(plan.lifetime, LeaseGate.tick * 2).nanoseconds / 1_000_000)
+    let milliseconds: UInt64 = plan.lifetime.elementTimeout
     // A link-local address is another one on each link.
     let addresses: [IPAddress] = plan.links.flatMap(\.addresses).filter { !$0.isLinkLocal }
     for family in ForwardingFamily.both {

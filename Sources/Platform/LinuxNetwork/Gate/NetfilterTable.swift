@@ -1,5 +1,6 @@
 // The messages that change a table of nf_tables, whatever it is for.
 
+import Base
 import CNetlink
 import Glibc
 
@@ -160,4 +161,9 @@ struct NetfilterTable {
   func list(_ set: String) -> NetfilterBatch {
     .question(NFT_MSG_GETSETELEM, family: family, flags: NLM_F_DUMP) { put(set, into: &$0) }
   }
+}
+
+extension Duration {
+  /// This span as the timeout of a set's element, in milliseconds. Less than a tick would be for ever.
+  var elementTimeout: UInt64 { UInt64(clamping: max(self, LeaseGate.tick * 2).nanoseconds / 1_000_000) }
 }
