@@ -52,7 +52,6 @@ struct Checks {
     sickness.disturb(command, world)
     blocked.willApply(command, world)
     manual.willApply(command, world)
-    hiccups.willApply(command, world)
   }
 
   /// A host puts something onto the wire.

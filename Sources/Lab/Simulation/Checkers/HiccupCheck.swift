@@ -21,8 +21,7 @@ final class HiccupCheck {
   /// The groups in which a node has had too many hiccups to be ridden through.
   private var barred: Set<Int> = []
 
-  func willApply(_ command: Command, _ world: World) {
-    guard command == .mark else { return }
+  func setMark(_ world: World) {
     (owners, harm, barred) = ([:], [:], [])
     for group in 0..<world.plan.groups { owners[group] = world.answering(group: group).first }
   }

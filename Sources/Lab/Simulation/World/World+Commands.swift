@@ -18,7 +18,9 @@ extension World {
     switch command {
     case .advance(let span): return run(for: span)
     case .skip(let span): return skip(span)
-    case .mark: return checks.promises.setMark(self)
+    case .mark:
+      checks.hiccups.setMark(self)
+      return checks.promises.setMark(self)
     case .expect(let expectation):
       if let (check, text) = complaint(expectation) { violate(check, text) }
       return
