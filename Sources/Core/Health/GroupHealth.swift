@@ -192,6 +192,14 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     Self.pack(probes.lazy.map { $0.peers.first { $0.node == node }?.judgement.verdict ?? .unknown })
   }
 
+  /// Forgets what this node has found of the service on a dead node, which may return healthy or not.
+  package mutating func forgetFindings(of node: String) {
+    for index in probes.indices {
+      guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }) else { continue }
+      probes[index].peers[peer].judgement = RiseFall(probes[index].specification, isPatient: true)
+    }
+  }
+
   /// Takes another node's report on the service here, packed likewise, in place of its last one; 0 when it has none any
   /// more. Returns the verdicts that are new, and whether that changes what is believed of any probe.
   package mutating func hear(_ word: UInt64, from node: String) -> (news: [News], changesBelief: Bool) {

@@ -81,7 +81,10 @@ extension BatonTests {
         try expect([], pair, on: beta)
         try expect(Self.all, pair, on: alpha)
         kill(agent, SIGKILL)
-        try pair.waitUntilSettled(master: alpha)
+        // That was a hiccup, so beta gets the group back.
+        try pair.waitUntilSettled(master: beta)
+        try expect(Self.all, pair, on: beta)
+        #expect(try pair.baton(beta, "handover", "web").status == 0)
         #expect(try routing(pair, beta) == [])
 
         // Without a guardian for a moment nothing changes.

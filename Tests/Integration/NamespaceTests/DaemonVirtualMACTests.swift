@@ -80,7 +80,10 @@ extension BatonTests {
         kill(agent, SIGSTOP)
         try expect(pair, on: alpha)
         kill(agent, SIGCONT)
-        try pair.waitUntilSettled(master: alpha)
+        // That was a hiccup, so beta gets the group back.
+        try pair.waitUntilSettled(master: beta)
+        try expect(pair, on: beta)
+        #expect(try pair.baton(beta, "handover", "web").status == 0)
         try expect(pair, on: alpha)
 
         // A dead agent's place is taken by the guardian, then by the next agent.

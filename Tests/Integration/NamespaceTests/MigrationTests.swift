@@ -105,10 +105,10 @@ extension BatonTests {
       return try #require(Files.text(of: result))
     }
 
-    /// In the lab all hosts have one name, and little time.
+    /// In the lab all hosts have one name.
     private func write(_ text: String, on host: Host, in pair: DaemonPair) throws {
       try Files.write(
-        "node: \(host.name)\nheartbeat: { interval: 300ms }\n\(text)\n",
+        "node: \(host.name)\n\(text)\n",
         to: pair.configurationPath(on: host)
       )
     }

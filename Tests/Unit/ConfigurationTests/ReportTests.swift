@@ -74,6 +74,9 @@ func `a probe's failure has the effect that its weight allows`(
       Failover    host crash, power loss: outage of 81 ms to 181 ms, plus a few ms to move the VIPs
                   agent killed: a few ms, because the guardian (watchdog process) notifies the peers
                   stop, handover, failed probe, failback: immediate handover, without a detection delay
+      Hiccups     ride-through is off for web: a stall of 175 ms causes a failover
+                  with `heartbeat: { timeout: 3s }` a shorter hiccup moves nothing, \
+      and a host's death takes that long to detect
       Lease       a dead or hung master is fenced within 179 ms of its last heartbeat, and no standby takes
                   over before 181 ms (margin 2 ms); a heartbeat may be 72 ms late
                   if agent and guardian both die, the kernel removes the VIPs within 3.7 s
@@ -120,6 +123,7 @@ func `a probe's failure has the effect that its weight allows`(
       "  standby   beta, priority 1",
       "  failback  after a higher-ranked node has been healthy for 10 s",
       "  probes    none: host, link and agent failures cause a failover, but service failures do not",
+      "  hiccup    a master that is back within 3 s gets the group and keeps its connections",
     ]
   )
 }

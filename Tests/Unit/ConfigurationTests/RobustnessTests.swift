@@ -76,10 +76,12 @@ func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
   #expect(time < .seconds(20), "took \(time)")
 }
 
-@Test func `a great many different keys are refused in reasonable time`() {
-  let text = (0..<50_000).map { "k\($0): v" }.joined(separator: "\n")
-  let time = ContinuousClock().measure { check(Array(text.utf8)) }
-  #expect(time < .seconds(20), "took \(time)")
+@Test func `the time for different keys does not grow with their square`() {
+  let times = [500, 20_000].map { count in
+    let text = (0..<count).map { "k\($0): v" }.joined(separator: "\n")
+    return ContinuousClock().measure { check(Array(text.utf8)) } / count
+  }
+  #expect(times[1] < times[0] * 10, "took \(times) for a key")
 }
 
 @Test func `one byte more than the limit is refused`() {

@@ -39,11 +39,15 @@ struct GroupProbes: Hashable, Codable, Sendable {
     _ result: ProbeResult,
     ofProbe name: String,
     on node: String?,
+    despite absences: [Absence],
     in group: String,
     at now: Instant,
     _ outbox: inout Outbox
   ) -> Bool {
     guard let index = health.index(of: name) else { return false }
+    if absences.contains(where: { $0.explains(result.outcome, of: health.probes[index].specification, at: now) }) {
+      return false
+    }
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
     let gain = health.probes[index].gain
     let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds))
@@ -75,6 +79,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   mutating func hear(_ peers: PeerTable, in settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) {
     guard let list else { return }
     for (node, peer) in peers.enumerated() where node != context.here && settings.priorities[node] != nil {
+      if context.peers[node].death != nil { health.forgetFindings(of: context.names[node]) }
       let findings = context.peers[node].isTwoWay ? peer.record?.findings : nil
       let verdicts = findings?.list == list ? findings?.verdicts ?? 0 : 0
       let (news, changesBelief) = health.hear(verdicts, from: context.names[node])

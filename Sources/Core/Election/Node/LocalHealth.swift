@@ -17,6 +17,8 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   package internal(set) var damping = Damping()
   /// When something was last handled.
   var lastTurn: Instant?
+  /// The latest time in which this agent did not run.
+  var lastAbsence: Absence?
   /// This agent was late, and its timer has not fired since.
   var isNoted = false
   /// How many absences in a row have interrupted a hold-down.
@@ -56,6 +58,7 @@ extension Node {
       health.catchUpUntil = turn.now + Timing.catchUp
     }
     host.note(lateness: lateness)
+    if lateness > Absence.shortest { health.lastAbsence = Absence(length: lateness, until: turn.now) }
     guard lateness > timing.interval || isOver else { return }
     if health.isNoted {
       // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But the
@@ -88,6 +91,12 @@ extension Node {
     holdDown(at: turn.now)
     noteLeaseLoss(&turn)
     updateAll(&turn) { $0.stepDown(because: .stoodStill(span), at: $1.now, &$2) }
+  }
+
+  /// When the node whose service was probed has been away of late. A stall of this host delays its probes of the peers too.
+  func absences(of name: String?, at now: Instant) -> [Absence] {
+    let peer: PeerSession? = sessions.first { settingsIndex.members.names[$0.node] == name }
+    return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])
   }
 
   /// Whoever was late promotes nothing for a detection time, and judges nobody by a silence that may be its own.

@@ -188,11 +188,13 @@ package struct Node: Hashable, Codable, Sendable {
       update(id, &turn) { $0.hear(advertisement, from: source, to: own, $1, &$2) }
     case .routerFaults(let faults): setRouterFaults(faults, &turn)
     case .probe(let id, let name, let node, let result):
+      let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
       guard let index = index(of: id),
         groups[index].probes.record(
           result,
           ofProbe: name,
           on: node,
+          despite: absences,
           in: settings.groups[index].name,
           at: turn.now,
           &turn.outbox

@@ -66,6 +66,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
   var spokenAt: Instant?
   /// How near it has come to being given up while it was alive.
   package private(set) var closeCalls = CloseCalls()
+  /// The latest long gap between two heartbeats.
+  private var lastGap: Absence?
   /// Who wants to be admitted, and by which nonce.
   private(set) var admission = Admission()
   /// The incarnations that came before the admitted one.
@@ -232,6 +234,12 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// By which share the peer's clock runs faster than ours; nil while that cannot be told.
   package var clockDrift: Double? { clockLead?.rates?.drift }
 
+  /// The peer's present silence and its latest long one, each less the regular time between two heartbeats.
+  func absences(pace: Duration, at now: Instant) -> [Absence] {
+    let gaps: [Absence?] = [lastHeard.map { Absence(length: now - $0, until: now) }, lastGap]
+    return gaps.compactMap { $0.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) } }
+  }
+
   /// Begins to compare the clocks anew, after this host stood still.
   mutating func forgetClock() { clockLead?.forgetCertainty() }
 
@@ -267,6 +275,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     if isPrompt, case .suspect(let suspicion) = liveness {
       closeCalls.note(CloseCall(silence: now - suspicion.lastHeard, detectionTime: detectionTime), at: now)
     }
+    if let lastHeard, now - lastHeard > Absence.shortest { lastGap = Absence(length: now - lastHeard, until: now) }
     liveness = .alive(lastHeard: now)
     clockLead = ClockLead(after: clockLead, heartbeat, isAnswer: heartbeat.receiverBootID == ownBootID, at: now)
     if heartbeat.receiverBootID == ownBootID, heartbeat.echo != 0, !heartbeat.flags.contains(.withholds) {

@@ -73,8 +73,8 @@ package struct Coexistence: Sendable {
       try Tool.run(["ip", "-n", host.namespace, "-batch", "-"], input: commands)
     }
     _ = try keepalived.start(files.text(of: old, beside: new), on: old, in: lab)
-    // In the lab all hosts have one name, and little time.
-    let text: String = "node: \(new.name)\nheartbeat: { interval: 300ms }\n" + imported
+    // In the lab all hosts have one name.
+    let text: String = "node: \(new.name)\n" + imported
     let (path, runtime): (String, String) = (baton.configurationPath(on: new), baton.runtimeDirectory(of: new))
     try Files.write(text, to: path)
     try Files.makeDirectory(runtime)
