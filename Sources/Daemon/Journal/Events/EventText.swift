@@ -156,8 +156,8 @@ extension Event {
       "this host and its clock were paused for \(span.readable) (VM pause or suspend), according to the clock of \(node)"
     case .leaseLost(let loss): loss.sentence
     case .damped(let losses, let time):
-      "the lease was lost \(losses) times in a row: no takeover until the agent has run without delays for "
-        + time.readable
+      "the lease was lost \(losses) times in a row: no failback until the agent has run without delays for "
+        + "\(time.readable), except from a provisional takeover"
     case .arbiterDisputed(let dispute): dispute?.description ?? "etcd's vote counts again"
     case .reconfigured: "configuration reloaded"
     case .configurationsDisagree(let disagreement, let node):

@@ -33,7 +33,7 @@ extension RideThroughStep.Cause {
     switch self {
     case .timeout: "\(node) was not back and healthy in time"
     case .declined: "\(node) has rebooted, is unhealthy, is stopping or is in maintenance"
-    case .moved: "this node lets go of the group"
+    case .moved: "this node has let go of the group, or is in maintenance"
     case .reloaded: "a reload has changed the group"
     case .barred:
       "\(node) has had more than \(HiccupLimit.mostReturns) hiccups within \(HiccupLimit.window.readable), "
