@@ -19,14 +19,28 @@ enum HiccupDraw {
     let others: [Int] = (0..<plan.nodes).filter { $0 != host }
     let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
     let hiccup: [Command] =
-      switch dice.number(0...4) {
+      switch dice.number(0...6) {
       case 0: [.pause(host, span), .advance(span)]
       case 1: [.suspend(host, span), .advance(span)]
       case 2: [.freeze(host, span), .advance(span)]
       case 3: [.crash(host), .advance(span / 2), .start(host)]
+      case 4, 5: storm(among: [host] + others.prefix(1), &dice)
       default: [.cut([host], others, path: nil, bothWays: true), .advance(span), .heal]
       }
     scenario.commands += [.advance(GroupSettings.defaultRideThrough + (plan.drain ?? .zero)), .mark]
     scenario.commands += hiccup + [.advance(.seconds(2))] + (0..<plan.groups).map { .expect(.kept(group: $0)) }
+  }
+
+  /// Overlapping stalls of the master and its successor, as on a shared hypervisor.
+  private static func storm(among hosts: [Int], _ dice: inout Dice) -> [Command] {
+    var commands: [Command] = []
+    for _ in 0..<dice.number(1...3) {
+      let spans: [Duration] = hosts.map { _ in dice.span(.milliseconds(100)...(.milliseconds(500))).rounded }
+      for (host, span) in zip(hosts, spans) {
+        commands += [.pause(host, span), .advance(dice.span(.zero...span).rounded)]
+      }
+      commands.append(.advance(spans.max() ?? .zero))
+    }
+    return commands
   }
 }

@@ -37,8 +37,10 @@ extension Group {
     }
     terms.take(term)
     // A node that waits for the group itself has the older connections.
-    if let oldMaster, !rideThrough.awaitsReturn {
-      rideThrough.standIn.begin(for: oldMaster, wasPreemptionHeld: isPreemptionHeld, settings, peers, context, &outbox)
+    let isTakeover: Bool = if case .handedOverBy = reason { false } else { true }
+    if isTakeover, !rideThrough.awaitsReturn {
+      let wasHeld: Bool = isPreemptionHeld
+      rideThrough.standIn.begin(after: oldMaster, wasPreemptionHeld: wasHeld, settings, peers, context, &outbox)
     }
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)

@@ -18,6 +18,8 @@ struct StandIn: Hashable, Codable, Sendable {
   }
 
   private var tenure: Tenure?
+  /// The last tenure that ended because this node let go. Hosts that share a hypervisor stall together.
+  private var interrupted: Tenure?
   /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would still be reset here.
   private var isHolding = false
   private var limit = HiccupLimit()
@@ -30,16 +32,24 @@ struct StandIn: Hashable, Codable, Sendable {
       ?? limit.barred.map { Displacement(node: $0, isBarred: true) }
   }
 
-  /// Makes the promotion that follows provisional, if the old master may only have had a hiccup.
+  /// Makes the takeover that follows provisional, if the node with the clients' connections may only have had a hiccup.
+  ///
+  /// - Parameter oldMaster: The node that has just lost the group. It may itself have stood in for another.
   mutating func begin(
-    for node: Int,
+    after oldMaster: Int?,
     wasPreemptionHeld: Bool,
     _ settings: GroupSettings,
     _ peers: PeerTable,
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    guard settings.rideThrough > .zero, context.isGated, Self.mayReturn(node, peers, context) else { return }
+    guard settings.rideThrough > .zero, context.isGated else { return }
+    let waiting: [Int] = context.ids.indices.filter { peers.report(of: $0, context)?.awaitsReturn == true }
+    let former: Int? = interrupted.take().flatMap {
+      context.now < $0.deadline ? context.ids.firstIndex(of: $0.oldMaster) : nil
+    }
+    let claimants: [Int] = waiting + [former, oldMaster].compactMap(\.self)
+    guard let node = claimants.first(where: { Self.mayReturn($0, peers, context) }) else { return }
     let name: String = context.names[node]
     if limit.barIfExceeded(context.ids[node], at: context.now) {
       return outbox.journal(.rideThrough(group: settings.name, node: name, .final(.barred)))
@@ -95,6 +105,7 @@ struct StandIn: Hashable, Codable, Sendable {
   /// Makes the move final.
   mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ outbox: inout Outbox) {
     guard let former = tenure.take() else { return }
+    interrupted = cause == .moved ? former : nil
     outbox.journal(.rideThrough(group: settings.name, node: former.name, .final(cause)))
     outbox.isDirty = true
   }
