@@ -187,6 +187,9 @@ extension Group {
       rideThrough.standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
     } else {
       rideThrough.standIn.end(.moved, settings, &outbox)
+      if let master = peers.incumbent(context) {
+        rideThrough.standIn.observe(peers[master].record?.displaced, settings, at: context.now)
+      }
       if rideThrough.awaitsReturn {
         rideThrough.reviewReturn(ineligibility(context), settings, peers, context, &outbox)
       }

@@ -17,9 +17,15 @@ struct StandIn: Hashable, Codable, Sendable {
     let wasPreemptionHeld: Bool
   }
 
+  /// The node that the last master has stood in for.
+  private struct Claim: Hashable, Codable {
+    let node: WireID
+    let deadline: Instant
+  }
+
   private var tenure: Tenure?
-  /// The last tenure that ended because this node let go. Hosts that share a hypervisor stall together.
-  private var interrupted: Tenure?
+  /// Kept for a takeover from a successor that stalls too, as hosts on one hypervisor do.
+  private var claim: Claim?
   /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would still be reset here.
   private var isHolding = false
   private var limit = HiccupLimit()
@@ -45,9 +51,7 @@ struct StandIn: Hashable, Codable, Sendable {
   ) {
     guard settings.rideThrough > .zero, context.isGated else { return }
     let waiting: [Int] = context.ids.indices.filter { peers.report(of: $0, context)?.awaitsReturn == true }
-    let former: Int? = interrupted.take().flatMap {
-      context.now < $0.deadline ? context.ids.firstIndex(of: $0.oldMaster) : nil
-    }
+    let former: Int? = claim.take().flatMap { context.now < $0.deadline ? context.ids.firstIndex(of: $0.node) : nil }
     let claimants: [Int] = waiting + [former, oldMaster].compactMap(\.self)
     guard let node = claimants.first(where: { Self.mayReturn($0, peers, context) }) else { return }
     let name: String = context.names[node]
@@ -66,6 +70,12 @@ struct StandIn: Hashable, Codable, Sendable {
     let longest: Duration = settings.rideThrough + Self.grace(context) + handover
     outbox.effects.append(.holdClients(settings.virtualAddresses, for: longest))
     outbox.journal(.rideThrough(group: settings.name, node: name, .began(settings.rideThrough)))
+  }
+
+  /// Takes note of whom another master stands in for.
+  mutating func observe(_ displaced: Displacement?, _ settings: GroupSettings, at now: Instant) {
+    guard let displaced, !displaced.isBarred else { return claim = nil }
+    if claim?.node != displaced.node { claim = Claim(node: displaced.node, deadline: now + settings.rideThrough) }
   }
 
   /// Whether nothing shows that a node has given the group up.
@@ -105,7 +115,7 @@ struct StandIn: Hashable, Codable, Sendable {
   /// Makes the move final.
   mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ outbox: inout Outbox) {
     guard let former = tenure.take() else { return }
-    interrupted = cause == .moved ? former : nil
+    claim = cause == .moved ? Claim(node: former.oldMaster, deadline: former.deadline) : nil
     outbox.journal(.rideThrough(group: settings.name, node: former.name, .final(cause)))
     outbox.isDirty = true
   }

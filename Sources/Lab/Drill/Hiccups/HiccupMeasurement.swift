@@ -139,6 +139,8 @@ package struct HiccupMeasurement: Sendable {
       var measurement = Measurement(client: log, answers: watched, partition: nil, machine: machine)
       (measurement.problems, measurement.stateChanges) = (bench.problems, newChanges)
       measurement.arrival = log.firstAnswer(of: bench.beta.number, after: begin).map { $0 - begin }
+      // The bystander would count the return of a paused master too.
+      measurement.takeovers = measurement.arrival == nil ? 0 : 1
       return Outcome(
         family: address == Lab.virtualAddress ? "IPv4" : "IPv6",
         ends: ends.filter { $0.address == address },
