@@ -186,6 +186,7 @@ extension Group {
       let successor: Int? = handover?.phase == .offer ? handover?.peer : nil
       rideThrough.standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
     } else {
+      if rideThrough.standIn.wasPreemptionHeld { handovers.isPreemptionHeld = true }
       rideThrough.standIn.end(.moved, settings, &outbox)
       if let master = peers.incumbent(context) {
         rideThrough.standIn.observe(peers[master].record?.displaced, settings, at: context.now)

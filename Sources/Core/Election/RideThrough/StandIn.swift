@@ -31,6 +31,8 @@ struct StandIn: Hashable, Codable, Sendable {
   private var limit = HiccupLimit()
 
   var isProvisional: Bool { tenure != nil }
+  /// Whether this node's preemption was suspended before it stood in.
+  var wasPreemptionHeld: Bool { tenure?.wasPreemptionHeld ?? false }
 
   /// What the peers are told while this node is master.
   var displaced: Displacement? {
