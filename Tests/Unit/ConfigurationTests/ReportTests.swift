@@ -122,8 +122,8 @@ func `a probe's failure has the effect that its weight allows`(
       "  standby   gamma, priority 2",
       "  standby   beta, priority 1",
       "  failback  after a higher-ranked node has been healthy for 10 s",
-      "  probes    none: host, link and agent failures cause a failover, but service failures do not",
       "  hiccup    a master that is back within 3 s gets the group and keeps its connections",
+      "  probes    none: host, link and agent failures cause a failover, but service failures do not",
     ]
   )
 }
