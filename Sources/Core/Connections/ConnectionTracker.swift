@@ -243,6 +243,9 @@ package struct ConnectionTracker {
   /// Whether there have been more connections than a list takes.
   package var hasOverflowed: Bool { exchange.hasOverflowed }
 
+  /// Whether a round of tickles is under way.
+  package var isTickling: Bool { takeovers.queue.isBusy }
+
   /// Whether the peers have the last list, and nothing is left to abort or tickle now.
   package var isFinished: Bool { exchange.isSettled && !releases.isAborting && !takeovers.isBusy }
 }

@@ -102,7 +102,10 @@ struct Releases {
     var releases: [IPAddress: Release] = unlisted.filter { plan.covers($0.key) }
     (unlisted, listAt) = ([:], nil)
     guard !releases.isEmpty else { return }
-    let found: [LocalConnection] = host.connections(of: Set(releases.keys), .all) ?? []
+    // A translation needs no VIP on this host. So one that is found at the start may be a standby's, and in use.
+    let found: [LocalConnection] = (host.connections(of: Set(releases.keys), .all) ?? []).filter {
+      $0.kind != .translation || releases[$0.address]?.time != nil
+    }
     let served: ConnectionList = found.served
     // A local client without its other end here has already reached the successor, or a virtual service.
     for connection in found where served[connection.address]?.contains(connection.flow) == true {

@@ -15,6 +15,13 @@ package struct Tickle: Hashable, Sendable {
     [0, 1 << 31].map { Tickle(sequence: sequence, acknowledgement: $0) }
   }
 
+  /// What all tickles have in common, from an offset in the TCP header on: both numbers, the flags and the window.
+  package static var pattern: (offset: UInt32, mask: [UInt8], bytes: [UInt8]) {
+    let number: [UInt8] = [0x7f, 0xff, 0xff, 0xff]
+    let rest: [UInt8] = [lengthAndACK, window].flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
+    return (4, number + number + rest.map { _ in 0xff }, [UInt8](repeating: 0, count: 8) + rest)
+  }
+
   /// The TCP segment, with its checksum.
   package func segment(for flow: Flow, of address: IPAddress) -> [UInt8] {
     var words: [UInt16] = [

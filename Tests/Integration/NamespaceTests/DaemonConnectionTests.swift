@@ -150,6 +150,59 @@ struct DaemonConnectionTests {
     }
   }
 
+  @Test("Behind a filter that drops invalid packets, a client that was reset reconnects from its old port")
+  func oldPort() throws {
+    try withPair { pair in
+      let filter = "table inet f { chain i { type filter hook input priority 0; ct state invalid counter drop; }; }"
+      try pair.nft(pair.beta, filter)
+      func connect(to host: Host) throws -> [IdleConnection] {
+        try Self.addresses.enumerated().map {
+          try IdleConnection(from: pair.lab.clientNamespace, 871 + UInt16($0), to: $1, servedIn: host.namespace)
+        }
+      }
+      var connections = try connect(to: pair.alpha)
+      #expect(try pair.baton(pair.alpha, "handover", "web").status == 0)
+      try pair.wait(for: "the clients to be reset") { connections.allSatisfy(\.isClientEnded) }
+      connections = []
+      // The filter counts the SYNs that it drops.
+      try pair.nft(pair.beta, "insert rule inet f i tcp flags syn ct state invalid counter drop")
+      connections = try connect(to: pair.beta)
+      #expect(connections.allSatisfy { $0.carries() })
+      try Self.shell(pair.beta.namespace, "nft list table inet f | grep 'syn.*packets 0 '")
+      try pair.wait(for: "the exemption to be removed") {
+        (try? Self.shell(pair.beta.namespace, "! nft list tables | grep tickles")) != nil
+      }
+    }
+  }
+
+  @Test("Tickles that the firewall drops give a warning, and are not counted")
+  func closedOutput() throws {
+    try withPair { pair in
+      let rules = "type filter hook output priority 0; ct state established accept; meta l4proto tcp drop;"
+      try pair.nft(pair.beta, "table inet f { chain o { \(rules) }; }")
+      let connections = try connect(pair, from: [pair.lab.clientNamespace])
+      #expect(try pair.baton(pair.alpha, "handover", "web").status == 0)
+      try pair.wait(for: "the warning") { pair.log(of: pair.beta).contains("accept untracked TCP from the VIP") }
+      try pair.expectToLast("no reset is reported", for: .milliseconds(500)) {
+        !pair.events(of: pair.beta).contains { $0.kind == "reset" }
+      }
+      #expect(!connections[0].isClientEnded)
+    }
+  }
+
+  @Test("Where pings are dropped, a split brain resets nobody")
+  func unansweredPings() throws {
+    try withPair({ $0.pingsVIP = true }) { pair in
+      let rules = "type filter hook input priority 0; icmp type echo-request drop; icmpv6 type echo-request drop;"
+      try pair.nft(pair.alpha, "table inet f { chain i { \(rules) }; }")
+      let connections = try connect(pair, from: [pair.lab.clientNamespace])
+      try awaitList(of: 2, pair)
+      try pair.lab.inject(.heartbeatsBlocked)
+      try pair.wait(for: "a split brain") { pair.group(on: pair.beta)?.state == .master }
+      try pair.expectToLast("nobody is reset", for: .seconds(1)) { !connections.contains(where: \.isClientEnded) }
+    }
+  }
+
   @Test("baton check names a firewall that would swallow the resets")
   func strictFirewall() throws {
     try DaemonPair.inLab { pair in

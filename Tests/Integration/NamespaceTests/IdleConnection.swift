@@ -13,7 +13,8 @@ final class IdleConnection {
   private let server: Int32
 
   /// Connects to a dual-stack listener, which is closed again.
-  init(from source: String, to address: String, port: UInt16 = 7000, servedIn target: String) throws {
+  init(from source: String, _ own: UInt16 = 0, to address: String, port: UInt16 = 7000, servedIn target: String) throws
+  {
     let listener: Int32 = try Self.socket(AF_INET6, in: target)
     defer { close(listener) }
     setSocketOption(listener, level: SOL_SOCKET, SO_REUSEADDR, to: 1)
@@ -21,6 +22,9 @@ final class IdleConnection {
     try #require(listen(listener, 1) == 0)
     let remote: IPAddress = try #require(IPAddress(address))
     client = try Self.socket(remote.family == .v4 ? AF_INET : AF_INET6, in: source)
+    if own != 0 {
+      try SocketName(remote.family == .v4 ? IPAddress(v4: 0) : IPAddress(v6: 0), port: own).use(client, bind)
+    }
     try SocketName(remote, port: port).use(client, connect)
     server = accept(listener, nil, nil)
     try #require(server >= 0)

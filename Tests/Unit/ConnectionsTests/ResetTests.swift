@@ -191,6 +191,14 @@ struct ResetTests {
     #expect(alpha.kernel.isEmpty && beta.tickled == flows(0..<3))
   }
 
+  @Test func `a restarted standby leaves its translations alone`() {
+    beta.open(flows(7..<9), as: .translation)
+    beta.release()
+    beta.seeOtherMaster()
+    pair.run(.seconds(2))
+    #expect(beta.kernel.count == 2 && alpha.tickles.isEmpty)
+  }
+
   @Test func `an agent that stops does its part at once`() {
     alpha.open(flows(3..<4))
     move()

@@ -25,6 +25,7 @@ final class KernelConnections: ConnectionHost {
   private var listener: ConflictListener?
   private var sockets: SocketTable?
   private let translations: LocalTranslations = LocalTranslations()
+  let tickles = TickleSender()
   private var generator: KernelRandomness = KernelRandomness()
   private var warnings: Set<String> = []
 
@@ -156,14 +157,22 @@ final class KernelConnections: ConnectionHost {
   }
 
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int {
-    guard let virtual = plan.targets[address]?.address else { return 0 }
+    guard let target = plan.targets[address], let cluster = facts?.settings.cluster else { return 0 }
     do throws(SystemError) {
-      let socket: TickleSocket = try TickleSocket(virtual)
-      let causes: [Errno] = flows.compactMap { socket.send(tickle, for: $0) }
-      // One of the four is expected to be invalid for a filter that knows the connection, as that of a local client does.
-      if causes.count == flows.count, flows.count >= 64, let cause = causes.first, cause.code == EPERM {
+      try tickles.exempt(in: cluster)
+    } catch {
+      warn("\(error): no tickles are sent, so clients may hang after a move")
+      return 0
+    }
+    do throws(SystemError) {
+      let causes: [Errno] = try tickles.send(tickle, for: flows, from: target.address)
+      // The gate drops them too, once the group has left.
+      if let cause = causes.first(where: { $0.code == EPERM }),
+        [.here, .hereUnverified].contains(holders(of: [target.group])[target.group])
+      {
         warn(
-          "send tickles from \(address): \(cause): clients may hang after a move; let the firewall pass TCP from the VIP"
+          "send tickles from \(address): \(cause): clients may hang after a move; "
+            + "let the firewall's output chain accept untracked TCP from the VIP"
         )
       }
       return flows.count - causes.count

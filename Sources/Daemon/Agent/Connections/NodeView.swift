@@ -78,10 +78,8 @@ struct NodeView: Sendable {
     if group.records.indices.contains(where: { $0 != settings.here && group.records[$0]?.state == .master }) {
       return .contested
     }
-    // Votes, or a ping that went unanswered, have shown that a silent peer does not serve.
-    if group.votes?.isInForce == true || settings.pingsVIP && settings.isGated && group.settings.isPingable {
-      return .here
-    }
+    // Only votes show that a silent peer does not serve. An unanswered ping may have met a firewall.
+    if group.votes?.isInForce == true { return .here }
     let hasSilentPeer: Bool = driver.sessions.contains { (session: PeerSession) in
       guard group.settings.priorities[session.node] != nil, case .dead(_, _, .silence) = session.liveness else {
         return false

@@ -42,6 +42,8 @@ enum NetfilterExpression {
   case goTo(String)
   /// Counts the packets that come this far.
   case counter
+  /// Exempts the packet from connection tracking.
+  case notrack
   /// Sends the frame out of the interface whose index was loaded.
   case forward
   /// The same with a copy.
@@ -70,6 +72,7 @@ enum NetfilterExpression {
     case .compare: "cmp"
     case .lookup, .map: "lookup"
     case .counter: "counter"
+    case .notrack: "notrack"
     case .update, .add: "dynset"
     case .forward: "fwd"
     case .duplicate: "dup"
@@ -129,7 +132,7 @@ enum NetfilterExpression {
       message.put(NFTA_OBJREF_IMM_TYPE, UInt32(NFT_OBJECT_COUNTER))
       message.put(NFTA_OBJREF_IMM_NAME, name)
     case .goTo(let chain): Self.put(verdict: NFT_GOTO.rawValue, chain: chain, into: &message)
-    case .counter: break
+    case .counter, .notrack: break
     case .forward: message.put(NFTA_FWD_SREG_DEV, NFT_REG_1.rawValue)
     case .duplicate: message.put(NFTA_DUP_SREG_DEV, NFT_REG_1.rawValue)
     case .accept: Self.put(verdict: NF_ACCEPT, into: &message)
