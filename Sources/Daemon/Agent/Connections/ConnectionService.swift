@@ -142,7 +142,7 @@ final class ConnectionService: Sendable {
       }
       let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
       let deadline: Instant? = tracker.advance(host)
-      if !tracker.isTickling { host.tickles.rest() }
+      if !tracker.isTickling { host.exemption.remove() }
       // Only now, so that the list is under way before the drain can end.
       for (census, count) in zip(news.censuses, counts) { census.answer(count) }
       let resets: [String: ResetCount] = tracker.takeResets(at: farewell != nil && tracker.isFinished ? nil : host.now)

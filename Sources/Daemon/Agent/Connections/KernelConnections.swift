@@ -25,7 +25,7 @@ final class KernelConnections: ConnectionHost {
   private var listener: ConflictListener?
   private var sockets: SocketTable?
   private let translations: LocalTranslations = LocalTranslations()
-  let tickles = TickleSender()
+  let exemption = TickleExemption()
   private var generator: KernelRandomness = KernelRandomness()
   private var warnings: Set<String> = []
 
@@ -159,13 +159,14 @@ final class KernelConnections: ConnectionHost {
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int {
     guard let target = plan.targets[address], let cluster = facts?.settings.cluster else { return 0 }
     do throws(SystemError) {
-      try tickles.exempt(in: cluster)
+      try exemption.install(cluster: cluster)
     } catch {
       warn("\(error): no tickles are sent, so clients may hang after a move")
       return 0
     }
     do throws(SystemError) {
-      let causes: [Errno] = try tickles.send(tickle, for: flows, from: target.address)
+      let socket = try TickleSocket(target.address)
+      let causes: [Errno] = flows.compactMap { socket.send(tickle, for: $0) }
       // The gate drops them too, once the group has left.
       if let cause = causes.first(where: { $0.code == EPERM }),
         [.here, .hereUnverified].contains(holders(of: [target.group])[target.group])

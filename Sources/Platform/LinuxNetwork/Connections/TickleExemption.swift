@@ -16,39 +16,43 @@ import Connections
 import Glibc
 import System
 
-/// The table that exempts tickles from connection tracking.
-package struct TickleExemption: ~Copyable {
-  private let table: NetfilterTable
-  private var socket: NetfilterSocket
+/// The table that exempts tickles from connection tracking, in the network namespace of the thread that uses it.
+package final class TickleExemption {
+  /// Opened when first needed.
+  private var socket: NetfilterSocket?
+  private var installed: NetfilterTable?
 
   private static let chain: String = "leaving"
   /// Before conntrack, and before the host's own `raw` table.
   private static let priority: Int32 = -310
 
-  /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
-  package init(cluster: String) throws(SystemError) {
-    table = NetfilterTable(name: "baton.\(cluster)/tickles", family: UInt8(NFPROTO_INET))
-    do throws(NetfilterRefusal) {
-      socket = try NetfilterSocket()
-    } catch {
-      throw SystemError("open nf_tables", cause: error.first.cause)
-    }
-  }
+  package init() {}
 
-  /// Installs or removes the table, in place of any that is there.
-  package mutating func set(_ isOn: Bool) throws(SystemError) {
-    var batch: NetfilterBatch = .transaction { [table] (batch: inout NetfilterBatch) in
+  /// Installs the table, in place of any that an earlier agent has left. Without the conntrack module nothing is needed, or loaded.
+  package func install(cluster: String) throws(SystemError) {
+    guard installed == nil, Conntrack.setting("count") != nil else { return }
+    let table = NetfilterTable(name: "baton.\(cluster)/tickles", family: UInt8(NFPROTO_INET))
+    var batch: NetfilterBatch = .transaction { (batch: inout NetfilterBatch) in
       table.delete(&batch)
-      guard isOn else { return }
       table.create(&batch)
       table.create(chain: Self.chain, hook: UInt32(NF_INET_LOCAL_OUT.rawValue), priority: Self.priority, &batch)
       table.append([Self.rule], to: Self.chain, &batch)
     }
     do throws(NetfilterRefusal) {
-      try socket.commit(&batch)
+      if socket == nil { socket = try NetfilterSocket() }
+      try socket?.commit(&batch)
     } catch {
-      throw SystemError("change the table \(table.name) of nf_tables", cause: error.first.cause)
+      let operation: String = socket == nil ? "open nf_tables" : "change the table \(table.name) of nf_tables"
+      throw SystemError(operation, cause: error.first.cause)
     }
+    installed = table
+  }
+
+  /// Removes the table. A failure is not reported, because the table's rule matches only tickles.
+  package func remove() {
+    guard let table = installed.take() else { return }
+    var batch: NetfilterBatch = .transaction { table.delete(&$0) }
+    try? socket?.commit(&batch)
   }
 
   private static var rule: [NetfilterExpression] {
