@@ -385,8 +385,11 @@ survives_death_between() {
     sleep 0.3
     within 10 is_whole
   done
-  within 10 is_master alpha
+  # So many hiccups have cost alpha the group.
+  within 10 takes_over_by_hand alpha
+  within 5 is_master alpha
 }
+takes_over_by_hand() { is_master "$1" || lab_on "$1" baton handover web --to "$1"; }
 
 # after_deaths NEXT "PROCESS[+PROCESS] ...": kills them one after the other, each time when the service is whole again.
 after_deaths() {

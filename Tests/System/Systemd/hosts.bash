@@ -98,17 +98,15 @@ is_whole() {
 
 # What every case begins with: alpha is master and beta its standby, and systemd remembers nothing of earlier cases.
 settle() {
-  local host former
-  for host in alpha beta; do
+  local host
+  # beta starts anew too: it counts alpha's hiccups, and would keep the group after a few cases that kill alpha.
+  for host in beta alpha; do
     [ -e "$LAB/$host/init" ] || lab_boot "$host"
-    former=$(cat "$LAB/$host/root/etc/baton/baton.yaml" || true)
     configure "$host"
+    lab_on "$host" systemctl stop batond
+    lab_on "$host" systemctl reset-failed batond || true
   done
-  # A case that has failed may have left beta with another configuration. alpha starts anew anyway.
-  [ "$former" = "$(cat "$LAB/beta/root/etc/baton/baton.yaml")" ] || lab_on beta systemctl reload batond
-  lab_on alpha systemctl stop batond
-  lab_on alpha systemctl reset-failed batond || true
-  for host in beta alpha; do lab_on "$host" systemctl start batond; done
+  for host in alpha beta; do lab_on "$host" systemctl start batond; done
   within 10 is_whole
   within 10 is_master alpha
   within 10 has_standby
