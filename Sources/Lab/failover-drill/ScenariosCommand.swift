@@ -15,8 +15,6 @@ enum AgentName: String, ExpressibleByArgument, CaseIterable {
   case keepalived
 }
 
-extension Scenario: ExpressibleByArgument {}
-
 /// `failover-drill [scenarios]`: every scenario, or those asked for.
 struct ScenariosCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -39,6 +37,10 @@ struct ScenariosCommand: ParsableCommand {
       this machine, as on machines of their own. Where the machine was late all the same and may be the cause of a miss, \
       the run is repeated, up to five times; then the row is not judged. Two hosts that answer at once are a miss always.
 
+      With --surroundings there are no budgets for outages. Baton and keepalived run at their defaults, and Baton misses \
+      a row if it breaks a connection that keepalived keeps, keeps a client out for over 20 ms longer, has two masters \
+      where keepalived has one, or does not serve a client that reconnects from its old port within 200 ms.
+
       Exit status: 0 everything was judged and within its budget, 1 a budget was missed, 2 something was not judged, \
       the drill could not run, or the command line was wrong.
       """
@@ -46,9 +48,9 @@ struct ScenariosCommand: ParsableCommand {
 
   @Option(
     name: .customLong("scenario"),
-    help: "What to break; may be repeated. Unless given, all that are over in seconds."
+    help: "What to break; may be repeated. Unless given, all that are over in seconds. --list names them."
   )
-  var scenarios: [Scenario] = []
+  var scenarios: [String] = []
 
   @Flag(help: "Run also the scenarios that last for --duration each.")
   var all = false
@@ -71,8 +73,8 @@ struct ScenariosCommand: ParsableCommand {
   @Option(help: "Drill this product alone; keepalived is shown without a verdict.")
   var only: AgentName?
 
-  @Option(help: "How long loss, attack, stress and the measurement of resources last.")
-  var duration = Span(duration: .seconds(60))
+  @Option(help: "How long loss, attack, stress and the measurement of resources last. (default: 60s)")
+  var duration: Span?
 
   @Flag(help: "Measure what idle agents use, with 1 group and with 200, instead of breaking anything.")
   var resources = false
@@ -80,8 +82,10 @@ struct ScenariosCommand: ParsableCommand {
   @Flag(help: "Print the results as JSON on standard output, and what happens on standard error.")
   var json = false
 
-  @Flag(help: "List the scenarios.")
+  @Flag(help: "List the scenarios; with --surroundings, those that run there and the surroundings.")
   var list = false
+
+  @OptionGroup var surroundings: SurroundingsOptions
 
   @OptionGroup var place: Place
 
@@ -93,9 +97,30 @@ struct ScenariosCommand: ParsableCommand {
     guard !all || scenarios.isEmpty else { throw ValidationError("--all and --scenario exclude each other.") }
     guard only == nil || against == nil else { throw ValidationError("--only and --against exclude each other.") }
     guard against != .baton else { throw ValidationError("--against takes keepalived.") }
+    let known: [String] = surroundings.isChosen ? Incident.allCases.map(\.rawValue) : Scenario.allCases.map(\.rawValue)
+    if let unknown = scenarios.first(where: { !known.contains($0) }) {
+      let mode: String = surroundings.isChosen ? "with" : "without"
+      throw ValidationError(
+        "There is no scenario '\(unknown)' \(mode) --surroundings; choose from \(known.joined(separator: ", "))."
+      )
+    }
+    let settings: KeyValuePairs<String, Bool> = [
+      "--interval": interval.duration != ClusterSettings.defaultInterval, "--virtual-mac": virtualMac,
+      "--routes": routes, "--only": only != nil, "--duration": duration != nil, "--resources": resources,
+    ]
+    if surroundings.isChosen, let given = settings.first(where: { $0.value }) {
+      throw ValidationError("--surroundings compares both products at their defaults; leave out \(given.key).")
+    }
+    guard !(surroundings.isChosen && list && json) else { throw ValidationError("--list has no JSON form.") }
   }
 
   func run() throws {
+    if surroundings.isChosen {
+      if list { return print(surroundings.list) }
+      return try place.run { (site: Site) throws(DrillError) in
+        try surroundings.drill(site, scenarios: scenarios, repeats: repeats, json: json)
+      }
+    }
     if list {
       var table = TextTable(header: ["scenario", "what happens", "budget at \(interval.duration.readable)"])
       for scenario in Scenario.allCases {
@@ -110,10 +135,11 @@ struct ScenariosCommand: ParsableCommand {
   private func drill(_ site: Site) throws(DrillError) -> Int32 {
     var drill = DrillSuite(agents: try agents(in: site.programs))
     drill.judgesFirst = only != .keepalived
-    drill.scenarios = all ? Scenario.allCases : scenarios.isEmpty ? Scenario.quick : scenarios
+    let chosen: [Scenario] = scenarios.compactMap(Scenario.init)
+    drill.scenarios = all ? Scenario.allCases : chosen.isEmpty ? Scenario.quick : chosen
     drill.interval = interval.duration
     drill.repeats = repeats
-    drill.duration = duration.duration
+    if let duration { drill.duration = duration.duration }
     drill.virtualMAC = virtualMac
     drill.hasRoute = routes
     drill.fallbackService = site.fallbackService

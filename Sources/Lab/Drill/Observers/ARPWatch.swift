@@ -207,7 +207,7 @@ package final class ARPWatch: Sendable {
     let target = Array(frame[32..<38])
     let request = Int(target[2...].reduce(UInt32(0)) { $0 << 8 | UInt32($1) })
     let askedFor = request >> Self.numberBits
-    guard let host = hosts.map({ $0.firstIndex(of: sender) ?? Self.router(sender, of: $0) }) ?? askedFor,
+    guard let host = hosts.map({ Self.owner(of: sender, among: $0) ?? Self.router(sender, of: $0) }) ?? askedFor,
       target[0] == 0x02, target[1] == 0xaf
     else { return }
     let number = request & (1 << Self.numberBits - 1)
@@ -217,6 +217,12 @@ package final class ARPWatch: Sendable {
       questions[number].answered |= 1 << UInt8(host)
       if isPrompt { questions[number].prompt |= 1 << UInt8(host) }
     }
+  }
+
+  /// The host that has a card with this address. The cards of a host differ only in the fifth byte.
+  private static func owner(of sender: HardwareAddress, among hosts: [HardwareAddress]) -> Int? {
+    let bytes: [UInt8] = sender.bytes
+    return hosts.firstIndex { $0.bytes.last == bytes.last && $0.bytes.starts(with: bytes.prefix(4)) }
   }
 
   /// The host that answers from a virtual router's MAC address (RFC 9568, section 7.3): the last one, where any does.

@@ -55,7 +55,7 @@ final class ProcessorWatch: Sendable {
   }
 
   /// The numbers of the processors that this program may use.
-  private static var processors: [Int] {
+  static var processors: [Int] {
     var set = cpu_set_t()
     guard sched_getaffinity(0, MemoryLayout<cpu_set_t>.size, &set) == 0 else { return [0] }
     return withUnsafeBytes(of: set) { bytes in

@@ -1,0 +1,66 @@
+// Both products with files that say only what has no default: addresses, priorities and, where needed, what to probe.
+
+import Glibc
+import Testbed
+
+/// A product that can run at its defaults in any surroundings.
+protocol DefaultAgent: FailoverAgent {
+  /// Configures and starts it on a host.
+  ///
+  /// - Parameter probes: Whether it is to check that the service accepts connections.
+  func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess
+}
+
+extension Baton: DefaultAgent {
+  func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess {
+    let lab: Lab = site.lab
+    let key: String = lab.directory + "/key"
+    if access(key, F_OK) != 0 { try Files.write(Self.freshKey(), to: key, mode: 0o600) }
+    let nodes: [String] = lab.hosts.map { "\($0.name): { address: \($0.addresses[0]) }" }
+    let priorities: [String] = lab.hosts.map { "\($0.name): \(ClusterPlan.priorities[$0.number])" }
+    let groups: [String] = site.sides.enumerated().map { number, side in
+      """
+        \(ClusterPlan.groupName(number)):
+          virtual-addresses: [\(side.address)/\(Lab.prefixLength) on \(side.interface)]
+          priority: { \(priorities.joined(separator: ", ")) }
+          \(probes ? "probes: { service: { tcp: \"\(site.serviceAddress):\(Service.port)\" } }" : "")
+
+      """
+    }
+    let text = """
+      cluster: drill
+      node: \(host.name)
+      key-file: \(key)
+      nodes: { \(nodes.joined(separator: ", ")) }
+      groups:
+      \(groups.joined())
+      """
+    try Files.write(text, to: configurationPath(on: host))
+    try Files.makeDirectory(runtimeDirectory(of: host))
+    let arguments = ["--config", configurationPath(on: host), "--runtime-directory", runtimeDirectory(of: host)]
+    return try start(arguments, on: host, in: lab)
+  }
+}
+
+extension Keepalived: DefaultAgent {
+  func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess {
+    let script: String = host.directory + "/probe"
+    try Files.write("exec 3<>/dev/tcp/\(site.serviceAddress)/\(Service.port)\n", to: script)
+    let probe = "global_defs {\n  script_user root\n}\nvrrp_script service {\n  script \"/bin/bash \(script)\"\n}\n"
+    let instances: [String] = site.sides.enumerated().map { number, side in
+      """
+      vrrp_instance \(ClusterPlan.groupName(number)) {
+        interface \(side.interface)
+        virtual_router_id \(number + 1)
+        priority \(ClusterPlan.priorities[host.number])
+        virtual_ipaddress {
+          \(side.address)/\(Lab.prefixLength)
+        }
+        \(probes ? "track_script {\n    service\n  }" : "")
+      }
+
+      """
+    }
+    return try start((probes ? probe : "") + instances.joined(), on: host, in: site.lab)
+  }
+}
