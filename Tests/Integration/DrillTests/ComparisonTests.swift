@@ -45,7 +45,7 @@ struct ComparisonTests {
   @Test("A client that is locked out is a miss, unless keepalived locks it out too")
   func lockedOut() {
     let out = client(kept: false, served: false, wait: 9_000)
-    #expect(row((out, client(kept: false))).harms == ["the client was not served again"])
+    #expect(row((out, client(kept: false))).verdict == .missed(["the client was not served again"]))
     #expect(row((out, client(kept: false, served: false, wait: 8_000))).verdict == .pass)
   }
 
@@ -54,7 +54,9 @@ struct ComparisonTests {
     let (theirs, slow) = (client(wait: 100), client(wait: 121))
     #expect(row((client(wait: 120), theirs)).verdict == .pass)
     #expect(row((slow, theirs)).verdict == .missed(["the client was kept out for 121 ms against 100 ms"]))
-    #expect(row((slow, theirs)).harms.isEmpty)
+    var untimed = row((slow, theirs))
+    untimed.judgesTimes = false
+    #expect(untimed.verdict == .pass)
     #expect(row((slow, theirs), (theirs, theirs), (theirs, theirs)).verdict == .pass)
     #expect(row((slow, theirs), (slow, theirs), (theirs, theirs)).verdict != .pass)
   }
@@ -92,7 +94,7 @@ struct ComparisonTests {
     #expect(row((slow, theirs), in: .serviceCrash).verdict == .pass)
   }
 
-  @Test("A late machine leaves a time unjudged, and excuses no broken connection")
+  @Test("A late machine leaves a row unjudged, but never excuses two masters")
   func lateness() {
     #expect(row((client(wait: 40, late: 30), client())).verdict.word == "not judged")
     #expect(row((client(wait: 60, late: 30), client())).verdict.word == "MISSED")
@@ -100,7 +102,9 @@ struct ComparisonTests {
     stalled.standstill = .milliseconds(80)
     #expect(row((stalled, client())).verdict.word == "not judged")
     stalled.clients[0].isKept = false
-    #expect(row((stalled, client())).verdict == .missed(["the client lost its connection"]))
+    #expect(row((stalled, client())).verdict.word == "not judged")
+    stalled.twoMasters = .milliseconds(5)
+    #expect(row((stalled, client())).verdict == .missed(["two masters for 5 ms, where keepalived had one"]))
   }
 
   @Test("The exit status tells a miss from a row that could not be judged")

@@ -17,10 +17,10 @@ struct SurroundingsTests {
     var matrix = try Matrix(baton: Baton(directory: BatonTests.programs))
     matrix.surroundings = [.mixed]
     matrix.incidents = [.stop, .standbyRestart, .heartbeatsBlocked]
-    matrix.retries = 0
+    matrix.judgesTimes = false
     let rows = try matrix.run(workspace: workspace) { _ in }
     let table = Comment(rawValue: MatrixReport(rows).text)
-    #expect(rows.flatMap { $0.failures + $0.obstacles + $0.harms } == [], table)
+    #expect(rows.allSatisfy { $0.verdict == .pass }, table)
 
     // The comparison means something only if the clients were reset, and if the observer can see two masters.
     let runs = rows.compactMap(\.runs.first)

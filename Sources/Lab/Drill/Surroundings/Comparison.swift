@@ -23,6 +23,8 @@ package struct Comparison: Sendable {
   package var failures: [String] = []
   /// Why there is nothing to compare with: the surroundings cannot be built, or a run of keepalived failed.
   package var obstacles: [String] = []
+  /// Whether waits and reconnects count, or only connections and masters.
+  package var judgesTimes = true
 
   /// How much longer than keepalived Baton may keep a client out.
   package static let tolerance = Duration.milliseconds(20)
@@ -39,13 +41,17 @@ package struct Comparison: Sendable {
   package var verdict: Verdict {
     var missed: [String] = failures + harms
     var open: [String] = obstacles
-    // A master that is not run for half an interval may lose its lease, whatever the incident.
+    // A master that is not run for half an interval may lose its lease. The run then shows another incident than the row names.
     let standstill: Duration = runs.map(\.baton.standstill).max() ?? .zero
-    for (reading, allowed, text) in delays {
+    func hold(_ text: String) {
+      guard standstill >= ClusterSettings.defaultInterval / 2 else { return missed.append(text) }
+      open.append("\(text); the machine stood still for \(standstill.readable)")
+    }
+    for text in brokenConnections { hold(text) }
+    for (reading, allowed, text) in judgesTimes ? delays : [] {
       switch reading.judgement(allowed: allowed) {
       case .passed: break
-      case .missed where standstill < ClusterSettings.defaultInterval / 2: missed.append(text)
-      case .missed: open.append("\(text); the machine stood still for \(standstill.readable)")
+      case .missed: hold(text)
       case .noisy: open.append("\(text); the machine was late for \((reading.measured - reading.certain).readable)")
       }
     }
@@ -54,20 +60,17 @@ package struct Comparison: Sendable {
     return open.isEmpty ? .pass : .notJudged(open)
   }
 
-  /// The misses that are no matter of milliseconds. One run is enough for them, and no lateness of the machine excuses them.
-  package var harms: [String] {
-    var harms: [String] = []
-    for run in runs {
-      var found: [String] = run.clients.compactMap { ours, theirs in
-        if theirs.isServed, !ours.isServed { return "\(ours.name) was not served again" }
-        return theirs.isKept == true && ours.isKept == false ? "\(ours.name) lost its connection" : nil
-      }
-      if run.baton.twoMasters > .zero, run.keepalived.twoMasters == .zero {
-        found.append("two masters for \(run.baton.twoMasters.readable), where keepalived had one")
-      }
-      harms += found.filter { !harms.contains($0) }
-    }
-    return harms
+  /// The misses that no lateness of the machine excuses. One run is enough for them.
+  private var harms: [String] {
+    let lockedOut = runs.flatMap(\.clients).filter { $0.theirs.isServed && !$0.ours.isServed }
+    let split: Duration = runs.filter { $0.keepalived.twoMasters == .zero }.map(\.baton.twoMasters).max() ?? .zero
+    return Set(lockedOut.map { "\($0.ours.name) was not served again" }).sorted()
+      + (split > .zero ? ["two masters for \(split.readable), where keepalived had one"] : [])
+  }
+
+  private var brokenConnections: [String] {
+    let broken = runs.flatMap(\.clients).filter { $0.theirs.isKept == true && $0.ours.isKept == false }
+    return Set(broken.map { "\($0.ours.name) lost its connection" }).sorted()
   }
 
   /// Baton's slowest reconnect. It is nil after a crash of the service, whose own death ends the connections before any move.

@@ -11,8 +11,8 @@ package struct Matrix {
   package var incidents = Incident.allCases
   /// How often each row is run.
   package var repeats = 1
-  /// How many further runs a row gets while the machine's own lateness prevents a verdict.
-  package var retries = 2
+  /// Whether waits and reconnects count, or only connections and masters.
+  package var judgesTimes = true
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
   /// An existing directory for the agents' logs.
@@ -20,6 +20,8 @@ package struct Matrix {
   private let baton: Baton
   private let keepalived: Keepalived
 
+  /// How many further runs a row gets while the machine's own lateness prevents a verdict.
+  private static let retries = 2
   private static let processors: Int = ProcessorWatch.processors.count
   /// How many rows run at a time, each in two labs.
   private static let width: Int = min(3 * processors, 12)
@@ -35,6 +37,7 @@ package struct Matrix {
     var rows: [Comparison] = surroundings.flatMap { place in
       incidents.map { incident in
         var row = Comparison(place, incident)
+        row.judgesTimes = judgesTimes
         let scriptObstacle: String? = incident == .serviceCrash ? keepalived.obstacle(to: .serviceCrash) : nil
         row.obstacles = [place.obstacle, scriptObstacle].compactMap { $0 }
         return row
@@ -42,7 +45,7 @@ package struct Matrix {
     }
     let possible: [Int] = rows.indices.filter { rows[$0].obstacles.isEmpty }
     for _ in 0..<repeats { try run(possible, of: &rows, workspace, narrate) }
-    for _ in 0..<retries {
+    for _ in 0..<Self.retries {
       let open: [Int] = possible.filter { if case .notJudged = rows[$0].verdict { true } else { false } }
       for index in open {
         narrate("\(rows[index].name): not judged yet: \(rows[index].verdict.reasons.joined(separator: "; "))")

@@ -86,7 +86,7 @@ package struct MatrixReport {
 
   private static func figures(of runs: [RunOutcome]) -> [String] {
     func wait(_ clients: [RunOutcome.Client]) -> String {
-      clients.allSatisfy(\.isServed) ? (clients.map(\.wait.measured).max() ?? .zero).readable : "for good"
+      clients.allSatisfy(\.isServed) ? (clients.map(\.wait.measured).max() ?? .zero).readable : "to the end"
     }
     let clients: [RunOutcome.Client] = runs.flatMap(\.clients)
     return [

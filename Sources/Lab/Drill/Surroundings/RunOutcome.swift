@@ -48,13 +48,13 @@ struct ObserverLogs: Sendable {
     let staying: [RunOutcome.Client] = lasting.map { name, all in
       let exchanges: [LastingClient.Exchange] = all.filter { $0.ended > window.lowerBound }
       let reconnects: [Range<Instant>] = exchanges.compactMap { exchange in exchange.reset.map { $0..<exchange.ended } }
-      let longest: LastingClient.Exchange? = exchanges.max { $0.ended - $0.began < $1.ended - $1.began }
+      let slowest: [LastingClient.Exchange] = exchanges.sorted { $0.ended - $0.began > $1.ended - $1.began }
       var client = RunOutcome.Client(name: name)
       client.isServed = exchanges.last?.isAnswered ?? false
       client.isKept = client.isServed && reconnects.isEmpty
-      client.wait = Reading(longestOf: exchanges.map { $0.began..<$0.ended }, lateness: machine)
-      client.retransmissions = longest?.retransmissions ?? 0
-      client.backoff = longest?.backoff ?? .zero
+      client.wait = Reading(longestOf: slowest.prefix(10).map { $0.began..<$0.ended }, lateness: machine)
+      client.retransmissions = slowest.first?.retransmissions ?? 0
+      client.backoff = slowest.first?.backoff ?? .zero
       client.reconnect = reconnects.isEmpty ? nil : Reading(longestOf: reconnects, lateness: machine)
       return client
     }

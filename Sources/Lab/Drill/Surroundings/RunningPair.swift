@@ -116,6 +116,8 @@ final class RunningPair {
   }
 
   func tearDown() {
+    // Agent and guardian restart each other, and can outlive the single round of kills that removes a namespace.
+    for process in agents.values { process.end() }
     site.tearDown()
     for child in children { _ = MonotonicClock.wait(atMost: .seconds(1)) { waitpid(child, nil, WNOHANG) != 0 } }
   }
