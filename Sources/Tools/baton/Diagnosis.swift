@@ -103,6 +103,13 @@ struct Diagnosis {
         let paths = node.paths.filter { $0.state == .up }.count
         add(.good, "\(node.name) is reachable on \(paths) of \(counted(node.paths.count, "path"))")
       }
+      if let interfaces = node.unansweredEchoes {
+        add(
+          .warning,
+          "\(node.name) answers no ping on \(interfaces.joined(separator: ", ")), so blocked heartbeats will cause a split brain",
+          "allow ICMP echo requests from this host in \(node.name)'s firewall, or set `heartbeat: { ping-vip: false }`"
+        )
+      }
       // One that has just left was heard on all of them a moment ago.
       let isGone = node.state != .alive && node.state != .suspect
       for path in node.paths where isGone || path.state == .down || path.state == .unknown {

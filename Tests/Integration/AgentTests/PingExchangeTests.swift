@@ -24,7 +24,9 @@ struct PingExchangeTests {
       address: DriverStage.address,
       virtualMAC: virtual,
       port: port,
-      askedAt: now
+      askedAt: now,
+      echoSince: now,
+      roundTrip: .zero
     )
     let steps: [PingExchange.Step] = exchange.ask(question)
     #expect(steps.count == 1)

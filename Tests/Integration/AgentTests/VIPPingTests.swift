@@ -30,7 +30,7 @@ struct VIPPingTests {
     for time in 0..<milliseconds {
       for effect in stage.host.take() {
         if case .addAddresses = effect { return (pings, time) }
-        guard case .pingVIPs(let group, _, let askedAt) = effect else { continue }
+        guard case .pingVIPs(let group, _, let askedAt, _) = effect else { continue }
         pings += 1
         for interface in interfaces {
           stage.driver.handle(
@@ -51,8 +51,8 @@ struct VIPPingTests {
     #expect(stage.driver.status.groups[0].unheardMasters == [1])
   }
 
-  @Test(arguments: [([], 80...185), ([.resolved], 1900...2005)] as [([VIPAnswer.Kind], ClosedRange<Int>)])
-  func `it is taken after a detection time of silence, or 2 s of ARP alone`(
+  @Test(arguments: [([], 80...185), ([.resolved], 1400...1505)] as [([VIPAnswer.Kind], ClosedRange<Int>)])
+  func `it is taken after a detection time of silence, or of ARP alone once the last echo may be 2 s old`(
     kinds: [VIPAnswer.Kind],
     span: ClosedRange<Int>
   ) {

@@ -33,6 +33,58 @@ extension BatonTests {
       }
     }
 
+    @Test("Six groups stay within a firewall's limit of five echoes a second")
+    func rateLimit() throws {
+      try DaemonPair.inLab { pair in
+        var plan = DaemonPlan()
+        plan.pingsVIP = true
+        let more = (1...5).map {
+          "  web\($0): { virtual-addresses: [10.77.0.11\($0)/24 on eth0], priority: { alpha: 200, beta: 100 } }\n"
+        }
+        for host in pair.lab.hosts {
+          try Files.write(
+            plan.text(for: host, in: pair.lab) + "\n" + more.joined(),
+            to: pair.configurationPath(on: host)
+          )
+          try pair.start(on: host)
+        }
+        let groups = { pair.status(of: pair.beta)?.groups ?? [] }
+        try pair.wait(for: "alpha to serve all groups") { groups().count { $0.master == pair.alpha.name } == 6 }
+        try filterEchoes("limit rate over 5/second counter drop", on: pair.alpha, pair)
+        try pair.lab.inject(.heartbeatsBlocked)
+        try pair.wait(for: "beta to find all groups served") { groups().count { $0.heartbeatsBlocked == true } == 6 }
+        try pair.expectToLast("beta stays backup", for: .seconds(2)) { groups().allSatisfy { $0.state == .backup } }
+        #expect(pair.ruleset(of: pair.alpha).contains("burst 5 packets counter packets 0 "))
+      }
+    }
+
+    @Test("Diagnose names a peer that answers no ping, for as long as that lasts")
+    func droppedEchoes() throws {
+      try DaemonPair.inLab { pair in
+        var plan = DaemonPlan()
+        plan.pingsVIP = true
+        try filterEchoes("drop", on: pair.alpha, pair)
+        for host in pair.lab.hosts {
+          try pair.write(plan, on: host)
+          try pair.start(on: host)
+        }
+        try pair.wait(for: "beta to miss the echoes") { pair.peer(of: pair.beta)?.unansweredEchoes == ["eth0"] }
+        #expect(try pair.diagnose(on: pair.beta).output.contains("alpha answers no ping on eth0"))
+        #expect(pair.peer(of: pair.alpha)?.unansweredEchoes == nil)
+        _ = try pair.nft(pair.alpha, "delete table inet echoes")
+        try pair.reload(pair.beta)
+        try pair.wait(for: "an echo to arrive") { pair.peer(of: pair.beta).map { $0.unansweredEchoes == nil } == true }
+      }
+    }
+
+    private func filterEchoes(_ verdict: String, on host: Host, _ pair: DaemonPair) throws {
+      _ = try pair.nft(
+        host,
+        "add table inet echoes; add chain inet echoes input { type filter hook input priority 0; }; "
+          + "add rule inet echoes input icmp type echo-request \(verdict)"
+      )
+    }
+
     @Test("A node with another cluster name finds the master whose heartbeats take another link")
     func misspelt() throws {
       try DaemonPair.inLab(paths: 2) { pair in

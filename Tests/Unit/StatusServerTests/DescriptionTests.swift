@@ -36,6 +36,7 @@ struct DescriptionTests {
     status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])
     status.groups[0].pendingMove = PendingMoveReport(node: "beta", cause: .failback)
     status.groups[0].rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: "beta", barred: nil)
+    status.nodes[0].unansweredEchoes = ["eth0"]
     status.nodes[0].lateness = LatenessReport(worst: .milliseconds(4), tolerated: .milliseconds(73))
     status.groups[0].provider = ProviderReport(program: "/bin/cloud", addresses: ["203.0.113.7"])
     status.groups[0].provider?.failure = .init(action: "move", kind: "denied", cause: "bad token")

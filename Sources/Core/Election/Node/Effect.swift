@@ -64,7 +64,8 @@ package enum Effect: Hashable, Sendable {
   /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.
   case askForOwners(group: WireID, [VirtualAddress])
   /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves them.
-  case pingVIPs(group: WireID, [VirtualAddress], askedAt: Instant)
+  /// An echo request that went to the same MAC address at `echoSince` or later may stand for a new one.
+  case pingVIPs(group: WireID, [VirtualAddress], askedAt: Instant, echoSince: Instant)
   /// Run these probes of this host's service now, or right after an attempt that is under way; answered by `Input.probe`.
   case probeAfresh(group: WireID, [String])
   /// Run the hook that is notified of this.

@@ -38,11 +38,11 @@ struct NativeElection: Hashable, Codable, Sendable {
     _ alarms: inout Alarms,
     _ outbox: inout Outbox
   ) {
-    let former: VIPPing = ping ?? VIPPing(isScout: outbox.pings.enlist(group))
+    let former: VIPPing = ping ?? VIPPing(isScout: outbox.pings.enlist(group), at: context.now)
     var new: VIPPing = former
-    if !isListening, peers.incumbent(context) == nil { new.noteVacancy(at: context.now, context.timing, outbox.pings) }
+    if !isListening, peers.incumbent(context) == nil { new.noteVacancy(context, outbox.pings) }
     let turn: Duration = new.isBlocked ? Self.turnAmongSilent(besides: new.answerer, settings, peers, context) : .zero
-    if let end = new.expire(at: context.now, turn: turn, context.timing, outbox.pings) { alarms.set(.ping, at: end) }
+    if let end = new.expire(turn: turn, context, outbox.pings) { alarms.set(.ping, at: end) }
     if former.isScout, !new.isScout { outbox.pings.dismiss { $0 == group } }
     if former.isConfirmed, !new.isBlocked {
       let silence: Duration = context.now - (former.echoedAt ?? context.now)
@@ -64,15 +64,17 @@ struct NativeElection: Hashable, Codable, Sendable {
     _ alarms: inout Alarms,
     _ outbox: inout Outbox
   ) {
-    guard let due = ping?.schedule(at: context.now, context.timing, &outbox.pings),
+    guard let due = ping?.schedule(context, &outbox.pings),
       !alarms.wait(for: .ping, until: due, context)
     else { return }
-    if let addresses = ping?.ask(about: servable, at: context.now), !addresses.isEmpty {
-      outbox.effects.append(.pingVIPs(group: group, addresses, askedAt: context.now))
+    if let addresses = ping?.ask(about: servable, at: context.now), !addresses.isEmpty,
+      let since = ping?.echoSince(context)
+    {
+      outbox.effects.append(.pingVIPs(group: group, addresses, askedAt: context.now, echoSince: since))
     }
     // This may have been the last question that a wait needed.
     if ping?.holdsBack == true { alarms.set(.ping, at: context.now + .milliseconds(1)) }
-    if let next = ping?.schedule(at: context.now, context.timing, &outbox.pings) { alarms.set(.ping, at: next) }
+    if let next = ping?.schedule(context, &outbox.pings) { alarms.set(.ping, at: next) }
   }
 
   /// Takes an answer to a ping.
@@ -84,7 +86,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) {
     guard let former = ping else { return }
-    ping?.hear(answer, at: context.now, &outbox.pings)
+    ping?.hear(answer, context, &outbox.pings)
     guard ping?.isConfirmed == true, !former.isConfirmed else { return }
     if former.isScout { outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
     outbox.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, context)))

@@ -12,6 +12,8 @@ struct PingBudget: Hashable, Codable, Sendable {
   /// When an echo was last answered for any group, and when that last blocked a takeover.
   private(set) var echoedAt: Instant?
   private(set) var blockedAt: Instant?
+  /// Until when the first echo of a master that has answered ARP may be on its way.
+  private(set) var echoDue: Instant?
 
   static let mostScouts: Int = 16
   /// The time between two paced pings.
@@ -42,6 +44,11 @@ struct PingBudget: Hashable, Codable, Sendable {
     if isBlocking { blockedAt = now }
   }
 
+  /// Takes that an echo request has just been sent to a suspect master.
+  mutating func expectEcho(_ context: Context) { echoDue = context.now + context.roundTrip * 5 / 4 }
+
   /// How long an answer may take.
-  func timeout(_ timing: Timing) -> Duration { max(Timing.pingTimeout, min(latency * 3, timing.detectionTime())) }
+  func timeout(_ context: Context) -> Duration {
+    max(Timing.pingTimeout, min(latency * 3, max(context.timing.detectionTime(), context.roundTrip * 3)))
+  }
 }

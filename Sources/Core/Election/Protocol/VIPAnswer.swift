@@ -9,14 +9,14 @@ package struct VIPAnswer: Hashable, Codable, Sendable {
   package enum Kind: Hashable, Codable, Sendable {
     /// ARP or neighbour discovery, which switches and clouds also answer for dead hosts.
     case resolved
-    /// The echo request that follows.
+    /// An echo request to that MAC address, sent no earlier than `echoSince` of the question.
     case echoed
   }
 
   package let kind: Kind
   /// The interface of the VIP.
   package let interface: String
-  /// As in `Effect.pingVIPs`. No packet of this question was sent earlier.
+  /// As in `Effect.pingVIPs`.
   package let askedAt: Instant
   /// Whose MAC address it is; nil for the virtual one.
   package let node: String?
@@ -39,4 +39,6 @@ extension Timing {
   package static let pingTimeout: Duration = .milliseconds(10)
   /// How long a VIP may leave echoes unanswered while ARP is answered, before it counts as not served.
   package static let echoTimeout: Duration = .seconds(2)
+  /// How long one echo answers further pings. Firewalls limit the rate of echoes, often to one or five a second.
+  package static let echoAge: Duration = .milliseconds(500)
 }

@@ -12,7 +12,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   enum Stage: Hashable, Codable, Sendable {
     /// The master's lease may still run, so an answer proves nothing.
     case early
-    /// The lease is over and early pings were answered: the takeover waits for one more.
+    /// The lease is over, and early pings were answered or their echo may be on its way: the takeover waits for one more.
     case deciding
     /// The VIP has been served since then. It is not confirmed where only the scouts' answers suggest that.
     case blocked(since: Instant, isConfirmed: Bool)
@@ -34,6 +34,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   private(set) var answerer: String?
   /// Whether it asks without pacing, as it does until a takeover is decided.
   private(set) var isScout: Bool
+  private let startedAt: Instant
   private var answers: [Answers] = []
   /// When the last few questions were asked.
   private var questions: [Instant] = []
@@ -44,7 +45,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   /// So many questions in a row must be unanswered.
   static let burst: Int = 5
 
-  init(isScout: Bool) { self.isScout = isScout }
+  init(isScout: Bool, at now: Instant) { (self.isScout, startedAt) = (isScout, now) }
 
   /// Whether a takeover has to wait.
   var holdsBack: Bool { stage == .deciding || isBlocked }
@@ -61,30 +62,38 @@ struct VIPPing: Hashable, Codable, Sendable {
   // MARK: Facts
 
   /// Takes an answer.
-  mutating func hear(_ answer: VIPAnswer, at now: Instant, _ budget: inout PingBudget) {
+  mutating func hear(_ answer: VIPAnswer, _ context: Context, _ budget: inout PingBudget) {
     guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
     let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)
+    if stage == .early, answers[index].resolved == nil { budget.expectEcho(context) }
     answers[index].resolved = max(answers[index].resolved ?? asked, asked)
     guard answer.kind == .echoed else { return }
     answers[index].echoed = max(answers[index].echoed ?? asked, asked)
     guard let echoed = echoedAt, echoed != former else { return }
     let isBlocking: Bool = vacantSince.map { echoed >= $0 } ?? false
-    budget.noteEcho(askedAt: asked, isBlocking: isBlocking, at: now)
+    budget.noteEcho(askedAt: asked, isBlocking: isBlocking, at: context.now)
     answerer = answer.node
     if isBlocking { (stage, isScout) = (.blocked(since: echoed, isConfirmed: true), false) }
     if isBlocking || stage == .early { attempts = 0 }
   }
 
   /// Takes that the lease of whoever was master must have ended.
-  mutating func noteVacancy(at now: Instant, _ timing: Timing, _ budget: PingBudget) {
+  mutating func noteVacancy(_ context: Context, _ budget: PingBudget) {
     guard stage == .early else { return }
-    (vacantSince, attempts) = (now, 0)
-    stage = Self.isRecent(isScout ? echoedAt : budget.echoedAt, at: now, timing) ? .deciding : .unanswered
+    (vacantSince, attempts) = (context.now, 0)
+    let isEchoDue: Bool = budget.echoDue.map { context.now < $0 } ?? false
+    stage = isEchoDue || hasEarlyEcho(context, budget) ? .deciding : .unanswered
     if stage == .unanswered { isScout = false }
   }
 
-  private static func isRecent(_ time: Instant?, at now: Instant, _ timing: Timing) -> Bool {
-    time.map { now - $0 <= timing.detectionTime() + timing.interval } ?? false
+  /// Whether the master's host answered shortly before its lease ended.
+  private func hasEarlyEcho(_ context: Context, _ budget: PingBudget) -> Bool {
+    Self.isRecent(isScout ? echoedAt : budget.echoedAt, at: vacantSince ?? context.now, context)
+  }
+
+  private static func isRecent(_ time: Instant?, at now: Instant, _ context: Context) -> Bool {
+    time.map { now - $0 <= context.timing.detectionTime(roundTrip: context.roundTrip) + context.timing.interval }
+      ?? false
   }
 
   // MARK: Conclusions
@@ -93,25 +102,28 @@ struct VIPPing: Hashable, Codable, Sendable {
   ///
   /// - Parameter turn: How much longer than the best silent node this one waits.
   /// - Returns: When the present wait ends; nil if there is none, or if more pings must go unanswered first.
-  mutating func expire(at now: Instant, turn: Duration, _ timing: Timing, _ budget: PingBudget) -> Instant? {
-    guard let end = deadline(turn: turn, timing, budget) else { return nil }
+  mutating func expire(turn: Duration, _ context: Context, _ budget: PingBudget) -> Instant? {
+    guard let end = deadline(turn: turn, context, budget) else { return nil }
+    let now: Instant = context.now
     guard now >= end else { return end }
-    let isPresumed: Bool = stage == .deciding && !isScout && Self.isRecent(budget.blockedAt, at: now, timing)
+    let isPresumed: Bool = stage == .deciding && !isScout && Self.isRecent(budget.blockedAt, at: now, context)
     (stage, isScout) = (isPresumed ? .blocked(since: now, isConfirmed: false) : .unanswered, false)
     return nil
   }
 
-  private func deadline(turn: Duration, _ timing: Timing, _ budget: PingBudget) -> Instant? {
-    let timeout: Duration = budget.timeout(timing)
+  private func deadline(turn: Duration, _ context: Context, _ budget: PingBudget) -> Instant? {
+    let timeout: Duration = budget.timeout(context)
     switch stage {
     case .early, .unanswered: return nil
+    case .deciding where !hasEarlyEcho(context, budget): return budget.echoDue ?? context.now
     case .deciding where isScout: return attempts < Self.burst ? nil : vacantSince.map { $0 + timeout }
     case .deciding: return vacantSince.map { $0 + timeout * 2 }
     case .blocked(let since, _):
       guard questions.count == Self.burst, let first = questions.first, first > since else { return nil }
-      let detection: Duration = timing.detectionTime()
+      let detection: Duration = context.timing.detectionTime(roundTrip: context.roundTrip)
       let resolved: Instant = max(resolvedAt ?? since, since)
-      var end: Instant = since + max(Timing.echoTimeout, detection)
+      // The last answer may have rested on an older echo.
+      var end: Instant = since + max(Timing.echoTimeout - Timing.echoAge, detection)
       if first > resolved { end = min(end, resolved + detection) }
       return max(end + turn, first + timeout)
     }
@@ -120,18 +132,26 @@ struct VIPPing: Hashable, Codable, Sendable {
   // MARK: Asking
 
   /// When the next question is due; nil for never. A paced one gets its slot when its time has come.
-  mutating func schedule(at now: Instant, _ timing: Timing, _ budget: inout PingBudget) -> Instant? {
+  mutating func schedule(_ context: Context, _ budget: inout PingBudget) -> Instant? {
     guard isScout || stage != .early else { return nil }
-    let due: Instant = questions.last.map { $0 + spacing(timing, budget) } ?? now
+    let now: Instant = context.now
+    let due: Instant = questions.last.map { $0 + spacing(context, budget) } ?? now
     guard !isScout, now >= due else { return due }
     if slot == nil { slot = budget.reserve(at: now) }
     return slot
   }
 
-  private func spacing(_ timing: Timing, _ budget: PingBudget) -> Duration {
+  /// The oldest echo request that can answer a question asked now. Only one from after the lease shows a live master.
+  func echoSince(_ context: Context) -> Instant {
+    let age: Duration = stage == .early ? min(Timing.echoAge, context.timing.interval) : Timing.echoAge
+    return max(vacantSince ?? startedAt, context.now - age)
+  }
+
+  private func spacing(_ context: Context, _ budget: PingBudget) -> Duration {
+    let timing: Timing = context.timing
     guard attempts < Self.burst else { return stage == .early ? timing.interval / 4 : timing.interval }
     switch stage {
-    case .deciding where isScout: return attempts == 0 ? .zero : budget.timeout(timing) / Self.burst
+    case .deciding where isScout: return attempts == 0 ? .zero : budget.timeout(context) / Self.burst
     case .early: return attempts > 0 ? max(timing.interval / 20, .milliseconds(1)) : timing.interval / 4
     case .blocked where attempts > 0: return max(timing.interval / 8, .milliseconds(1))
     case .unanswered where attempts == 0: return .zero

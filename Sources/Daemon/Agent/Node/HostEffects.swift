@@ -113,7 +113,8 @@ final class HostEffects {
     case .withdrawRoutes(let addresses): speaker.withdraw(addresses)
     case .claimVotes(let claims): services.arbiter.claim(claims)
     case .askForOwners(let group, let addresses): neighbours.ask(about: addresses, of: group, for: driver)
-    case .pingVIPs(let group, let addresses, let time): pinger.ping(addresses, of: group, askedAt: time, for: driver)
+    case .pingVIPs(let group, let addresses, let time, let since):
+      pinger.ping(addresses, of: group, askedAt: time, echoSince: since, for: driver)
     case .probeAfresh(let group, let names): probeAfresh(names, of: group, for: driver)
     case .notifyHook(let group, let transition): services.hooks.notify(group, transition)
     case .runHook(let group, let operation, let hook, let transition):

@@ -107,6 +107,7 @@ final class LocalNode {
     snapshot.present = host.network.present
     snapshot.ownAddresses = host.network.own.faults
     snapshot.missingRouting = host.network.missingRouting
+    snapshot.unansweredEchoes = host.pinger.unansweredEchoes
     snapshot.routerWarnings = host.routers.warnings
     snapshot.bgpSessions = host.speaker.sessions
     snapshot.speakerProblem = host.speaker.problem

@@ -31,6 +31,10 @@ struct PingExchange {
     let virtualMAC: HardwareAddress?
     let port: Port
     let askedAt: Instant
+    /// As in `Effect.pingVIPs`.
+    let echoSince: Instant
+    /// How long an echo usually takes.
+    let roundTrip: Duration
   }
 
   /// What is to be done.
@@ -50,10 +54,12 @@ struct PingExchange {
   }
 
   /// The names of the other nodes, by their configured addresses.
-  private let peers: [IPAddress: String]
+  let peers: [IPAddress: String]
   /// The questions whose VIP no node has answered for yet, with the unknown MAC addresses that have.
   private var unresolved: [Place: (question: Question, strangers: [HardwareAddress])] = [:]
-  private var echoes: [UInt64: (question: Question, node: String?)] = [:]
+  private var echoes: [Neighbour: SharedEchoes] = [:]
+  /// The echo requests that are under way, by their tokens.
+  private var requests: [UInt64: (neighbour: Neighbour, address: IPAddress, sentAt: Instant)] = [:]
   private var nodes: [Neighbour: String] = [:]
   /// When the nodes' addresses were last asked for on each interface.
   private var lastProbes: [Int32: Instant] = [:]
@@ -70,7 +76,7 @@ struct PingExchange {
   init(peers: [IPAddress: String]) { self.peers = peers }
 
   /// Whether any answer is missing.
-  var isWaiting: Bool { !unresolved.isEmpty || !echoes.isEmpty }
+  var isWaiting: Bool { !unresolved.isEmpty || !requests.isEmpty }
 
   /// Begins a ping; none where this host has no address to send from.
   mutating func ask(_ question: Question) -> [Step] {
@@ -88,31 +94,45 @@ struct PingExchange {
     case .resolved(let station): return resolve(station, on: interface, at: now)
     case .echoed(let station, probeToken): return learn(station, on: interface, at: now)
     case .echoed(let station, let token):
-      guard let (question, node) = echoes[token], question.address.address == station.address else { return [] }
-      echoes[token] = nil
-      return [report(.echoed, question, node)]
+      guard let (neighbour, address, sentAt) = requests[token], address == station.address else { return [] }
+      requests[token] = nil
+      let answered: [Question] = echoes[neighbour]?.hearEcho(of: address, sentAt: sentAt) ?? []
+      return answered.map { report(.echoed, $0, nodes[neighbour]) }
     }
   }
 
   private mutating func resolve(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
     let place: Place = Place(interface: interface, address: station.address)
-    guard let (question, strangers) = unresolved[place], let source = question.port.source(for: station.address)
-    else { return [] }
-    let node: String? = nodes[Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)]
+    guard let (question, strangers) = unresolved[place] else { return [] }
+    let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
+    let node: String? = nodes[neighbour]
     guard node != nil || station.hardwareAddress == question.virtualMAC else {
       guard strangers.count < Self.mostStrangers, !strangers.contains(station.hardwareAddress) else { return [] }
       unresolved[place] = (question, strangers + [station.hardwareAddress])
       return inquire(about: station.hardwareAddress, on: question.port, at: now)
     }
     unresolved[place] = nil
-    let token: UInt64 = .random(in: .min ... .max)
-    echoes[token] = (question, node)
-    let echo: [UInt8] = PingFrame.echo(to: station, from: source, token: token)
-    return [.send(echo, interface: interface), report(.resolved, question, node)]
+    switch echoes[neighbour, default: SharedEchoes()].ask(question, at: now) {
+    case .answered: return [report(.resolved, question, node), report(.echoed, question, node)]
+    case .send(let addresses):
+      let frames: [Step] = addresses.compactMap { requestEcho(of: $0, at: neighbour, on: question.port, at: now) }
+      return frames + [report(.resolved, question, node)]
+    }
   }
 
-  /// Asks whether a MAC address is that of a node.
-  private mutating func inquire(about stranger: HardwareAddress, on port: Port, at now: Instant) -> [Step] {
+  private mutating func requestEcho(of address: IPAddress, at neighbour: Neighbour, on port: Port, at now: Instant)
+    -> Step?
+  {
+    guard let source = port.source(for: address) else { return nil }
+    let token: UInt64 = .random(in: .min ... .max)
+    requests[token] = (neighbour, address, now)
+    let station = PingFrame.Station(address, at: neighbour.hardwareAddress)
+    return .send(PingFrame.echo(to: station, from: source, token: token), interface: port.index)
+  }
+
+  /// Asks whether a MAC address is that of a node, unless that is known.
+  mutating func inquire(about stranger: HardwareAddress, on port: Port, at now: Instant) -> [Step] {
+    guard nodes[Neighbour(interface: port.index, hardwareAddress: stranger)] == nil else { return [] }
     if let last = lastProbes[port.index], now - last < Self.probeSpacing { return [] }
     lastProbes[port.index] = now
     return peers.keys.flatMap { (address: IPAddress) -> [Step] in
@@ -138,10 +158,12 @@ struct PingExchange {
     .report(question.group, VIPAnswer(kind, on: question.address.interface, askedAt: question.askedAt, by: node))
   }
 
-  private mutating func sweep(at now: Instant) {
+  /// Forgets the questions that were not answered in time.
+  mutating func sweep(at now: Instant) {
     if let sweptAt, now - sweptAt < Self.lifetime { return }
     sweptAt = now
     unresolved = unresolved.filter { now - $0.value.question.askedAt < Self.lifetime }
-    echoes = echoes.filter { now - $0.value.question.askedAt < Self.lifetime }
+    requests = requests.filter { now - $0.value.sentAt < Self.lifetime }
+    echoes = echoes.compactMapValues { $0.swept(at: now) }
   }
 }

@@ -17,6 +17,10 @@ final class VIPPinger {
   private(set) var ports: [String: PingExchange.Port] = [:]
   /// How many changes of the interfaces have come since their reading began; nil while they are not being read.
   private var changes: Int?
+  /// Outlives the sessions, with the peers' MAC addresses.
+  private var exchange = PingExchange(peers: [:])
+  private var survey = EchoSurvey()
+  private var targets = SurveyTargets()
   private var session: Session?
   private var warnedAt: Instant?
   private var sources: PingSources = PingSources()
@@ -26,7 +30,6 @@ final class VIPPinger {
   /// What there is while anything is pinged.
   private struct Session {
     let socket: PingSocket
-    var exchange: PingExchange
     var sentAt: Instant
     var poll: Scheduled<Void>?
   }
@@ -41,12 +44,14 @@ final class VIPPinger {
 
   /// Takes the interfaces as they are at the start.
   func take(links: [Link], addresses: [InstalledAddress], _ settings: ClusterSettings) {
+    (exchange, targets) = (Self.exchange(settings), SurveyTargets(settings))
     take(Self.ports(links, addresses), down: Self.down(links), settings)
   }
 
   private func take(_ new: [String: PingExchange.Port], down: Set<String>, _ settings: ClusterSettings) {
     guard new != ports || down != self.down else { return }
     (ports, self.down) = (new, down)
+    survey.hurry()
     reviewSources(settings)
   }
 
@@ -103,7 +108,10 @@ final class VIPPinger {
 
   /// Forgets the nodes of the former configuration, and looks at the VIPs of the new one.
   func configure(_ settings: ClusterSettings) {
-    session?.exchange = Self.exchange(settings)
+    let new: PingExchange = Self.exchange(settings)
+    if new.peers != exchange.peers { exchange = new }
+    targets = SurveyTargets(settings)
+    survey.hurry()
     reviewSources(settings)
   }
 
@@ -118,7 +126,14 @@ final class VIPPinger {
   // MARK: Pings
 
   /// Pings those of the addresses that are on a link with neighbours.
-  func ping(_ addresses: [VirtualAddress], of group: WireID, askedAt: Instant, for driver: NodeDriver) {
+  func ping(
+    _ addresses: [VirtualAddress],
+    of group: WireID,
+    askedAt: Instant,
+    echoSince: Instant,
+    for driver: NodeDriver
+  ) {
+    let roundTrip: Duration = driver.sessions.flatMap(\.paths).compactMap(\.roundTrip).max() ?? .zero
     for address in addresses {
       guard let port = ports[address.interface], !port.addresses.isEmpty, open(for: driver) else { continue }
       let virtualMAC: HardwareAddress? = driver.settings(of: group)?.virtualMAC?.address(for: address.address.family)
@@ -127,19 +142,35 @@ final class VIPPinger {
         address: address,
         virtualMAC: virtualMAC,
         port: port,
-        askedAt: askedAt
+        askedAt: askedAt,
+        echoSince: echoSince,
+        roundTrip: roundTrip
       )
-      _ = perform(session?.exchange.ask(question) ?? [])
+      _ = perform(exchange.ask(question))
     }
     poll(in: Self.firstPoll, for: driver)
   }
 
-  /// Hands the node the answers that have arrived.
+  /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
+  var unansweredEchoes: [String: [String]] { survey.unanswered }
+
+  /// Hands the node the answers that have arrived, and goes on with the survey.
   func drain(into driver: NodeDriver) {
+    read(into: driver)
+    let now: Instant = BootClock.now
+    guard survey.isDue(at: now) else { return }
+    let frames: [PingExchange.Step] = survey.ask(targets.current(driver, on: ports), at: now)
+    guard !frames.isEmpty, open(for: driver) else { return }
+    _ = perform(frames)
+    poll(in: Self.firstPoll, for: driver)
+  }
+
+  private func read(into driver: NodeDriver) {
     guard let replies = session?.socket.read(), !replies.isEmpty else { return }
     let now: Instant = BootClock.now
     let answers: [Input] = replies.flatMap {
-      perform(session?.exchange.take($0.reply, on: $0.interface, at: now) ?? [])
+      perform(exchange.take($0.reply, on: $0.interface, at: now))
+        + perform(survey.take($0.reply, on: $0.interface, at: now, &exchange))
     }
     if let sentAt = session?.sentAt, sentAt >= now { poll(in: Self.firstPoll, for: driver) }
     if !answers.isEmpty { driver.handleTogether(answers) }
@@ -163,7 +194,7 @@ final class VIPPinger {
     guard session == nil else { return true }
     let now: Instant = BootClock.now
     do throws(SystemError) {
-      session = Session(socket: try PingSocket(), exchange: Self.exchange(driver.settings), sentAt: now)
+      session = Session(socket: try PingSocket(), sentAt: now)
       return true
     } catch {
       if let warnedAt, now - warnedAt < .seconds(60) { return false }
@@ -184,13 +215,13 @@ final class VIPPinger {
 
   /// Reads, and does so again after as long as the last packet is old.
   private func look(for driver: NodeDriver) {
-    drain(into: driver)
-    guard let (socket, sentAt, isWaiting) = session.map({ ($0.socket, $0.sentAt, $0.exchange.isWaiting) }) else {
-      return
-    }
+    read(into: driver)
+    guard let (socket, sentAt) = session.map({ ($0.socket, $0.sentAt) }) else { return }
+    let isWaiting: Bool = exchange.isWaiting || survey.isWaiting
     let age: Duration = BootClock.now - sentAt
     guard age >= Self.linger else { return poll(in: isWaiting ? max(age, Self.firstPoll) : Self.linger, for: driver) }
     session = nil
+    exchange.sweep(at: BootClock.now)
     if !SideThread.start({ socket.close() }) { socket.close() }
   }
 }

@@ -21,7 +21,7 @@ extension Snapshot {
         paths: []
       )
     }
-    return NodeReport(
+    var peer = NodeReport(
       name: name,
       isHere: false,
       state: Self.state(of: session),
@@ -33,6 +33,8 @@ extension Snapshot {
       clockDriftPartsPerMillion: session.clockDrift.map { ($0 * 1_000_000).rounded() },
       paths: session.paths.indices.map { report(path: $0, of: session) }
     )
+    peer.unansweredEchoes = session.isAlive ? unansweredEchoes[name] : nil
+    return peer
   }
 
   private static func state(of session: PeerSession) -> NodeReport.State {

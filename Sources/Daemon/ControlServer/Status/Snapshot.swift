@@ -28,6 +28,8 @@ package struct Snapshot: Sendable {
   package var sending: [SendingFaults.Route: SendingFaults.Fault] = [:]
   /// The routes and rules that should be here and are not.
   package var missingRouting: [RoutingEntry: Errno] = [:]
+  /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
+  package var unansweredEchoes: [String: [String]] = [:]
   /// What is wrong with the advertisements that groups have heard of late.
   package var routerWarnings: [WireID: [String]] = [:]
   package var isRealtime: Bool = false

@@ -100,7 +100,7 @@ extension World {
       checks.nodes.announced(group, addresses, host, self)
       announce(addresses, host)
     case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
-    case .pingVIPs(let group, let addresses, let time): ping(addresses, of: group, askedAt: time, host)
+    case .pingVIPs(let group, let addresses, let time, _): ping(addresses, of: group, askedAt: time, host)
     case .probeAfresh(let group, let names): probeAfresh(names, of: group, host)
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)

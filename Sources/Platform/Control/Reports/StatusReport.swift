@@ -184,6 +184,8 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var signingKeyID: Int? = nil
   /// How late its agent has been; nil when it is not alive or does not say.
   @Nullable package var lateness: LatenessReport? = nil
+  /// The interfaces on which it answers ARP but no echo request; nil when there is none, or it is not alive.
+  @Nullable package var unansweredEchoes: [String]? = nil
 
   /// A node that lists so many keys may have more.
   package static let mostKeys: Int = 16
