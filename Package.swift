@@ -296,7 +296,7 @@ let package = Package(
     integration.tests("HelperTests", ["Helper", "System"]),
     integration.tests(
       "LinuxNetworkTests",
-      ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "LinuxNetwork", "System"]
+      ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "LinuxNetwork", "System", "Testbed"]
     ),
     integration.tests(
       "NamespaceTests",
@@ -307,7 +307,7 @@ let package = Package(
       ["Base", "CLinux", "Etcd", "Health", "Probes", "Protocols", "System", "Testbed", nioCore, nioEmbedded, nioPosix]
     ),
     integration.tests("SystemTests", ["Base", "CLinux", "LinuxNetwork", "System", "Testbed"]),
-    integration.tests("TrackersTests", ["Base", "CLinux", "Health", "Probes", nioCore, nioPosix]),
+    integration.tests("TrackersTests", ["Base", "CLinux", "Health", "Probes", "Testbed", nioCore, nioPosix]),
     integration.program("guarded-program", ["Agent", "Base", "Guardian", "LinuxNetwork", "Probes", "System", logging]),
   ]
 )

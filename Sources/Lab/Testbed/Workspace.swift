@@ -49,7 +49,7 @@ package final class Workspace: Sendable {
   func makeNamespace(_ name: String) throws(DrillError) {
     try ledger.withLock { _ throws(DrillError) in
       try note("namespace \(name)")
-      try Tool.run(["ip", "netns", "add", name])
+      try Namespace.add(named: name)
     }
   }
 
@@ -110,14 +110,12 @@ package final class Workspace: Sendable {
   /// Ends whoever runs in a network namespace, and removes it.
   package static func removeNamespace(_ name: String) {
     ProcessTable.end { ProcessTable.family(of: pids(in: name)) }
-    if access(path(of: name), F_OK) == 0 { _ = try? Tool.run(["ip", "netns", "del", name]) }
+    Namespace.delete(named: name)
   }
 
   private static func pids(in namespace: String) -> [pid_t] {
-    ProcessTable.pids(inNetworkNamespace: path(of: namespace))
+    ProcessTable.pids(inNetworkNamespace: Namespace.path(of: namespace))
   }
-
-  private static func path(of namespace: String) -> String { "/run/netns/" + namespace }
 
   private static func entries(of directory: String) -> [[Substring]] {
     (Files.text(of: directory + "/ledger") ?? "").split(separator: "\n").map { $0.split(separator: " ") }

@@ -9,6 +9,7 @@ import NIOConcurrencyHelpers
 import NIOPosix
 import Settings
 import System
+import Testbed
 import Testing
 import Wire
 
@@ -60,7 +61,7 @@ struct HeartbeatSocketTests {
   func `a heartbeat leaves though the buffer is full of those for hosts that are switched off`(
     family: IPAddress.Family
   ) throws {
-    let arrived = try inNetworkOfItsOwn { try sendBehindSilentHosts(family) }
+    let arrived = try Namespace().run { try sendBehindSilentHosts(family) }
     #expect(arrived == 1)
   }
 

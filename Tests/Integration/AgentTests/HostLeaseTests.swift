@@ -7,6 +7,7 @@ import Glibc
 import LinuxNetwork
 import NIOEmbedded
 import System
+import Testbed
 import Testing
 
 @testable import Agent
@@ -25,7 +26,7 @@ struct HostLeaseTests {
   }
 
   /// A gate in a network namespace that belongs to it alone.
-  private static func gateOfItsOwn() throws -> LeaseGate { try inNetworkOfItsOwn { try LeaseGate() } }
+  private static func gateOfItsOwn() throws -> LeaseGate { try Namespace().run { try LeaseGate() } }
 
   @Test(arguments: [true, false])
   func `without a gate a lease ends by the clock`(isWanted: Bool) {
@@ -155,7 +156,7 @@ struct HostLeaseTests {
 
   @Test(.enabled(if: geteuid() == 0, "needs root"))
   func `a node that has left does not put its gate back`() throws {
-    let (gate, other) = try inNetworkOfItsOwn { (try LeaseGate(), try LeaseGate(name: "baton-other")) }
+    let (gate, other) = try Namespace().run { (try LeaseGate(), try LeaseGate(name: "baton-other")) }
     let lease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }
     let until = BootClock.now + .seconds(60)
     #expect(lease.begin(until: until) == nil)

@@ -5,6 +5,7 @@ import CLinux
 import Glibc
 import NIOConcurrencyHelpers
 import System
+import Testbed
 import Testing
 
 @testable import Agent
@@ -80,5 +81,5 @@ struct KernelTests {
   }
 
   /// A kernel's tables in a network namespace of their own.
-  static func kernelOfItsOwn() throws -> Kernel { try inNetworkOfItsOwn { try Kernel() } }
+  static func kernelOfItsOwn() throws -> Kernel { try Namespace().run { try Kernel() } }
 }

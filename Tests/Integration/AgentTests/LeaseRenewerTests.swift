@@ -5,6 +5,7 @@ import Glibc
 import LinuxNetwork
 import NIOEmbedded
 import System
+import Testbed
 import Testing
 
 @testable import Agent
@@ -18,7 +19,7 @@ struct LeaseRenewerTests {
     let recorder = DiskWriter(logger: LogLines().logger(), stateDirectory: "/nowhere")
     let journal = JournalService(recorder, Archive(stateDirectory: "/nowhere") { _ in }, on: loop)
     // `lo` is down in a new namespace.
-    let gate: LeaseGate = try inNetworkOfItsOwn { try LeaseGate(sendingPackets: true) }
+    let gate: LeaseGate = try Namespace().run { try LeaseGate(sendingPackets: true) }
     let long: Duration = .seconds(600)
     var addresses: GuardedAddresses = GuardedAddresses([DriverStage.address])
     addresses.timeouts = RenewalTimeouts(longest: long, tick: LeaseGate.tick)

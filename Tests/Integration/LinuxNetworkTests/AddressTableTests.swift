@@ -2,19 +2,20 @@
 
 import Base
 import Glibc
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
 
 extension KernelTests {
   @Suite struct AddressTableTests {
-    let namespace: NetworkNamespace
+    let namespace: Namespace
     let table: AddressTable
     let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "d0")
     let v6 = VirtualAddress(address: IPAddress(v6: 0x2001_0db8 << 96 | 5), prefixLength: 64, interface: "d0")
 
     init() throws {
-      namespace = try NetworkNamespace()
+      namespace = try Namespace()
       try namespace.makePair("d0", "d1")
       table = try namespace.run { try AddressTable() }
     }

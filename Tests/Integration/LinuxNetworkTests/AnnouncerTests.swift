@@ -4,6 +4,7 @@ import Base
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -162,7 +163,7 @@ extension KernelTests {
 struct Capture: ~Copyable {
   private let socket: OwnedDescriptor
 
-  init(in namespace: NetworkNamespace, interface: String) throws {
+  init(in namespace: Namespace, interface: String) throws {
     let number = try namespace.run { try Self.open(interface: interface).release() }
     socket = OwnedDescriptor(owning: number)
     setReceiveBuffer(number, bytes: 8 << 20)

@@ -5,6 +5,7 @@ import CLinux
 import Connections
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -78,7 +79,7 @@ extension KernelTests {
 
       """
 
-    private func send(_ bytes: [UInt8], protocolNumber: Int32, to address: IPAddress, from host: NetworkNamespace)
+    private func send(_ bytes: [UInt8], protocolNumber: Int32, to address: IPAddress, from host: Namespace)
       throws
     {
       try host.run {
@@ -131,7 +132,7 @@ extension KernelTests {
 
     @Test func anOwnedTableOutlastsAFlushAndGoesWithItsSocket() throws {
       let stage: DrainStage = try DrainStage()
-      let host: NetworkNamespace = stage.new.namespace
+      let host: Namespace = stage.new.namespace
       var forwarding: DrainForwarding? = try host.run { try DrainForwarding(cluster: "test") }
       try forwarding?.install(stage.new.plan(to: stage.old), keeping: [:])
       try host.command("nft flush ruleset")

@@ -5,14 +5,15 @@ import CLinux
 import Connections
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
 
 /// A switch with a client, which is number 9. Number N has 10.0.0.N, 2001:db8::N and fe80::N on `e0`.
 struct DrainStage {
-  let wire: NetworkNamespace
-  let client: NetworkNamespace
+  let wire: Namespace
+  let client: Namespace
   let old: DrainHost
   let new: DrainHost
 
@@ -29,7 +30,7 @@ struct DrainStage {
   ///
   /// - Parameter isNumbered: Whether `old` has addresses of its own in their subnets.
   init(virtualMAC: Bool = false, isNumbered: Bool = true) throws {
-    wire = try NetworkNamespace()
+    wire = try Namespace()
     try wire.ip(["link add sw type bridge mcast_snooping 0", "link set sw addrgenmode none", "link set sw up"])
     client = try Self.plug(9, into: wire)
     old = try DrainHost(1, on: wire, virtualMAC: virtualMAC, isNumbered: isNumbered)
@@ -37,8 +38,8 @@ struct DrainStage {
     try old.serve()
   }
 
-  static func plug(_ number: UInt8, into wire: NetworkNamespace, isNumbered: Bool = true) throws -> NetworkNamespace {
-    let host: NetworkNamespace = try NetworkNamespace()
+  static func plug(_ number: UInt8, into wire: Namespace, isNumbered: Bool = true) throws -> Namespace {
+    let host: Namespace = try Namespace()
     try wire.ip([
       "link add p\(number) type veth peer name e0 address 02:00:00:00:00:0\(number) netns \(host.path)",
       "link set p\(number) addrgenmode none master sw up",
@@ -74,7 +75,7 @@ struct DrainStage {
 
 /// A node, with strict reverse path filtering and a stateful firewall.
 struct DrainHost {
-  let namespace: NetworkNamespace
+  let namespace: Namespace
   let hardwareAddress: HardwareAddress
   let table: AddressTable
   let gate: LeaseGate
@@ -83,8 +84,8 @@ struct DrainHost {
   let listeners: [IPAddress.Family: Descriptor]
   private let virtualMACs: [HardwareAddress]
 
-  init(_ number: UInt8, on wire: NetworkNamespace, virtualMAC: Bool = false, isNumbered: Bool = true) throws {
-    let namespace: NetworkNamespace = try DrainStage.plug(number, into: wire, isNumbered: isNumbered)
+  init(_ number: UInt8, on wire: Namespace, virtualMAC: Bool = false, isNumbered: Bool = true) throws {
+    let namespace: Namespace = try DrainStage.plug(number, into: wire, isNumbered: isNumbered)
     self.namespace = namespace
     hardwareAddress = try #require(HardwareAddress(bytes: [2, 0, 0, 0, 0, number]))
     table = try namespace.run { try AddressTable() }
@@ -180,7 +181,7 @@ struct Conversation {
   let client: Descriptor
   let server: Descriptor
 
-  init(from source: NetworkNamespace, to address: IPAddress, at host: DrainHost) throws {
+  init(from source: Namespace, to address: IPAddress, at host: DrainHost) throws {
     self.address = address
     client = try source.run { Descriptor(try TestSocket.open(SOCK_STREAM, bound: nil, like: address)) }
     try TestSocket.connect(client.number, to: address, port: DrainStage.port)

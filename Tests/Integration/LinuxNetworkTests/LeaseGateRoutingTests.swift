@@ -3,6 +3,7 @@
 
 import Base
 import Glibc
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -11,12 +12,12 @@ extension KernelTests {
   @Suite struct LeaseGateRoutingTests {
     let stage: GateStage
     /// Behind the host, at 192.168.9.2.
-    let inner: NetworkNamespace
+    let inner: Namespace
     static let innerAddress = IPAddress(v4: 0xc0a8_0902)
 
     init() throws {
       stage = try GateStage()
-      inner = try NetworkNamespace()
+      inner = try Namespace()
       try stage.pair.host.ip([
         "link add h2 type veth peer name i0 netns \(inner.path)", "link set h2 up", "addr add 192.168.9.1/24 dev h2",
       ])

@@ -2,6 +2,7 @@
 
 import Base
 import Glibc
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -19,7 +20,7 @@ struct LeaseGateSetupTests {
 
   @Test("A rehearsal leaves nothing behind, and is refused where the gate would be")
   func rehearsal() throws {
-    let namespace = try NetworkNamespace()
+    let namespace = try Namespace()
     try namespace.run { try LeaseGate().rehearse(Self.pool) }
     #expect(try namespace.command("nft list tables") == "")
     // No table may have so long a name.

@@ -5,6 +5,7 @@ import Base
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -61,9 +62,9 @@ final class Talk: Sendable {
   ///   - listening: The address that the server binds; the destination, unless addresses are translated on the way.
   ///   - clientInterface, serverInterface: The interfaces at either end, for link-local addresses.
   init(
-    from source: NetworkNamespace,
+    from source: Namespace,
     to destination: IPAddress,
-    in target: NetworkNamespace,
+    in target: Namespace,
     listening: IPAddress,
     clientInterface: String? = nil,
     serverInterface: String? = nil

@@ -4,6 +4,7 @@ import Base
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -162,7 +163,7 @@ private final class Connection {
   private let client: OwnedDescriptor
   private let server: OwnedDescriptor
 
-  init(from source: NetworkNamespace, to address: IPAddress, in target: NetworkNamespace) throws {
+  init(from source: Namespace, to address: IPAddress, in target: Namespace) throws {
     let listening = try target.run {
       let socket = try TestSocket.open(SOCK_STREAM, bound: address)
       guard listen(socket.number, 1) == 0 else { throw StageError(description: "listen: \(Errno.current)") }

@@ -2,19 +2,20 @@
 
 import Base
 import Glibc
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
 
 extension KernelTests {
   @Suite struct NetworkMonitorTests {
-    let namespace: NetworkNamespace
+    let namespace: Namespace
     let table: AddressTable
     let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 32, interface: "v0")
     let v6 = VirtualAddress(address: IPAddress(v6: 0x2001_0db8 << 96 | 5), prefixLength: 128, interface: "v0")
 
     init() throws {
-      namespace = try NetworkNamespace()
+      namespace = try Namespace()
       try namespace.makePair("v0", "v1")
       table = try namespace.run { try AddressTable() }
     }
@@ -161,7 +162,7 @@ private final class Watch {
   private var monitor: NetworkMonitor
   private(set) var seen: [Sighting] = []
 
-  init(in namespace: NetworkNamespace, receiveBuffer: Int32 = NetworkMonitor.defaultReceiveBuffer) throws {
+  init(in namespace: Namespace, receiveBuffer: Int32 = NetworkMonitor.defaultReceiveBuffer) throws {
     monitor = try namespace.run { try NetworkMonitor(receiveBuffer: receiveBuffer).boxed() }.take()
   }
 

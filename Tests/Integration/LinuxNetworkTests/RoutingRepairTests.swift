@@ -3,6 +3,7 @@
 import Base
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -10,13 +11,13 @@ import Testing
 extension KernelTests {
   /// What is there is compared with what should be.
   @Suite struct RoutingRepairTests {
-    let namespace: NetworkNamespace
+    let namespace: Namespace
     let table: AddressTable
     private let one: VirtualAddress = .init(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "d0")
     private let two: VirtualAddress = .init(address: IPAddress(v4: 0x0a00_0006), prefixLength: 24, interface: "d0")
 
     init() throws {
-      namespace = try NetworkNamespace()
+      namespace = try Namespace()
       table = try namespace.run { try AddressTable() }
       try namespace.makePair("d0", "d1")
       try namespace.ip(["link set lo up", "addr add 10.0.0.1/24 dev d0", "addr add 2001:db8::1/64 dev d0 nodad"])

@@ -2,6 +2,7 @@
 
 import Base
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -9,13 +10,13 @@ import Testing
 extension KernelTests {
   /// Routes and rules of groups.
   @Suite struct RoutingTests {
-    let namespace: NetworkNamespace
+    let namespace: Namespace
     let table: AddressTable
     private let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "d0")
     private let v6 = VirtualAddress(address: IPAddress(v6: 0x2001_0db8 << 96 | 5), prefixLength: 64, interface: "d0")
 
     init() throws {
-      namespace = try NetworkNamespace()
+      namespace = try Namespace()
       table = try namespace.run { try AddressTable() }
       try namespace.makePair("d0", "d1")
       try namespace.ip(["link set lo up", "addr add 10.0.0.1/24 dev d0", "addr add 2001:db8::1/64 dev d0 nodad"])

@@ -1,6 +1,7 @@
 // IPv6 behind a virtual MAC address, on hosts whose defaults are against it.
 
 import Base
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -8,8 +9,8 @@ import Testing
 extension KernelTests {
   /// The interface of a virtual MAC address does not depend on `net.ipv6.conf.default`.
   @Suite struct VirtualIPv6Tests {
-    let host: NetworkNamespace
-    let client: NetworkNamespace
+    let host: Namespace
+    let client: Namespace
     let table: AddressTable
 
     init() throws {

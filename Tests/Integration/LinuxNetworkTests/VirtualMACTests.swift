@@ -4,6 +4,7 @@ import Base
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork
@@ -12,8 +13,8 @@ extension KernelTests {
   /// Addresses behind a MAC address that moves with them.
   @Suite struct VirtualMACTests {
     /// `h0` of the host is wired to `p0`, a port of the switch `sw`, which is the client besides.
-    let host: NetworkNamespace
-    let client: NetworkNamespace
+    let host: Namespace
+    let client: Namespace
     let table: AddressTable
     let gate: LeaseGate
     private let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "h0")

@@ -221,32 +221,27 @@ extension ProbeTests {
 
     @Test(arguments: [Duration.zero, .milliseconds(200)])
     func interface(_ debounce: Duration) async throws {
-      let host = try Enclave(CLONE_NEWNET)
-      defer { host.end() }
+      let host = try Namespace()
       try host.command("ip link add h0 up type veth peer name p0")
       try host.command("ip link set p0 up")
       let probe = paced(.watch(.interface(InterfaceWatch(name: "h0", debounce: debounce))), fast: nil)
-      let course = try await course(probe, makes: host.inside) { try host.command("ip link set p0 down") }
+      let course = try await course(probe, makes: host.run) { try host.command("ip link set p0 down") }
       #expect(probe.kind.noticesEnd)
       course.isWithin(atOnce + debounce, of: probe)
     }
 
     @Test(arguments: ["ip address flush p0", "ip link set p0 down"], paces)
     func gateway(_ strike: String, _ fast: Duration?) async throws {
-      let host = try Enclave(CLONE_NEWNET)
-      let peer = try Enclave(CLONE_NEWNET)
-      defer {
-        host.end()
-        peer.end()
-      }
-      try host.command("ip link add h0 up type veth peer name p0 netns \(peer.network)")
+      let host = try Namespace()
+      let peer = try Namespace()
+      try host.command("ip link add h0 up type veth peer name p0 netns \(peer.path)")
       try host.command("ip address add 10.66.0.1/24 dev h0")
       try peer.command("ip address add 10.66.0.2/24 dev p0")
       try peer.command("ip link set p0 up")
       let target = try #require(IPAddress("10.66.0.2"))
       let watch = GatewayWatch(targets: [target], atLeast: 1, method: .arp, interface: nil)
       let probe = paced(.watch(.gateway(watch)), fast: fast)
-      let course = try await course(probe, makes: host.inside) { try peer.command(strike) }
+      let course = try await course(probe, makes: host.run) { try peer.command(strike) }
       #expect(!probe.kind.noticesEnd)
       course.isWithin(DetectionBound(probe).hang, of: probe)
     }
@@ -254,13 +249,11 @@ extension ProbeTests {
     @Test(arguments: paces)
     func disk(_ fast: Duration?) async throws {
       let directory = try TemporaryDirectory()
-      let host = try Enclave(CLONE_NEWNS)
-      defer { host.end() }
-      try host.command("mount --make-rprivate /")
+      let host = try Namespace(.mount)
       try host.command("mount -t tmpfs none \(directory.path)")
       let watch = DiskWatch(path: directory.path, free: nil, isWritable: true)
       let probe = paced(.watch(.disk(watch)), fast: fast)
-      let course = try await course(probe, makes: host.inside) {
+      let course = try await course(probe, makes: host.run) {
         try host.command("mount -o remount,ro \(directory.path)")
       }
       #expect(!probe.kind.noticesEnd)

@@ -4,12 +4,13 @@ import Base
 import Glibc
 import Health
 import Protocols
+import Testbed
 import Testing
 
 /// What one attempt finds, in words.
-func finding(of kind: ProbeSpecification.Kind, in host: Enclave? = nil) async throws -> String {
+func finding(of kind: ProbeSpecification.Kind, in host: Namespace? = nil) async throws -> String {
   var found: String = ""
-  try await withProbes([probe(kind)], makes: { make in try host?.inside(make) ?? make() }) { _, results in
+  try await withProbes([probe(kind)], makes: { make in try host?.run(make) ?? make() }) { _, results in
     found = "\(try await results.next().outcome)"
   }
   return found
@@ -18,7 +19,7 @@ func finding(of kind: ProbeSpecification.Kind, in host: Enclave? = nil) async th
 /// Expects one attempt to find something that begins with these words.
 func expect(
   _ kind: ProbeSpecification.Kind,
-  in host: Enclave? = nil,
+  in host: Namespace? = nil,
   finds words: String,
   at location: SourceLocation = #_sourceLocation
 ) async throws {
@@ -29,7 +30,7 @@ func expect(
 /// Asks until an attempt finds something that begins with these words.
 func wait(
   until kind: ProbeSpecification.Kind,
-  in host: Enclave? = nil,
+  in host: Namespace? = nil,
   finds words: String,
   at location: SourceLocation = #_sourceLocation
 ) async throws {

@@ -5,6 +5,7 @@ import CLinux
 import Glibc
 import Health
 import Protocols
+import Testbed
 import Testing
 
 extension ProbeTests {
@@ -61,8 +62,7 @@ extension ProbeTests {
     }
 
     @Test func theServerNeverBlocksTheHost() async throws {
-      let host: Enclave = try Enclave(CLONE_NEWNET)
-      defer { host.end() }
+      let host = try Namespace()
       try host.command("ip link set lo up")
       try host.command("ip address add 192.0.2.1/32 dev lo")
       // The server counts errors only for a host other than 127.0.0.1, whose name it could look up.
@@ -70,7 +70,7 @@ extension ProbeTests {
       let server: RealServer = try await .mariadb(options) { directory in
         try directory.write("192.0.2.1 client\n", to: "hosts")
         let script: String = "mount --bind \(directory["hosts"]) /etc/hosts && exec \"$@\""
-        return ["nsenter", "--net=\(host.network)", "unshare", "--mount", "sh", "-c", script, "sh"]
+        return ["nsenter", "--net=\(host.path)", "unshare", "--mount", "sh", "-c", script, "sh"]
       }
       try await server.launchMariaDB()
       try server.execute(
@@ -107,8 +107,7 @@ extension ProbeTests {
     }
 
     @Test func galera() async throws {
-      let host: Enclave = try Enclave(CLONE_NEWNET)
-      defer { host.end() }
+      let host = try Namespace()
       try host.command("ip link set lo up")
       func node(port: Int, joining cluster: String) async throws -> RealServer {
         let group: String = "gmcast.listen_addr=tcp://127.0.0.1:\(port);gcache.size=4M;evs.suspect_timeout=PT3S"
@@ -120,7 +119,7 @@ extension ProbeTests {
             "--wsrep-provider-options=\(group)",
           ],
           user: "mysql"
-        ) { _ in ["nsenter", "--net=\(host.network)"] }
+        ) { _ in ["nsenter", "--net=\(host.path)"] }
       }
       let first: RealServer = try await node(port: 4567, joining: "")
       let second: RealServer = try await node(port: 4577, joining: "127.0.0.1:4567")

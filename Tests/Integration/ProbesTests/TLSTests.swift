@@ -5,6 +5,7 @@ import CLinux
 import Glibc
 import Health
 import Protocols
+import Testbed
 import Testing
 
 @testable import Probes
@@ -199,13 +200,11 @@ extension ProbeTests {
       defer { nginx.stop() }
       let store = certificates["store.pem"]
       try #require(run(["cp", certificates["unknown.pem"], store]) == 0)
-      let host = try Enclave(CLONE_NEWNS)
-      defer { host.end() }
-      try host.command("mount --make-rprivate /")
+      let host = try Namespace(.mount)
       try host.command("mount --bind \(store) /etc/ssl/certs/ca-certificates.crt")
       let settings = TLSSettings(serverName: "www.example.net")
       let probe = httpProbe(nginx.endpoint, tls: settings, interval: .milliseconds(50), timeout: .milliseconds(50))
-      try await withProbes([probe], makes: host.inside) { _, results in
+      try await withProbes([probe], makes: host.run) { _, results in
         try await results.wait(for: .tls("certificate is not issued by a CA that this host trusts"))
         try #require(run(["cp", certificates["ca.pem"], store]) == 0)
         try await results.wait(for: .passed(.zero))

@@ -3,6 +3,7 @@
 import CLinux
 import Glibc
 import Health
+import Testbed
 import Testing
 
 @testable import Probes
@@ -14,8 +15,7 @@ extension TrackerTests {
 
     init() throws {
       directory = try Directory()
-      stage = try Stage(namespaces: CLONE_NEWNS)
-      try stage.command("mount --make-rprivate /")
+      stage = try Stage(in: Namespace(.mount))
       try stage.command("mount -t tmpfs -o size=1m,nr_inodes=20 none \(directory.path)")
     }
 

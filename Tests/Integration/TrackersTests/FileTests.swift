@@ -2,6 +2,7 @@
 
 import Glibc
 import Health
+import Testbed
 import Testing
 
 @testable import Probes
@@ -48,7 +49,7 @@ extension TrackerTests {
     }
 
     @Test func whatCannotBeReadIsTold() throws {
-      try run(["mkdir", "\(directory.path)/w"])
+      try Tool.run(["mkdir", "\(directory.path)/w"])
       let sightings = try stage.watch(watch(.weight))
       #expect(try sightings.next().outcome.words.hasPrefix("cannot read \(directory.path)/w: "))
       try sightings.stop()
@@ -88,12 +89,12 @@ extension TrackerTests {
       let path = "\(directory.path)/later/w"
       let sightings = try stage.watch(.file(FileWatch(path: path, rule: .exists)))
       #expect(try sightings.next().outcome == .unmet("\(path) does not exist"))
-      try run(["mkdir", "\(directory.path)/later"])
+      try Tool.run(["mkdir", "\(directory.path)/later"])
       try sightings.ask()
       #expect(try !sightings.next().outcome.isSuccess)
       try directory.write("", to: "later/w")
       try waitUntil("the file is told to be there") { sightings.all.last?.outcome.isSuccess == true }
-      try run(["rm", "-r", "\(directory.path)/later"])
+      try Tool.run(["rm", "-r", "\(directory.path)/later"])
       try waitUntil("the file is told to be gone") { sightings.all.last?.outcome.isSuccess == false }
       try sightings.stop()
       try stage.end()

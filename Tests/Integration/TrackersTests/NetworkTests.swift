@@ -6,6 +6,7 @@ import Glibc
 import Health
 import NIOCore
 import NIOPosix
+import Testbed
 import Testing
 
 @testable import Probes
@@ -15,7 +16,7 @@ extension TrackerTests {
     let stage: Stage
 
     init() throws {
-      stage = try Stage(namespaces: CLONE_NEWNET)
+      stage = try Stage(in: Namespace())
       try stage.command("ip link add v0 type veth peer name v1")
       try stage.command("ip link set v0 up")
       try stage.command("ip link set v1 up")
@@ -77,9 +78,10 @@ extension TrackerTests {
     let peer: Stage
 
     init() throws {
-      host = try Stage(namespaces: CLONE_NEWNET)
-      peer = try Stage(namespaces: CLONE_NEWNET)
-      try host.command("ip link add h0 type veth peer name p0 netns \(peer.network)")
+      host = try Stage(in: Namespace())
+      let network = try Namespace()
+      peer = try Stage(in: network)
+      try host.command("ip link add h0 type veth peer name p0 netns \(network.path)")
       try host.command("ip addr add 192.0.2.10/24 dev h0")
       try host.command("ip addr add 2001:db8::10/64 dev h0 nodad")
       try host.command("ip link set h0 up")
@@ -222,7 +224,7 @@ extension TrackerTests {
     let stage: Stage
 
     init() throws {
-      stage = try Stage(namespaces: CLONE_NEWNET)
+      stage = try Stage(in: Namespace())
       try stage.command("ip link set lo up")
     }
 

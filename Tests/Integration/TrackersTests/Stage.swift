@@ -7,6 +7,7 @@ import Health
 import NIOCore
 import NIOPosix
 import Synchronization
+import Testbed
 import Testing
 
 @testable import Probes
@@ -18,32 +19,22 @@ struct StageError: Error, CustomStringConvertible {
   let description: String
 }
 
-/// One event loop with the clients on it. Needs root for namespaces.
+/// One event loop with the clients on it.
 final class Stage: Sendable {
-  private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+  private let group: MultiThreadedEventLoopGroup
   let loop: any EventLoop
-  /// A path by which `ip` finds this network namespace.
-  let network: String
 
-  /// - Parameter namespaces: `CLONE_NEWNET` and the like; 0 for those of the test.
-  init(namespaces: Int32 = 0) throws {
+  /// - Parameter namespace: Where the loop's thread lives; in the namespaces of the test unless given.
+  init(in namespace: Namespace? = nil) throws {
+    func start() -> MultiThreadedEventLoopGroup { MultiThreadedEventLoopGroup(numberOfThreads: 1) }
+    group = try namespace?.run(start) ?? start()
     loop = group.next()
-    network = try loop.submit {
-      if namespaces != 0, unshare(namespaces) != 0 {
-        throw StageError(description: "unshare (these tests need root): errno \(errno)")
-      }
-      var link = [CChar](repeating: 0, count: 64)
-      guard readlink("/proc/thread-self", &link, link.count - 1) > 0 else {
-        throw StageError(description: "readlink: errno \(errno)")
-      }
-      return "/proc/\(String(decoding: link.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))/ns/net"
-    }.wait()
   }
 
   /// Runs a command line's words in the namespaces of this stage; throws when it fails.
   @discardableResult
   func command(_ line: String) throws -> String {
-    try loop.submit { try run(line.split(separator: " ").map(String.init)) }.wait()
+    try loop.submit { try Tool.run(line.split(separator: " ").map(String.init)) }.wait()
   }
 
   /// Starts a client; its first attempt begins at once, later ones when `ask` is called.
@@ -149,7 +140,7 @@ final class Directory {
 
   func remove(_ name: String) { unlink("\(path)/\(name)") }
 
-  deinit { _ = try? run(["rm", "-r", path]) }
+  deinit { _ = try? Tool.run(["rm", "-r", path]) }
 }
 
 /// A child that sleeps, under a name of its own.
@@ -163,7 +154,7 @@ final class Sleeper {
     if access(path, F_OK) != 0 {
       guard symlink("/bin/sleep", path) == 0 else { throw StageError(description: "symlink: errno \(errno)") }
     }
-    number = try start([path, "60"], output: nil)
+    number = try start([path, "60"])
     let number = number
     try waitUntil("the child has its name") { (try? SmallFile.read("/proc/\(number)/comm")) == name }
   }
@@ -184,14 +175,10 @@ final class Sleeper {
   deinit { kill() }
 }
 
-private func start(_ words: [String], output: Int32?) throws -> pid_t {
+private func start(_ words: [String]) throws -> pid_t {
   var actions = posix_spawn_file_actions_t()
   posix_spawn_file_actions_init(&actions)
   defer { posix_spawn_file_actions_destroy(&actions) }
-  if let output {
-    posix_spawn_file_actions_adddup2(&actions, output, 1)
-    posix_spawn_file_actions_adddup2(&actions, output, 2)
-  }
   posix_spawn_file_actions_addclosefrom_np(&actions, 3)
   var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
   defer { for argument in arguments { free(argument) } }
@@ -199,25 +186,4 @@ private func start(_ words: [String], output: Int32?) throws -> pid_t {
   let result = posix_spawnp(&child, words[0], &actions, nil, &arguments, environ)
   guard result == 0 else { throw StageError(description: "run \(words[0]): errno \(result)") }
   return child
-}
-
-/// Runs a command in the namespaces of the calling thread; throws when it fails.
-@discardableResult
-func run(_ words: [String]) throws -> String {
-  var ends: [Int32] = [0, 0]
-  guard pipe2(&ends, O_CLOEXEC) == 0 else { throw StageError(description: "pipe: errno \(errno)") }
-  defer { close(ends[0]) }
-  let child: pid_t
-  do {
-    defer { close(ends[1]) }
-    child = try start(words, output: ends[1])
-  }
-  var output: [UInt8] = []
-  var buffer = [UInt8](repeating: 0, count: 4096)
-  while case let count = read(ends[0], &buffer, buffer.count), count > 0 { output += buffer[..<count] }
-  var status: Int32 = 0
-  waitpid(child, &status, 0)
-  let text = String(decoding: output, as: UTF8.self)
-  guard status == 0 else { throw StageError(description: "\(words.joined(separator: " ")): \(text)") }
-  return text
 }

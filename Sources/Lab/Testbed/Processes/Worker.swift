@@ -46,7 +46,7 @@ package final class Worker: Sendable {
   ) throws(DrillError) {
     var descriptor: Int32?
     if let namespace {
-      let path = "/run/netns/" + namespace
+      let path = Namespace.path(of: namespace)
       let opened = open(path, O_RDONLY | O_CLOEXEC)
       guard opened >= 0 else { throw .system("open", path) }
       descriptor = opened
