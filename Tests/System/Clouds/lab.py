@@ -7,12 +7,16 @@ import pathlib
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import guide
 from standin import ADDRESS, HOSTS, Cloud
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import namespaces
 
 PROVIDERS: pathlib.Path = guide.ROOT / "etc/providers"
 SERVICE: str = """
@@ -45,17 +49,10 @@ def run(*command: object, text: str | None = None) -> str:
 
 
 def make_network() -> None:
-    run("ip", "link", "set", "lo", "up")
-    run("ip", "link", "add", "switch", "address", "02:00:00:00:00:01", "up", "type", "bridge")
-    run("ip", "address", "add", f"{ADDRESS}/24", "dev", "switch")
+    namespaces.add_switch(None, ADDRESS)
     for host, address in HOSTS.items():
-        mac = f"02:00:00:00:00:{address[-2:]}"
-        run("ip", "netns", "add", host)
-        run("ip", "link", "add", host, "type", "veth", "peer", "name", "eth0", "address", mac, "netns", host)
-        run("ip", "link", "set", host, "master", "switch", "up")
-        run("ip", "-n", host, "address", "add", f"{address}/24", "dev", "eth0")
-        for link in ("lo", "eth0"):
-            run("ip", "-n", host, "link", "set", link, "up")
+        namespaces.add(host)
+        namespaces.plug(None, host, host, address, mac=f"02:00:00:00:00:{address[-2:]}")
 
 
 @contextlib.contextmanager
@@ -107,11 +104,11 @@ class Hosts:
     def power_off(self, host: str) -> None:
         """Stops all of the host's processes first, since they would restart each other or say goodbye."""
 
-        def send(number: signal.Signals) -> list[str]:
-            pids = run("ip", "netns", "pids", host).split()
+        def send(number: signal.Signals) -> list[int]:
+            pids = namespaces.pids(host)
             for pid in pids:
                 with contextlib.suppress(ProcessLookupError):
-                    os.kill(int(pid), number)
+                    os.kill(pid, number)
             return pids
 
         run("ip", "link", "set", host, "nomaster")

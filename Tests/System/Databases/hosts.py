@@ -6,10 +6,14 @@ import pathlib
 import re
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import namespaces
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ADDRESSES = {"alpha": "192.0.2.11", "beta": "192.0.2.12", "gamma": "192.0.2.13", "client": "192.0.2.100"}
@@ -20,7 +24,6 @@ for folder in /run /var/lib /var/log /var/tmp /dev/shm; do mount -t tmpfs -o mod
 chmod 755 /run /var/lib /var/log
 mkdir /run/etc /run/etc-work
 mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc-work overlay /etc
-ip link set lo up
 echo up
 # As process 1 the shell collects orphans. PostgreSQL would take a zombie for a running server.
 sleep infinity & wait
@@ -58,19 +61,17 @@ class Host:
     def __init__(self, name: str, logs: pathlib.Path) -> None:
         self.name, self.address, self.logs = name, ADDRESSES[name], logs
         self.lost_power = float("inf")
-        spaces = ["--net", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        self._holder = subprocess.Popen(["unshare", *spaces, "bash", "-ec", BOOT, "-", name], stdout=subprocess.PIPE)
+        namespaces.add(name)
+        namespaces.plug(None, name, name, self.address)
+        spaces = ["--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        boot = ["nsenter", f"--net={namespaces.path(name)}", "unshare", *spaces, "bash", "-ec", BOOT, "-", name]
+        self._holder = subprocess.Popen(boot, stdout=subprocess.PIPE)
         if not self._holder.stdout or self._holder.stdout.readline() != b"up\n":
             raise Failure(f"cannot make the namespaces of {name}")
         self._init = children(self._holder.pid)[0]
-        link = ["ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", str(self._init)]
-        subprocess.run(link, check=True)
-        subprocess.run(["ip", "link", "set", name, "master", "switch", "up"], check=True)
         # The monitor stamps an event when it reads it, so it must not wait for a processor.
         realtime = ["chrt", "1"] if subprocess.run(["chrt", "1", "true"], check=False).returncode == 0 else []
         self.start("addresses", "env", "TZ=UTC", *realtime, "ip", "-4", "-oneline", "-tshort", "monitor", "address")
-        self.run("ip", "address", "add", f"{self.address}/24", "dev", "eth0")
-        self.run("ip", "link", "set", "eth0", "up")
 
     def _enter(self, user: str, command: tuple[str, ...]) -> list[str]:
         become = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user != "root" else []
@@ -124,6 +125,7 @@ class Host:
             subprocess.run(["ip", "link", "delete", self.name], check=True)
             self._holder.kill()
             self._holder.wait()
+            namespaces.delete(self.name)
 
 
 def children(pid: int) -> list[int]:
@@ -148,7 +150,3 @@ def send(number: signal.Signals, process: subprocess.Popen[bytes], with_descenda
 def kill(process: subprocess.Popen[bytes], with_descendants: bool = True) -> None:
     send(signal.SIGKILL, process, with_descendants)
     process.wait()
-
-
-def open_switch() -> None:
-    subprocess.run(["ip", "link", "add", "switch", "up", "type", "bridge"], check=True)

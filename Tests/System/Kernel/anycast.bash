@@ -11,11 +11,7 @@ talkers=250
 
 # plug HOST NUMBER: puts a host on the switch, behind the router.
 plug() {
-  if [ ! -e "/run/netns/$1" ]; then
-    ip netns add "$1"
-    ip -n "$1" link set lo up
-    cable "$1" eth0
-  fi
+  [ -e "/run/netns/$1" ] || add_host "$1"
   ip -n "$1" address add "192.0.2.$2/24" dev eth0
   [ "$1" = router ] || ip -n "$1" route add default via 192.0.2.1
 }

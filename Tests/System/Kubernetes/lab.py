@@ -6,9 +6,13 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from typing import Any
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import namespaces
 
 ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
 VIP: str = "192.0.2.10"
@@ -70,13 +74,13 @@ class Lab:
             process.kill()
             process.wait()
         for space in self.spaces.values():
-            succeeds("ip", "netns", "delete", space)
+            namespaces.delete(space)
 
     def on(self, host: str) -> list[Word]:
-        return ["nsenter", f"--net=/run/netns/{self.spaces[host]}"]
+        return ["nsenter", f"--net={namespaces.path(self.spaces[host])}"]
 
     def ip(self, host: str, words: str) -> str:
-        return run("ip", "-n", self.spaces[host], *words.split())
+        return namespaces.ip(self.spaces[host], words)
 
     def start(self, host: str, name: str, command: list[Word]) -> subprocess.Popen[bytes]:
         with (self.directory / f"{host}-{name}.log").open("ab") as log:
@@ -87,15 +91,11 @@ class Lab:
         return process
 
     def connect(self) -> None:
-        for host, space in self.spaces.items():
-            run("ip", "netns", "add", space)
-            self.ip(host, "link set lo up")
-        self.ip("client", "link add switch address 02:00:00:00:00:01 up type bridge")
-        self.ip("client", f"address add {CLIENT}/24 dev switch")
+        for space in self.spaces.values():
+            namespaces.add(space)
+        namespaces.add_switch(self.spaces["client"], CLIENT)
         for node, address in NODES.items():
-            self.ip("client", f"link add {node} up master switch type veth peer name eth0 netns {self.spaces[node]}")
-            self.ip(node, f"address add {address}/24 dev eth0")
-            self.ip(node, "link set eth0 up")
+            namespaces.plug(self.spaces["client"], node, self.spaces[node], address)
         # kubeadm wants one. It leads to a host of this lab.
         self.ip("cp1", f"route add default via {CLIENT}")
 

@@ -1,7 +1,6 @@
 """Two nodes and a witness in network namespaces, and their page in a browser."""
 
 import contextlib
-import ctypes
 import json
 import os
 import pathlib
@@ -16,7 +15,9 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent.parent
 sys.path.insert(0, str(ROOT / ".build/python-page"))
+sys.path.append(str(ROOT / "Tests/System"))
 
+import namespaces
 from axe_selenium_python import Axe
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -71,18 +72,13 @@ class Pair:
 
     def open(self):
         for space in self.spaces.values():
-            run("ip", "netns", "add", space)
-            run("ip", "-n", space, "link", "set", "lo", "up")
-        *nodes, switch = self.spaces.values()
-        run("ip", "-n", switch, "link", "add", "eth0", "type", "bridge")
-        for number, space in enumerate(nodes):
-            port = f"port{number}"
-            run("ip", "-n", space, "link", "add", "eth0", "type", "veth", "peer", "name", port, "netns", switch)
-            run("ip", "-n", switch, "link", "set", port, "master", "eth0", "up")
+            namespaces.add(space)
+        switch = self.spaces["gamma"]
+        namespaces.add_switch(switch, "192.0.2.13")
+        for host, address in (("alpha", "192.0.2.11"), ("beta", "192.0.2.12")):
+            namespaces.plug(switch, host, self.spaces[host], address)
         run(self.programs / "baton", "keygen", self.directory / "key")
-        for number, (host, space) in enumerate(self.spaces.items(), 11):
-            run("ip", "-n", space, "address", "add", f"192.0.2.{number}/24", "dev", "eth0")
-            run("ip", "-n", space, "link", "set", "eth0", "up")
+        for host in self.spaces:
             folder = self.directory / host
             folder.mkdir()
             (folder / "baton.yaml").write_text(f"node: {host}\n{CONFIGURATION}")
@@ -97,7 +93,7 @@ class Pair:
                 except subprocess.TimeoutExpired:
                     process.kill()
         for space in self.spaces.values():
-            subprocess.run(["ip", "netns", "delete", space], check=False)
+            namespaces.delete(space)
 
     def start(self, host, *command):
         with open(self.directory / f"{host}.log", "ab") as log:
@@ -136,18 +132,16 @@ class Pair:
     def kill_daemon(self, host):
         """Kills all processes of batond on a host, and says whether there were any."""
         found = False
-        for pid in run("ip", "netns", "pids", self.spaces[host]).split():
+        for pid in namespaces.pids(self.spaces[host]):
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 if os.path.samefile(f"/proc/{pid}/exe", self.programs / "batond"):
-                    os.kill(int(pid), signal.SIGKILL)
+                    os.kill(pid, signal.SIGKILL)
                     found = True
         return found
 
     def enter(self, host):
         """Has this process see the host's network from now on."""
-        with open(f"/run/netns/{self.spaces[host]}") as space:
-            if ctypes.CDLL(None, use_errno=True).setns(space.fileno(), 0x40000000):
-                raise OSError(ctypes.get_errno(), "setns")
+        namespaces.enter(self.spaces[host])
 
 
 class Page:
