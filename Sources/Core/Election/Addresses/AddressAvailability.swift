@@ -48,16 +48,21 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     for address in settings.virtualAddresses {
       if isDown(address.interface), !settings.untracked.contains(address) {
         gaps[address] = .linkDown(interface: address.interface)
-      } else if let bar = addressFaults[address] {
+      } else if let bar = addressFaults[address], bar.isFatal {
         gaps[address] = .addressBarred(address, bar)
       }
     }
   }
 
-  /// Why there are gaps: each reason once, in the order of the configuration.
+  /// How many addresses count against this host's rank: the gaps, and those that it serves despite a fault.
+  var lacking: Int { addressFaults.isEmpty ? gaps.count : gaps.count + addressFaults.keys.count { gaps[$0] == nil } }
+
+  /// Why addresses are lacking: each reason once, in the order of the configuration.
   func reasons(_ settings: GroupSettings) -> [Ineligibility] {
-    guard !gaps.isEmpty else { return [] }
-    return settings.virtualAddresses.compactMap { gaps[$0] }.uniqued()
+    guard lacking > 0 else { return [] }
+    return settings.virtualAddresses.compactMap { (address: VirtualAddress) -> Ineligibility? in
+      gaps[address] ?? addressFaults[address].map { .addressBarred(address, $0) }
+    }.uniqued()
   }
 
   /// The addresses that this host can serve.

@@ -24,7 +24,7 @@ extension Group {
       reason: (ineligibility.map { Reason.ineligible($0) } ?? reason).code
     )
     let unrouted: Int = unrouted(context)
-    record.lacking = UInt16(clamping: addresses.availability.gaps.count + unrouted)
+    record.lacking = UInt16(clamping: addresses.availability.lacking + unrouted)
     record.unrouted = UInt16(clamping: unrouted)
     record.awaitsOperator = ineligibility == .awaitsOperator
     record.isAnycast = settings.isAnycast

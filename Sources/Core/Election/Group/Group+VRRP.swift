@@ -15,8 +15,11 @@ extension Group {
     let priority: Int = max(probes.health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
     if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
     if context.isInMaintenance { return 1 }
-    return addresses.availability.gaps.isEmpty ? priority : min(priority, 2)
+    return addresses.availability.lacking == 0 ? priority : min(priority, Self.lackingPriority)
   }
+
+  /// The highest priority that a host advertises while it lacks addresses.
+  private static let lackingPriority = 2
 
   /// Takes what another router advertises.
   mutating func hear(
@@ -132,7 +135,11 @@ extension Group {
     default: break
     }
     if holding.isReleaseRequested { return giveUp(for: .operator, context, &outbox) }
-    if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(context) {
+    if gap != nil, addresses.availability.gaps.isEmpty {
+      // All VIPs are still served, so resigning is worth its outage only if a node without a fault is sure to win.
+      if hasFaultlessSuccessor(context) { return giveUp(for: .coverage, context, &outbox) }
+      state.updateMastership { $0.keptThough = $0.keptThough ?? gap }
+    } else if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(context) {
       return giveUp(for: .coverage, context, &outbox)
     }
     if holding.releaseHook != nil {
@@ -140,6 +147,14 @@ extension Group {
       state.forgetPlannedRelease()
     }
     return false
+  }
+
+  /// Whether another node can serve all VIPs, and advertises a higher priority than a host that cannot.
+  private func hasFaultlessSuccessor(_ context: Context) -> Bool {
+    guard let successor = peers.bestSuccessor(context), let rank = peers.eligibleRank(of: successor, context) else {
+      return false
+    }
+    return rank.lacking == 0 && rank.priority > Self.lackingPriority && !wouldLoseAddresses(context)
   }
 
   /// Whether the node that VRRP would elect next lacks some of the VIPs.

@@ -160,7 +160,7 @@ package struct Group: Hashable, Codable, Sendable {
   }
 
   /// How many of the addresses clients could not reach here.
-  func lacking(_ context: Context) -> Int { addresses.availability.gaps.count + unrouted(context) }
+  func lacking(_ context: Context) -> Int { addresses.availability.lacking + unrouted(context) }
 
   /// The rank of this node.
   package func ownRank(_ context: Context) -> Rank {

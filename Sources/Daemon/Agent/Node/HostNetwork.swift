@@ -273,9 +273,15 @@ final class HostNetwork {
   /// Reports what bars this host from addresses, if that has changed. What the host has by itself is not guarded either.
   private func report(_ new: [VirtualAddress: AddressFault], to driver: NodeDriver) {
     guard new != bars else { return }
+    let freed = Set(bars.filter { if case .port = $0.value { new[$0.key] == nil } else { false } }.keys)
     bars = new
     let own = Set(new.filter { $0.value == .ownAddress }.keys)
     if let loss = lease.spare(own, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     driver.handle(.barred(new))
+    guard !freed.isEmpty else { return }
+    // While the interface was a port, neighbours learned the MAC address of its bridge or bond.
+    for group in driver.settings.groups where group.virtualAddresses.contains(where: freed.contains) {
+      driver.handle(.neighboursOutdated(group: WireID(name: group.name)))
+    }
   }
 }

@@ -21,6 +21,8 @@ struct HostView: Sendable {
   /// The configured addresses, and their interfaces.
   private var configured: [IPAddress: [VirtualAddress]] = [:]
   private(set) var interfaces: Set<String> = []
+  /// By interface, the addresses that depend on its receiving their traffic: not routed ones, nor those with `track: false`.
+  private var onLink: [String: [VirtualAddress]] = [:]
 
   private struct Place: Hashable {
     let address: IPAddress
@@ -37,6 +39,10 @@ struct HostView: Sendable {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
     interfaces = Set(settings.groups.flatMap(\.watchedInterfaces))
+    let tracked = settings.groups.filter { !$0.isRouted }.flatMap { group in
+      group.virtualAddresses.filter { !group.untracked.contains($0) }
+    }
+    onLink = Dictionary(grouping: tracked, by: \.interface)
     own = [:]
     for address in foreign.values { add(address) }
   }
@@ -92,6 +98,12 @@ struct HostView: Sendable {
   /// What bars this host from addresses. One that is held stays so, whatever others put beside it.
   var bars: [VirtualAddress: AddressFault] {
     var bars: [VirtualAddress: AddressFault] = [:]
+    for link in links.values {
+      guard let master = link.master else { continue }
+      for address in link.names.flatMap({ onLink[$0] ?? [] }) {
+        bars[address] = .port(of: links[master]?.name ?? "if\(master)")
+      }
+    }
     for address in own.keys where !present.contains(address) { bars[address] = .ownAddress }
     let withoutIPv6 = Set(links.values.lazy.filter { !$0.hasIPv6 }.flatMap(\.names)).intersection(interfaces)
     guard !withoutIPv6.isEmpty else { return bars }

@@ -84,6 +84,7 @@ final class VirtualRouters {
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
     let names: Set<String> = Set(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
     indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
+    let interfaces = (try? LinuxNetwork.Link.all()) ?? []
     // A group that is gone stays for now: it may still have to say that this host stops.
     for group in settings.groups {
       let id = WireID(name: group.name)
@@ -91,7 +92,7 @@ final class VirtualRouters {
         routers[id] = nil
         continue
       }
-      let place = place(of: group, router, settings, own)
+      let place = place(of: group, router, settings, own, interfaces)
       if routers[id]?.settings != router || routers[id]?.place != place {
         routers[id] = Router(settings: router, place: place)
       }
@@ -193,22 +194,28 @@ final class VirtualRouters {
     }
   }
 
-  /// The interface of a group's advertisements, and the host's own address there.
+  /// The interface of a group's advertisements, and the host's own address there. A port receives nothing itself, so its bridge or bond
+  /// takes its place.
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
     _ settings: ClusterSettings,
-    _ here: [InterfaceAddress]
+    _ here: [InterfaceAddress],
+    _ interfaces: [LinuxNetwork.Link]
   ) -> RouterSocket.Place? {
     guard let family = group.virtualAddresses.first?.address.family, let interface = group.vrrpInterface else {
       return nil
     }
-    let candidates = here.filter { $0.interface == interface && $0.address.family == family }.map(\.address)
+    let port = interfaces.first { $0.names.contains(interface) }
+    let master = interfaces.first { $0.index == port?.master }
+    let candidates = [master?.name, interface].flatMap { name in
+      here.filter { $0.interface == name && $0.address.family == family }.map(\.address)
+    }
     let own = router.source(among: candidates, preferred: settings.node.boundAddresses)
     guard let own, let index = indices[interface], index != 0 else { return nil }
     return RouterSocket.Place(
-      interface: interface,
-      index: Int32(index),
+      interface: master?.name ?? interface,
+      index: master?.index ?? Int32(index),
       own: own,
       isUnicast: !router.peers.isEmpty,
       group: router.multicastGroup ?? Advertisement.group(of: family)

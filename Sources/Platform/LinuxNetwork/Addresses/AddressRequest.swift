@@ -1,6 +1,7 @@
 // The message that asks the kernel to add or remove one address, built by libnl.
 
 import Base
+import CLinux
 import CNetlink
 import Glibc
 import System
@@ -48,6 +49,16 @@ struct AddressRequest: ~Copyable {
 
   deinit {
     rtnl_addr_put(object)
+  }
+
+  /// Makes it a second entry for the same IPv4 address and interface. The kernel tells the two apart by the peer address, 0.0.0.0.
+  func markAsDuplicate() throws(Errno) {
+    let bytes = IPAddress(v4: 0).bytes
+    guard let peer = nl_addr_build(AF_INET, bytes, bytes.count) else { throw Errno(code: ENOMEM) }
+    defer { nl_addr_put(peer) }
+    nl_addr_set_prefixlen(peer, 32)
+    let result = rtnl_addr_set_peer(object, peer)
+    guard result == 0 else { throw Errno(library: result) }
   }
 
   /// The request to add it.

@@ -50,7 +50,8 @@ package final class AddressTable: Sendable {
     }
   }
 
-  /// Sees to it that the clients of what is held can be answered, after the host's own addresses or links have changed.
+  /// Sees to it that the clients of what is held can be answered, and that the host's own connections do not leave from a VIP, after
+  /// the host's own addresses or links have changed.
   package func reviewRoutes() { host.withLock { $0.reviewRoutes() } }
 
   // MARK: Routes and rules

@@ -14,6 +14,8 @@ struct HostAddresses: ~Copyable, Sendable {
   private var held: [VirtualAddress: Int32] = [:]
   /// For addresses that drain with a virtual MAC address, the interface below, by which their answers leave.
   private var detours: [VirtualAddress: Int32] = [:]
+  /// Whether `AddressOrder` has failed, so that the next refresh tries again.
+  private var isOrderUnsettled = false
   private var routes = SubnetRoutes()
   private(set) var routing = HostRouting()
   private var interfaces = HostInterfaces()
@@ -70,6 +72,7 @@ struct HostAddresses: ~Copyable, Sendable {
       if self.held.updateValue(index, forKey: address) != index { routes.note(address, on: detours[address] ?? index) }
     }
     if !coming.isEmpty { settleServices() }
+    if isOrderUnsettled { settleOrder() }
     routes.lifetime = lifetime
     if routes.isUnsettled { settleRoutes() } else { installRoutes() }
     if !routing.isIdle {
@@ -209,9 +212,12 @@ struct HostAddresses: ~Copyable, Sendable {
   /// Looks whether everything is there that goes with what is held.
   mutating func reviewRoutes() {
     reviewInterfaces()
+    settleOrder()
     settleRoutes()
     if !routing.isIdle { routing.review(over: &socket) { [held] in held[$0] != nil } }
   }
+
+  private mutating func settleOrder() { isOrderUnsettled = (try? AddressOrder.restore(held, over: &socket)) == nil }
 
   /// Has the interfaces for virtual MAC addresses as they should be. An address that went with one is missed by the node.
   private mutating func reviewInterfaces() {

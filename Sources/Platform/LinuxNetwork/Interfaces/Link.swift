@@ -5,7 +5,9 @@
 
 import Base
 import CLinux
+import CNetlink
 import Glibc
+import System
 
 /// An interface, as the kernel reports it.
 package struct Link: Hashable, Sendable {
@@ -31,6 +33,8 @@ package struct Link: Hashable, Sendable {
   package var mark: InterfaceMark?
   /// Whether neighbours ask for the addresses on it; not on loopback interfaces and those without ARP.
   package var hasNeighbours = true
+  /// The index of the bridge or bond whose port it is, and which receives its traffic.
+  package var master: Int32?
 
   package init(
     index: Int32,
@@ -55,6 +59,16 @@ extension Link {
   /// All names by which it can be called.
   package var names: [String] { [name] + otherNames }
 
+  /// The interfaces in the network namespace of the calling thread.
+  package static func all() throws(SystemError) -> [Link] {
+    do throws(Errno) {
+      var socket = try NetlinkSocket()
+      return try socket.dump(Int(RTM_GETLINK)) { Link($0) }
+    } catch {
+      throw SystemError("list interfaces", cause: error)
+    }
+  }
+
   /// Reads an `RTM_NEWLINK` or `RTM_DELLINK` message; nil when it is no complete message about an interface itself.
   ///
   /// A bridge reports its ports with the same message types and family AF_BRIDGE, a port that leaves as RTM_DELLINK:
@@ -70,6 +84,8 @@ extension Link {
     var otherNames: [String] = []
     var hasIPv6 = true
     var mark: InterfaceMark?
+    var master: Int32?
+    var isPort = false
     for (type, value) in message.attributes(after: MemoryLayout<ifinfomsg>.size) {
       switch type {
       case Int(IFLA_IFNAME): name = value.text
@@ -81,6 +97,8 @@ extension Link {
         otherNames += names.map { $0.value.text }
       case Int(IFLA_IFALIAS): mark = InterfaceMark(value.text)
       case Int(IFLA_AF_SPEC): hasIPv6 = Self.hasIPv6(value)
+      case Int(IFLA_MASTER): master = value.read(Int32.self, at: 0)
+      case Int(IFLA_LINKINFO): isPort = Self.isPort(value)
       default: break
       }
     }
@@ -100,7 +118,14 @@ extension Link {
     self.otherNames = otherNames
     self.hasIPv6 = hasIPv6
     self.mark = mark
+    self.master = isPort ? master : nil
     hasNeighbours = flags & UInt32(IFF_LOOPBACK | IFF_NOARP) == 0
+  }
+
+  /// Whether IFLA_LINKINFO names a kind of master that takes over the traffic. A VRF is a master too, but its members keep theirs.
+  private static func isPort(_ information: ArraySlice<UInt8>) -> Bool {
+    let kind = NetlinkAttributes(bytes: information).first { $0.type == Int(IFLA_INFO_SLAVE_KIND) }?.value.text
+    return kind.map(["bridge", "bond", "team", "openvswitch"].contains) ?? false
   }
 
   /// Whether the settings of the address families (IFLA_AF_SPEC) have IPv6, and that switched on.
