@@ -37,6 +37,10 @@ enum BlockType: UInt8, CaseIterable {
   case failedHooks = 15
   /// Which probes the verdicts are of.
   case probeList = 16
+  /// Why the sender cannot forward to the receiver.
+  case forwardingFault = 19
+  /// What the sender has just reset after a planned move.
+  case drainLoss = 20
   /// An outage that the sender has measured. In a heartbeat, as often as needed.
   case outage = 24
   /// How many of the group's addresses the sender has no BGP session for.
@@ -90,6 +94,10 @@ extension ByteWriter {
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
       if let end = record.hookEndedAt { writer.writeBlock(BlockType.hook.rawValue) { $0.write(end.nanoseconds) } }
       if let drain = record.drain { writer.writeBlock(BlockType.drain.rawValue) { $0.write(drain) } }
+      if let fault = record.forwardingFault {
+        writer.writeBlock(BlockType.forwardingFault.rawValue) { $0.write(fault) }
+      }
+      if let loss = record.drainLoss { writer.writeBlock(BlockType.drainLoss.rawValue) { $0.write(loss) } }
       if !record.failedHooks.isEmpty {
         writer.writeBlock(BlockType.failedHooks.rawValue) { $0.write(record.failedHooks.bits) }
       }
@@ -124,6 +132,16 @@ extension ByteWriter {
       write(link.address)
       write(contentsOf: link.mac.bytes)
     }
+  }
+
+  private mutating func write(_ loss: DrainLoss) {
+    write(loss.connections ?? UInt32.max)
+    write(loss.cause)
+  }
+
+  private mutating func write(_ cause: DrainCause) {
+    write(UInt8(clamping: cause.text.utf8.count))
+    write(contentsOf: cause.text.utf8)
   }
 
   /// Writes each span as its family and its first and last address.
@@ -226,6 +244,12 @@ extension ByteReader {
     case .drain:
       guard let drain = readDrain() else { return false }
       record.drain = drain
+    case .forwardingFault:
+      guard let cause = readCause() else { return false }
+      record.forwardingFault = cause
+    case .drainLoss:
+      guard let count = read(UInt32.self), let cause = readCause() else { return false }
+      record.drainLoss = DrainLoss(connections: count == .max ? nil : count, cause: cause)
     case .digest:
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
@@ -265,6 +289,13 @@ extension ByteReader {
       connections: connections == .max ? nil : connections,
       links: links
     )
+  }
+
+  /// Nil when it is cut short.
+  private mutating func readCause() -> DrainCause? {
+    guard let count = read(UInt8.self), remaining >= Int(count) else { return nil }
+    let bytes: [UInt8] = (0..<count).compactMap { _ in read(UInt8.self) }
+    return DrainCause(String(decoding: bytes, as: UTF8.self))
   }
 
   /// Reads spans, up to a family that is none; nil when there is none, or one is cut short or ends before it begins.

@@ -21,6 +21,7 @@ enum Packets {
       try promise(claim, readsBackAs: ConflictListener.discoveryBinding(message))
     }
     let isReply: Bool = try feed(frame: bytes)
+    if let probe = TransitProbe(frame: bytes) { try promise(probe, readsBackAs: TransitProbe(frame: probe.frame)) }
     let packet = IPv4Packet(bytes)
     if let packet {
       let header = bytes.count - packet.payload.count

@@ -58,6 +58,13 @@ struct DrainWait {
     return .stuck("no other node can take \(report.name) from \(node)" + lacks.joined(), hint: hint)
   }
 
+  /// A sentence for each group whose connections the node has just reset.
+  func losses(in status: StatusReport) -> [String] {
+    status.groups.filter { group == nil || $0.name == group }.compactMap { (report: GroupReport) -> String? in
+      report.nodes.first { $0.node == node }?.drainLoss?.note(node: node, group: report.name)
+    }
+  }
+
   /// The last line of a wait that has succeeded.
   func conclusion(in status: StatusReport) -> String {
     let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
@@ -76,6 +83,7 @@ struct DrainWait {
       usleep(Self.pollMicroseconds / 2)
       status = (try? daemon.client.status(group: group)) ?? status
     }
+    for loss in losses(in: status) { Terminal.write(loss + "\n") }
     status.groups.removeAll { $0.draining(on: node) == nil }
     if case .pending(let notes) = progress(in: status), !notes.isEmpty {
       Terminal.write(notes.joined(separator: "\n") + "\n")
@@ -89,8 +97,10 @@ struct DrainWait {
   /// Returns when the node is done, and throws if it will not be. Unless quiet, it reports changes, once a second at most.
   func wait(_ daemon: DaemonOptions, isQuiet: Bool) throws {
     var shown: (counts: [Int?], time: Timestamp)?
+    var told: Set<String> = []
     while true {
       let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status(group: group) }
+      for loss in losses(in: status) where !isQuiet && told.insert(loss).inserted { Terminal.write(loss + "\n") }
       switch progress(in: status) {
       case .done:
         guard !isQuiet else { return }

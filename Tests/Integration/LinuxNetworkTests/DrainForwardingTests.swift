@@ -117,7 +117,7 @@ extension KernelTests {
     @Test func aFullSetOrTheLifetimeEndsItAndNewConnectionsGoOn() throws {
       let stage: DrainStage = try DrainStage()
       var new: DrainHost = stage.new
-      new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 1, isOwning: true) }
+      new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 1, features: .init()) }
       try stage.move(from: stage.old, to: new)
       let noted: [Conversation] = try stage.connect(to: new)
       #expect(new.forwarding.state(of: "web") == .forwarding)
@@ -130,7 +130,7 @@ extension KernelTests {
       #expect(noted.allSatisfy { $0.works() })
     }
 
-    @Test func anOwnedTableOutlastsAFlushAndGoesWithItsSocket() throws {
+    @Test func anOwnedTableOutlastsAFlushAndItsSocket() throws {
       let stage: DrainStage = try DrainStage()
       let host: Namespace = stage.new.namespace
       var forwarding: DrainForwarding? = try host.run { try DrainForwarding(cluster: "test") }
@@ -138,15 +138,25 @@ extension KernelTests {
       try host.command("nft flush ruleset")
       #expect(forwarding?.state(of: "web") == .forwarding)
       forwarding = nil
-      try waitUntil("the table is gone") { try host.command("nft list tables").isEmpty }
+      #expect(try !host.command("nft list tables").isEmpty)
+      try waitUntil("the next agent has removed the table") {
+        try? stage.new.forwarding.removeAll()
+        return try host.command("nft list tables").isEmpty
+      }
     }
 
-    @Test func withoutOwnersASavedRulesetLoadsAndIsToldFromTheOriginal() throws {
+    @Test(arguments: [false, true])
+    func withoutOwnersASavedRulesetLoadsAndIsToldFromTheOriginal(hasEgressHook: Bool) throws {
       let stage: DrainStage = try DrainStage(virtualMAC: true)
       var new: DrainHost = stage.new
-      new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 9, isOwning: false) }
+      let features = ForwardingFeatures(hasEgressHook: hasEgressHook, hasPersistentOwner: false)
+      new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 9, features: features) }
+      try new.namespace.command("ip link add e1 type bridge")
       try stage.move(from: stage.old, to: new)
-      _ = try stage.connect(to: new)
+      var plan = new.plan(to: stage.old)
+      plan.links[0].inlets = [.init(interface: "e1", hardwareAddress: new.hardwareAddress, isBridgePort: false)]
+      try new.forwarding.update(plan)
+      #expect(try stage.connect(to: new).allSatisfy { $0.works() })
       let listing: String = try new.namespace.command("nft list ruleset netdev")
       #expect(listing.contains("ether saddr set \(new.hardwareAddress) ether daddr set \(stage.old.hardwareAddress)"))
       for host in [stage.old, new] { try host.load("flush ruleset\n" + host.namespace.command("nft list ruleset")) }

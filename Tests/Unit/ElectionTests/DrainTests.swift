@@ -77,6 +77,7 @@ struct DrainTests {
     #expect(cluster[0].did("closeGate", "removeAddresses") == ["closeGate", "removeAddresses"])
     #expect(cluster.status(of: 0)?.drain == nil && !cluster[0].node.lease.isRunning)
     #expect(cluster[1].did("stopForwarding").count == 1)
+    #expect(cluster.status(of: 0)?.records[0]?.drainLoss == nil)
   }
 
   @Test func `without connections waits for those that are on their way`() throws {
@@ -102,8 +103,8 @@ struct DrainTests {
 
   @Test func `is skipped with a reason where the successor cannot forward`() throws {
     let faults: [(change: (inout SmallCluster.Host) -> Void, words: String)] = [
-      ({ $0.forwardingFailure = "no answer" }, "see the log on b"),
-      ({ $0.answersForwarding = false }, "see the log on b"),
+      ({ $0.forwardingFailure = "no answer" }, "b cannot forward to a: no answer"),
+      ({ $0.answersForwarding = false }, "the kernel has not answered within 1 s"),
       ({ $0.isOld = true }, "upgrade it"),
     ]
     for fault in faults {
@@ -115,6 +116,19 @@ struct DrainTests {
       #expect(cluster[0].did("drainGate", "removeAddresses") == ["removeAddresses"])
       #expect(cluster[0].skips.map { $0.hasSuffix(fault.words) } == [true])
     }
+  }
+
+  @Test(arguments: [true, false])
+  func `reports for a while what the deadline has reset, and to peers after a manual handover`(isManual: Bool) throws {
+    var cluster: SmallCluster = try .make()
+    if isManual { cluster.move(from: 0, to: "b") } else { cluster.tell(0, .maintenance(on: true, until: nil)) }
+    #expect(cluster.status(of: 0)?.records[0]?.drainLoss == nil)
+    cluster.run(for: .seconds(4))
+    let loss = DrainLoss(connections: 5, cause: DrainCause("the drain time is over"))
+    #expect(cluster.status(of: 0)?.records[0]?.drainLoss == loss)
+    #expect(cluster.status(of: 1)?.records[0]?.drainLoss == (isManual ? loss : nil))
+    cluster.run(for: .seconds(5))
+    #expect([0, 1].allSatisfy { cluster.status(of: $0)?.records[0]?.drainLoss == nil })
   }
 
   @Test func `does not follow a failed probe, and ends with one`() throws {

@@ -135,6 +135,17 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(45, [1]))) }
 }
 
+@Test func `why a drain fails travels as printable text`() throws {
+  var record: GroupRecord = plainRecord()
+  record.forwardingFault = DrainCause("a\n")
+  record.drainLoss = DrainLoss(connections: 7, cause: DrainCause("b"))
+  let loss: [UInt8] = block(20, [0, 0, 0, 7, 1, 0x62])
+  let bytes: [UInt8] = block(1, plain + block(19, [2, 0x61, 0x3f]) + loss)
+  #expect(try blocks(of: [record]) == bytes && record.encodedSize == bytes.count)
+  #expect(try read(block(1, plain + block(19, [2, 0x61, 0x1b]) + loss)) == [record])
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(19, [2, 0x61]))) }
+}
+
 // MARK: Later versions
 
 @Test func `blocks that this version does not know are skipped, wherever they are`() throws {

@@ -17,6 +17,7 @@ struct Drain: Hashable, Codable, Sendable {
   var stage: Stage = .switching
   /// The term in which this node was master.
   let term: UInt64
+  private let cause: HandoverCause
   /// The VIPs that are removed in the end, and those of them that are on this host.
   var addresses: [VirtualAddress]
   let kept: [VirtualAddress]
@@ -32,6 +33,7 @@ struct Drain: Hashable, Codable, Sendable {
 
   init(
     term: UInt64,
+    cause: HandoverCause,
     _ settings: GroupSettings,
     kept: [VirtualAddress],
     links: [DrainRecord.Link],
@@ -39,7 +41,7 @@ struct Drain: Hashable, Codable, Sendable {
     until deadline: Instant
   ) {
     (self.term, addresses, self.kept, self.links) = (term, settings.virtualAddresses, kept, links)
-    (since, self.deadline, census) = (now, deadline, ConnectionCensus(at: now))
+    (self.cause, since, self.deadline, census) = (cause, now, deadline, ConnectionCensus(at: now))
   }
 
   /// Follows a reload, which can shorten a drain but not prolong it.
@@ -79,9 +81,15 @@ struct Drain: Hashable, Codable, Sendable {
   /// What the peers are told; nothing once the gate is closed.
   func record(at now: Instant) -> DrainRecord? {
     if case .removing = stage { return nil }
-    let connections: UInt32? = census.left.map { min(UInt32(clamping: $0), .max - 1) }
     return DrainRecord(term: term, left: deadline - now, connections: connections, links: links)
   }
+
+  /// What is reset if the drain ends now; nil if no connection is left.
+  func loss(by end: DrainEnd, at now: Instant) -> RecentDrainLoss? {
+    connections == 0 ? nil : RecentDrainLoss(connections: connections, cause: end.description, after: cause, at: now)
+  }
+
+  private var connections: UInt32? { census.left.map { min(UInt32(clamping: $0), .max - 1) } }
 
   var status: DrainStatus { DrainStatus(since: since, deadline: deadline, connections: census.left) }
 

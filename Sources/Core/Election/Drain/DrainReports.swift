@@ -27,6 +27,42 @@ package struct DrainRecord: Hashable, Codable, Sendable {
   }
 }
 
+/// Why a planned move breaks connections despite `drain`, in the form that a heartbeat carries.
+package struct DrainCause: Hashable, Codable, Sendable {
+  /// Printable ASCII.
+  package let text: String
+
+  package static let longest: Int = 180
+
+  package init(_ text: String) { self.text = OutageNotice.sendable(text, upTo: Self.longest) }
+}
+
+/// The connections that a former master has reset, at the end of a drain or in place of one.
+package struct DrainLoss: Hashable, Codable, Sendable {
+  /// Nil if they were not counted. Less than `UInt32.max`.
+  package let connections: UInt32?
+  package let cause: DrainCause
+
+  package init(connections: UInt32?, cause: DrainCause) { (self.connections, self.cause) = (connections, cause) }
+}
+
+/// Keeps a loss for long enough that a waiting command sees it.
+struct RecentDrainLoss: Hashable, Codable, Sendable {
+  private let loss: DrainLoss
+  private let until: Instant
+  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the heartbeats.
+  private let concernsPeers: Bool
+
+  private static let lifetime: Duration = .seconds(5)
+
+  init(connections: UInt32?, cause: String, after move: HandoverCause, at now: Instant) {
+    loss = DrainLoss(connections: connections, cause: DrainCause(cause))
+    (until, concernsPeers) = (now + Self.lifetime, move == .operator)
+  }
+
+  func report(toPeer: Bool, at now: Instant) -> DrainLoss? { now < until && (concernsPeers || !toPeer) ? loss : nil }
+}
+
 /// How the drain of a group stands on this node.
 package struct DrainStatus: Hashable, Sendable {
   package let since: Instant

@@ -17,6 +17,7 @@ struct Forwarder: Hashable, Codable, Sendable {
     let offerer: String
     /// Until when the kernel's answer is waited for; nil once it is not any more.
     var until: Instant?
+    var fault: DrainCause?
   }
 
   /// How long a successor waits for its kernel before it does without forwarding.
@@ -59,6 +60,11 @@ struct Forwarder: Hashable, Codable, Sendable {
     preparation = Preparation(offerer: offerer, until: now + Self.timeout)
     outbox.effects.append(.forward(group: group, operation: operation, new))
   }
+
+  /// Keeps why the preparation has failed, for the offerer to report before it moves.
+  mutating func noteFault(_ cause: String) { preparation?.fault = DrainCause(cause) }
+
+  func fault(for offerer: String) -> DrainCause? { hasBegun(for: offerer) ? preparation?.fault : nil }
 
   mutating func endOffer() { preparation = nil }
 

@@ -44,7 +44,15 @@ extension Group {
     else { return nil }
     let deadline: Instant = min(context.now + time, servesUntil ?? context.now + time)
     guard deadline > context.now else { return nil }
-    return Drain(term: terms.current, settings, kept: servable, links: links, from: context.now, until: deadline)
+    return Drain(
+      term: terms.current,
+      cause: cause,
+      settings,
+      kept: servable,
+      links: links,
+      from: context.now,
+      until: deadline
+    )
   }
 
   /// Where the successor forwards frames to; nil if that cannot be said. Routers need no forwarding.
@@ -63,10 +71,12 @@ extension Group {
   mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
     let planned: Drain? = plannedDrain(for: cause, context)
+    drainLoss = nil
     guard let planned, settings.isRouted || peers[successor].record?.forwards == true else {
       if settings.drain != nil, cause != .probe, cause != .unrouted {
         let why: String = planned == nil ? whyNoDrainIsPlanned(context) : whyNothingIsForwarded(by: successor, context)
         outbox.journal(.drainSkipped(group: settings.name, cause: why))
+        drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: context.now)
       }
       return release(next: next, &outbox)
     }
@@ -88,7 +98,8 @@ extension Group {
   private func whyNothingIsForwarded(by successor: Int, _ context: Context) -> String {
     let name: String = context.names[successor]
     guard context.peers[successor].knowsDrains else { return "\(name) runs a version that cannot forward; upgrade it" }
-    return "\(name) cannot forward to this host; see the log on \(name)"
+    let detail: String = peers[successor].record?.forwardingFault.map { ": \($0.text)" } ?? "; see the log on \(name)"
+    return "\(name) cannot forward to \(context.names[context.here])\(detail)"
   }
 
   // MARK: Going on
@@ -135,6 +146,7 @@ extension Group {
   ) {
     guard isDraining, let current = drain else { return }
     outbox.journal(current.event(of: end, in: settings.name, at: now))
+    drainLoss = current.loss(by: end, at: now)
     drain?.addresses.removeAll(where: staying.contains)
     removeDrained(&outbox)
     outbox.isDirty = true
@@ -225,6 +237,7 @@ extension Group {
   mutating func forwardingFailed(_ cause: String, _ context: Context, _ outbox: inout Outbox) {
     guard !forwarder.chain.isEmpty else { return }
     outbox.journal(.forwardingFailed(group: settings.name, cause: cause))
+    forwarder.noteFault(cause)
     // This host would reset the connections of older drains. Once it has left the chain, the master reaches those itself.
     if forwardsForOlderDrain(context), peers.offerer(context) == nil {
       endDrain(.aborted("forwarding to an earlier master failed"), at: context.now, &outbox)

@@ -31,6 +31,7 @@ extension Group {
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
     record.drain = drainRecord(context)
+    if !isMaster { record.drainLoss = drainLoss?.report(toPeer: node != nil, at: context.now) }
     if isMaster { record.recheck = probes.recheck.question }
     if isMaster { record.displaced = rideThrough.standIn.displaced }
     record.awaitsReturn = rideThrough.awaitsReturn
@@ -41,6 +42,7 @@ extension Group {
       record.grants = voting.grants(to: node)
       record.hearsMaster = peers.hasMaster(besides: node, context)
       record.forwards = forwarder.forwards(to: context.names[node])
+      record.forwardingFault = forwarder.fault(for: context.names[node])
       record.findings = probes.findings(of: node, context)
       record.rechecked = probes.recheck.answer(to: context.ids[node])
       if isManual(node, context), peers[node].record?.state != .master {

@@ -30,6 +30,7 @@ package struct Group: Hashable, Codable, Sendable {
   var handovers: Handovers = Handovers()
   var hooks: HookLedger = HookLedger()
   var drain: Drain?
+  var drainLoss: RecentDrainLoss?
   var forwarder: Forwarder = Forwarder()
   var rideThrough = RideThrough()
   var announcer: Announcer = Announcer()

@@ -46,6 +46,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var drain: DrainRecord?
   /// Whether the sender forwards to the receiver what belongs to none of its own connections.
   package var forwards: Bool = false
+  /// Why the sender cannot forward to the receiver, whose offer it answers.
+  package var forwardingFault: DrainCause?
+  /// What the sender has just reset after a planned move.
+  package var drainLoss: DrainLoss?
   /// The step of a handover that the sender is at.
   package var handover: HandoverPhase
   /// Whom that step addresses; nobody when there is none, or for a release that is withdrawn.

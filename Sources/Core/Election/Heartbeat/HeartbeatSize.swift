@@ -54,6 +54,8 @@ extension GroupRecord {
     if verdicts != 0 { size += Self.blockSize + Self.size(ofVerdicts: verdicts) }
     if let findings { size += Self.blockSize + 4 + Self.size(ofVerdicts: findings.verdicts) }
     if let drain { size += drain.links.reduce(Self.blockSize + 17) { $0 + 7 + $1.address.width / 8 } }
+    if let forwardingFault { size += Self.blockSize + 1 + forwardingFault.text.utf8.count }
+    if let drainLoss { size += Self.blockSize + 5 + drainLoss.cause.text.utf8.count }
     if !failedHooks.isEmpty { size += Self.blockSize + 2 }
     if probeList != nil { size += Self.blockSize + 4 }
     if lacking > 0 { size += Self.blockSize + 2 }

@@ -38,8 +38,8 @@ package struct OutageNotice: Hashable, Codable, Sendable {
   }
 
   /// A cause as it arrives at the other nodes.
-  package static func sendable(_ cause: String) -> String {
-    let bytes: [UInt8] = cause.utf8.prefix(longestCause).map { (0x20..<0x7f).contains($0) ? $0 : UInt8(ascii: "?") }
+  package static func sendable(_ cause: String, upTo length: Int = longestCause) -> String {
+    let bytes: [UInt8] = cause.utf8.prefix(length).map { (0x20..<0x7f).contains($0) ? $0 : UInt8(ascii: "?") }
     return String(decoding: bytes, as: UTF8.self)
   }
 

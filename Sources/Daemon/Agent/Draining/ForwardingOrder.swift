@@ -15,6 +15,7 @@ struct ForwardingOrder: Sendable {
   let kept: Set<IPAddress>
   /// What has to be answered first.
   let checks: [HopCheck]
+  let transits: [TransitCheck]
   /// The nodes that the packets of each VIP go to.
   let nodes: [IPAddress: Set<WireID>]
 
@@ -26,16 +27,19 @@ struct ForwardingOrder: Sendable {
   /// - Parameters:
   ///   - group: Nil when a reload has removed it.
   ///   - hasConnections: Whether this host has live connections, from a drain of its own or from before a hiccup.
+  ///   - responders: The nodes whose version answers a `TransitProbe`.
   init(
     _ forwarding: Forwarding,
     group: GroupSettings?,
     id: WireID,
     settings: ClusterSettings,
     ports: [String: PingExchange.Port],
-    hasConnections: Bool
+    hasConnections: Bool,
+    responders: Set<String> = []
   ) {
     var (links, checks): ([ForwardingPlan.Link], [HopCheck]) = ([], [])
     var nodes: [IPAddress: Set<WireID>] = [:]
+    var transits: [TransitCheck] = []
     let routable: [VirtualAddress] = forwarding.addresses.filter { !$0.address.isLinkLocal }
     for (interface, virtual) in Dictionary(grouping: routable, by: \.interface).sorted(by: { $0.key < $1.key }) {
       let hops: [Forwarding.Hop] = forwarding.chain.filter { $0.macs[interface] != nil }
@@ -53,11 +57,16 @@ struct ForwardingOrder: Sendable {
       // The kernel refuses an interface that has no port.
       guard forwarding.isFresh, let port = ports[interface] else { continue }
       checks += hops.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
+      // The first hop is the node that offers the group, and only that one answers.
+      if let hop = forwarding.chain.first, responders.contains(hop.node), let mac = hop.macs[interface] {
+        transits.append(TransitCheck(node: hop.node, at: mac, on: interface, port, vips: addresses))
+      }
     }
     let exempt: [ForwardingPlan.Port] = (group?.services ?? []).flatMap(\.traffic).compactMap { traffic in
       if case .port(let port, let address, .tcp) = traffic { .init(address: address, port: port) } else { nil }
     }
     plan = ForwardingPlan(group: group?.name ?? "\(id)", links: links, exempt: exempt, lifetime: Self.lifetime)
+    self.transits = transits
     (self.group, cluster, isFresh) = (id, settings.cluster, forwarding.isFresh)
     (self.checks, self.nodes, kept) = (checks, nodes, hasConnections ? Set(nodes.keys) : [])
   }

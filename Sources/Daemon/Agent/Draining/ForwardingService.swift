@@ -15,6 +15,7 @@ import System
 final class ForwardingService: Sendable {
   private struct Running {
     let order: ForwardingOrder
+    let layout: ForwardingLayout
     let driver: NIOLoopBound<NodeDriver>
     var renewedAt: Instant
     /// Whether the node has been told that it failed.
@@ -28,6 +29,7 @@ final class ForwardingService: Sendable {
     var isWatching: Bool = false
     /// Many groups move at once, and one answer serves for all.
     var verdicts: [HopCheck.Target: (answers: Bool, time: Instant)] = [:]
+    var transits: [TransitCheck.Target: (answers: TransitCheck.Answers?, time: Instant)] = [:]
   }
 
   private struct Refusal: Error, CustomStringConvertible {
@@ -54,7 +56,11 @@ final class ForwardingService: Sendable {
   func rehearse(cluster: String) {
     perform { [self] state in
       do throws(DrainForwardingError) {
-        try tables(of: cluster, &state).rehearse()
+        guard try !tables(of: cluster, &state).rehearse().hasEgressHook else { return }
+        journal.warn(
+          "this kernel has no netdev egress hook (Linux 5.16): an old master that drains to this node cannot open "
+            + "connections from a VIP"
+        )
       } catch {
         journal.warn("\(error): a move to this node resets connections instead of draining them")
       }
@@ -66,9 +72,9 @@ final class ForwardingService: Sendable {
     perform { [self] state in
       var failure: String?
       do {
-        try apply(order, &state)
+        let layout: ForwardingLayout = try apply(order, &state)
         let former: Running? = state.running[order.group]
-        state.running[order.group] = Running(order: order, driver: driver, renewedAt: BootClock.now)
+        state.running[order.group] = Running(order: order, layout: layout, driver: driver, renewedAt: BootClock.now)
         connections.noteForwarding(
           order.nodes.merging(former?.order.nodes.mapValues { _ in [] } ?? [:]) { new, _ in new }
         )
@@ -127,19 +133,42 @@ final class ForwardingService: Sendable {
     return tables
   }
 
-  private func apply(_ order: ForwardingOrder, _ state: inout State) throws {
+  private func apply(_ order: ForwardingOrder, _ state: inout State) throws -> ForwardingLayout {
     guard !order.plan.links.isEmpty else {
       throw Refusal(description: "no VIP is on an Ethernet link that both nodes share")
     }
     let tables: DrainForwarding = try tables(of: order.cluster, &state)
-    guard order.isFresh else { return try tables.update(order.plan) }
+    guard order.isFresh else {
+      let layout: ForwardingLayout = state.running[order.group]?.layout ?? ForwardingLayout()
+      try tables.update(layout.complete(order.plan))
+      return layout
+    }
     state.verdicts = state.verdicts.filter { BootClock.now - $0.value.time < Self.verdictLifetime }
     for check in order.checks {
       if state.verdicts[check.target] == nil { state.verdicts[check.target] = (try check.run(kernel), BootClock.now) }
       guard state.verdicts[check.target]?.answers == false else { continue }
       throw Refusal(description: "\(check.node) does not answer at \(check.hardwareAddress) on \(check.interface)")
     }
-    try tables.install(order.plan, keeping: try Self.connections(of: order.kept))
+    let links = try EthernetLinks()
+    let layout = ForwardingLayout(order.plan, links, answers: try checkTransit(order, links, &state))
+    try tables.install(layout.complete(order.plan), keeping: try Self.connections(of: order.kept))
+    return layout
+  }
+
+  /// Where the old master has answered. Throws unless it has on each interface of the group.
+  private func checkTransit(_ order: ForwardingOrder, _ links: EthernetLinks, _ state: inout State) throws
+    -> TransitCheck.Answers
+  {
+    state.transits = state.transits.filter { BootClock.now - $0.value.time < Self.verdictLifetime }
+    var all: TransitCheck.Answers = [:]
+    for check in order.transits {
+      if state.transits[check.target] == nil {
+        state.transits[check.target] = (try check.run(kernel, links), BootClock.now)
+      }
+      guard let answers = state.transits[check.target]?.answers else { throw Refusal(description: check.failure) }
+      all.merge(answers) { $0.union($1) }
+    }
+    return all
   }
 
   /// All that this host has, also what a firewall translates or is only half open.
@@ -183,7 +212,7 @@ final class ForwardingService: Sendable {
     }
     guard BootClock.now - running.renewedAt >= ForwardingOrder.lifetime / 3 else { return nil }
     do throws(DrainForwardingError) {
-      try tables.update(running.order.plan)
+      try tables.update(running.layout.complete(running.order.plan))
       running.renewedAt = BootClock.now
       return nil
     } catch {

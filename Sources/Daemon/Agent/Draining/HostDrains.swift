@@ -10,6 +10,7 @@ import Settings
 /// Carries out drains, as the old master and as its successor. Used on the heartbeat loop only.
 final class HostDrains {
   let forwarder: ForwardingService
+  private let responder: TransitResponder
   private let kernel: Kernel
   private let connections: ConnectionService
   private let journal: JournalService
@@ -26,6 +27,7 @@ final class HostDrains {
   init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService) {
     (self.kernel, self.connections, self.journal) = (kernel, connections, journal)
     forwarder = ForwardingService(kernel, connections, journal)
+    responder = TransitResponder(kernel, journal)
   }
 
   // MARK: The host
@@ -67,6 +69,15 @@ final class HostDrains {
   }
 
   // MARK: The old master
+
+  /// Lets the successor check that it can forward here, once an event says that a group was offered.
+  func note(_ event: Event, for driver: NodeDriver) {
+    guard case .handoverBegan(let name, _, _) = event, let group = driver.settings(of: WireID(name: name)),
+      group.drain != nil, !group.isRouted
+    else { return }
+    // The successor runs this hook first.
+    responder.answer(for: group.virtualAddresses.map(\.address), after: group.hooks[.beforePromote]?.timeout ?? .zero)
+  }
 
   /// Keeps addresses for their open connections. The answer is an input of the node.
   func begin(_ addresses: [VirtualAddress], _ request: (group: WireID, operation: UInt64), for driver: NodeDriver) {
@@ -114,14 +125,18 @@ final class HostDrains {
   ) {
     let group: GroupSettings? = driver.settings(of: request.group)
     let isAwaited: Bool = group.map { awaited.contains($0.name) } ?? false
-    let order: ForwardingOrder = ForwardingOrder(
+    let responders: [PeerSession] = driver.sessions.filter { (session: PeerSession) -> Bool in
+      session.report.map { $0.version >= TransitResponder.leastVersion } ?? false
+    }
+    let order = ForwardingOrder(
       forwarding,
       group: group,
       id: request.group,
       settings: driver.settings,
       ports: ports,
       // Any other sockets are leftovers.
-      hasConnections: isAwaited || !draining.isDisjoint(with: forwarding.addresses)
+      hasConnections: isAwaited || !draining.isDisjoint(with: forwarding.addresses),
+      responders: Set(responders.map { driver.settings.nodes[$0.node].name })
     )
     forwarder.forward(order, operation: request.operation, for: driver.bound)
   }

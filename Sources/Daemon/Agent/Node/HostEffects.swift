@@ -120,7 +120,9 @@ final class HostEffects {
     case .runHook(let group, let operation, let hook, let transition):
       runHook(hook, group, operation, transition, for: driver)
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
-    case .journal(let event): latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
+    case .journal(let event):
+      latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
+      drains.note(event, for: driver)
     case .left: lease.leave(isClean: network.present.isEmpty)
     }
     return nil

@@ -23,6 +23,26 @@ package struct DrainingReport: Codable, Hashable, Sendable {
   }
 }
 
+/// The connections that a former master has just reset, at the end of a drain or in place of one.
+package struct DrainLossReport: Codable, Hashable, Sendable {
+  /// Nil if they were not counted.
+  @Nullable package var connections: Int?
+  package var cause: String
+
+  package init(connections: Int?, cause: String) {
+    self.connections = connections
+    self.cause = cause
+  }
+
+  /// `alpha reset 3 connections of web: the drain time is over`
+  package func note(node: String, group: String) -> String {
+    guard let connections else {
+      return "\(node) resets the connections of \(group) instead of draining them: \(cause)"
+    }
+    return "\(node) reset \(counted(connections, "connection")) of \(group): \(cause)"
+  }
+}
+
 extension GroupReport {
   /// The drain of one node; nil when it has none, or is not heard.
   package func draining(on node: String) -> DrainingReport? { nodes.first { $0.node == node }?.draining }

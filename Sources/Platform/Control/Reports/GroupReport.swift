@@ -187,6 +187,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failbackHeld: Bool?
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
+  /// What it has reset in the last seconds despite `drain`; nil when there is nothing.
+  @Nullable package var drainLoss: DrainLossReport? = nil
   /// Why it would not take the group over; nil for a master or a standby.
   @Nullable package var noStandbyReason: String? = nil
   /// The hooks whose last run failed there; nil when it is not heard or does not say.

@@ -36,6 +36,8 @@ package struct ContainerLinks {
     indices = Set(local.map(\.index)).subtracting(shared.map { Int32(bitPattern: if_nametoindex($0)) })
   }
 
+  func contains(_ index: Int32) -> Bool { indices.contains(index) }
+
   /// Whether an address is this host's own, or that of one of its containers.
   package func leadsToThisHost(_ address: IPAddress) -> Bool {
     guard let route = try? Route.find(to: address, through: nil) else { return false }

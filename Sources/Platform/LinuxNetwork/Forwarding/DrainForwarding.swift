@@ -1,8 +1,8 @@
 // Forwarding to an old master that drains, with a table for each group.
 //
-// Forwarding that nobody looks after would break connections, so it ends by itself. From Linux 5.12 on a table belongs to the
-// socket that made it: it goes when the agent dies, and `nft flush ruleset` spares it. With any kernel, and in a saved copy of the
-// ruleset, it stops when the plan's lifetime is over.
+// A table outlives its agent: the VIPs and the lease do too, for a moment, and without the table the kernel would reset the old master's
+// connections. Forwarding stops by itself when the plan's lifetime is over, also in a saved copy of the ruleset, and the next agent
+// removes the table. From Linux 6.9 on a table belongs to the socket that made it while that is open, so `nft flush ruleset` spares it.
 
 import Base
 import CLinux
@@ -23,8 +23,8 @@ package final class DrainForwarding: Sendable {
 
   private struct State: ~Copyable, Sendable {
     var socket: NetfilterSocket
-    /// Whether the kernel is taken to know owned tables.
-    var isOwning: Bool
+    /// What the kernel has not refused yet.
+    var features: ForwardingFeatures
     var installed: [String: Installed] = [:]
   }
 
@@ -36,21 +36,22 @@ package final class DrainForwarding: Sendable {
 
   /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
   package convenience init(cluster: String) throws(DrainForwardingError) {
-    try self.init(cluster: cluster, capacity: Self.capacity, isOwning: true)
+    try self.init(cluster: cluster, capacity: Self.capacity, features: ForwardingFeatures())
   }
 
-  init(cluster: String, capacity: Int, isOwning: Bool) throws(DrainForwardingError) {
+  init(cluster: String, capacity: Int, features: ForwardingFeatures) throws(DrainForwardingError) {
     // Not the prefix of gates.
     (prefix, self.capacity) = ("baton.\(cluster)/", capacity)
     do throws(NetfilterRefusal) {
-      state = Mutex(State(socket: try NetfilterSocket(), isOwning: isOwning))
+      state = Mutex(State(socket: try NetfilterSocket(), features: features))
     } catch {
       throw DrainForwardingError(operation: "open nf_tables", cause: error.first.cause)
     }
   }
 
   /// Finds out whether the kernel would forward, which loads its modules, and changes nothing.
-  package func rehearse() throws(DrainForwardingError) {
+  @discardableResult
+  package func rehearse() throws(DrainForwardingError) -> ForwardingFeatures {
     let other: HardwareAddress = HardwareAddress(virtualRouter: 1, .v4)
     let link: ForwardingPlan.Link = ForwardingPlan.Link(
       interface: "lo",
@@ -58,20 +59,13 @@ package final class DrainForwarding: Sendable {
       hops: [other],
       virtualMACs: [other]
     )
-    let changes: ForwardingChanges = ForwardingChanges(
+    let loopback = ForwardingDevice(index: Int32(LeaseGateChain.loopbackIndex), name: "lo", hardwareAddress: .zero)
+    let changes = ForwardingChanges(
       table: table(of: ""),
       plan: ForwardingPlan(group: "", links: [link], lifetime: .seconds(1)),
-      links: [
-        ForwardingLink(plan: link, index: Int32(LeaseGateChain.loopbackIndex), name: "lo", hardwareAddress: .zero)
-      ]
+      links: [ForwardingLink(plan: link, device: loopback)]
     )
-    var batch: NetfilterBatch = changes.install(keeping: [:], capacity: 1, isOwned: false)
-    batch.omitCommit()
-    do throws(NetfilterRefusal) {
-      try state.withLock { state throws(NetfilterRefusal) in try state.socket.commit(&batch) }
-    } catch {
-      throw Self.failure(installing: error)
-    }
+    return try install(changes, keeping: [:], isRehearsal: true)
   }
 
   /// Forwards from now on, in place of what the group had.
@@ -79,24 +73,7 @@ package final class DrainForwarding: Sendable {
   /// - Parameter own: The connections that this host has already.
   package func install(_ plan: ForwardingPlan, keeping own: ConnectionList) throws(DrainForwardingError) {
     let changes: ForwardingChanges = try changes(for: plan)
-    do throws(NetfilterRefusal) {
-      try state.withLock { state throws(NetfilterRefusal) in
-        while true {
-          var batch: NetfilterBatch = changes.install(keeping: own, capacity: capacity, isOwned: state.isOwning)
-          do throws(NetfilterRefusal) {
-            try state.socket.commit(&batch)
-            break
-          } catch {
-            let creation: Int32 = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(NFT_MSG_NEWTABLE.rawValue)
-            let isUnknown: Bool = [EINVAL, EOPNOTSUPP].contains(error.first.cause.code)
-            guard state.isOwning, error.first.type == creation, isUnknown else { throw error }
-            state.isOwning = false
-          }
-        }
-      }
-    } catch {
-      throw Self.failure(installing: error)
-    }
+    _ = try install(changes, keeping: own, isRehearsal: false)
     note(changes, hooked: [])
   }
 
@@ -149,32 +126,87 @@ package final class DrainForwarding: Sendable {
     NetfilterTable(name: prefix + group, family: UInt8(NFPROTO_NETDEV))
   }
 
+  /// Makes a table with all the features that the kernel accepts, and returns those.
+  private func install(_ changes: ForwardingChanges, keeping own: ConnectionList, isRehearsal: Bool)
+    throws(DrainForwardingError) -> ForwardingFeatures
+  {
+    var changes: ForwardingChanges = changes
+    changes.features = state.withLock { $0.features }
+    while true {
+      var batch: NetfilterBatch = changes.install(keeping: own, capacity: isRehearsal ? 1 : capacity)
+      if isRehearsal { batch.omitCommit() }
+      do throws(NetfilterRefusal) {
+        try state.withLock { state throws(NetfilterRefusal) in try state.socket.commit(&batch) }
+        let features: ForwardingFeatures = changes.features
+        state.withLock { $0.features = features }
+        return features
+      } catch {
+        if changes.features.hasPersistentOwner, Self.isUnsupported(NFT_MSG_NEWTABLE, error) {
+          changes.features.hasPersistentOwner = false
+        } else if changes.features.hasEgressHook, Self.isUnsupported(NFT_MSG_NEWCHAIN, error) {
+          changes.features.hasEgressHook = false
+        } else {
+          throw Self.failure(installing: error)
+        }
+      }
+    }
+  }
+
+  private static func isUnsupported(_ operation: nf_tables_msg_types, _ refusal: NetfilterRefusal) -> Bool {
+    let type: Int32 = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(operation.rawValue)
+    return refusal.first.type == type && [EINVAL, EOPNOTSUPP].contains(refusal.first.cause.code)
+  }
+
   private func changes(for plan: ForwardingPlan) throws(DrainForwardingError) -> ForwardingChanges {
     let query: InterfaceQuery = state.withLock { $0.socket.interfaces }
     var links: [ForwardingLink] = []
     for link in plan.links {
       do throws(Errno) {
-        let index: Int32 = try query.index(of: link.interface)
-        let name: String = try query.name(of: index)
-        let (type, own): (Int32, HardwareAddress) = try query.hardware(of: name)
-        guard type == Int32(ARPHRD_ETHER) else { throw Errno(code: EOPNOTSUPP, detail: "it is not Ethernet") }
-        // The lowest bit of the first octet marks a group.
-        let others: Set<HardwareAddress> = Set(link.hops.filter { $0.bytes[0] & 1 == 0 }).subtracting(
-          [.zero, own] + link.virtualMACs
-        )
-        guard !others.isEmpty, others.count == link.hops.count else {
-          throw Errno(code: EINVAL, detail: "\(link.hops) are not the MAC addresses of different other hosts")
-        }
+        let device: ForwardingDevice = try Self.device(of: link, query)
         // Two names of one interface share its chains.
-        guard !links.contains(where: { $0.index == index }) else { continue }
+        guard !links.contains(where: { $0.index == device.index }) else { continue }
         var merged: ForwardingPlan.Link = link
-        merged.virtualMACs = plan.links.filter { (try? query.index(of: $0.interface)) == index }.flatMap(\.virtualMACs)
-        links.append(ForwardingLink(plan: merged, index: index, name: name, hardwareAddress: own))
+        let aliases: [ForwardingPlan.Link] = plan.links.filter { (try? query.index(of: $0.interface)) == device.index }
+        (merged.virtualMACs, merged.inlets) = (aliases.flatMap(\.virtualMACs), aliases.flatMap(\.inlets).uniqued())
+        links.append(ForwardingLink(plan: merged, device: device))
       } catch {
         throw DrainForwardingError(operation: "forward on \(link.interface)", cause: error)
       }
     }
-    return ForwardingChanges(table: table(of: plan.group), plan: plan, links: links)
+    for link in plan.sideLinks {
+      if let device = try? Self.device(of: link, query) { links.append(ForwardingLink(plan: link, device: device)) }
+    }
+    var taken = Set<Int32>(links.map(\.index))
+    for position in links.indices {
+      for inlet in links[position].plan.inlets {
+        guard let index = try? query.index(of: inlet.interface), taken.insert(index).inserted else { continue }
+        links[position].inlets.append(
+          ForwardingDevice(
+            index: index,
+            name: inlet.interface,
+            hardwareAddress: inlet.hardwareAddress,
+            isBridgePort: inlet.isBridgePort
+          )
+        )
+      }
+    }
+    let features: ForwardingFeatures = state.withLock { $0.features }
+    return ForwardingChanges(table: table(of: plan.group), plan: plan, links: links, features: features)
+  }
+
+  private static func device(of link: ForwardingPlan.Link, _ query: InterfaceQuery) throws(Errno) -> ForwardingDevice {
+    let index: Int32 = try query.index(of: link.interface)
+    let name: String = try query.name(of: index)
+    let (type, own): (Int32, HardwareAddress) = try query.hardware(of: name)
+    guard type == Int32(ARPHRD_ETHER) else { throw Errno(code: EOPNOTSUPP, detail: "it is not Ethernet") }
+    // The lowest bit of the first octet marks a group.
+    let others: Set<HardwareAddress> = Set(link.hops.filter { $0.bytes[0] & 1 == 0 }).subtracting(
+      [.zero, own] + link.virtualMACs
+    )
+    guard !others.isEmpty, others.count == link.hops.count else {
+      throw Errno(code: EINVAL, detail: "\(link.hops) are not the MAC addresses of different other hosts")
+    }
+    return ForwardingDevice(index: index, name: name, hardwareAddress: own)
   }
 
   private func commit(_ batch: NetfilterBatch, _ operation: String) throws(DrainForwardingError) {
@@ -189,7 +221,7 @@ package final class DrainForwarding: Sendable {
   /// Remembers a table that was just made or changed. Without its marks it counts as missing.
   private func note(_ changes: ForwardingChanges, hooked: Set<Int32>) {
     let marks: Set<LeaseGateMark>? = try? marks(of: changes.table)
-    let installed: Installed? = marks.map { Installed(hooked: hooked.union(changes.links.map(\.index)), marks: $0) }
+    let installed: Installed? = marks.map { Installed(hooked: hooked.union(changes.hooked), marks: $0) }
     state.withLock { $0.installed[changes.plan.group] = installed }
   }
 
@@ -212,7 +244,12 @@ package final class DrainForwarding: Sendable {
 
   private func marks(of table: NetfilterTable) throws(NetfilterRefusal) -> Set<LeaseGateMark> {
     let tables: [LeaseGateMark] = try list(Self.listTables()) { LeaseGateMark(table: $0, named: table.name) }
-    return Set(tables).union(try list(table.listRules()) { LeaseGateMark(rule: $0) })
+    let rules: [LeaseGateMark] = try list(table.listRules()) { (message: NetlinkMessage) -> LeaseGateMark? in
+      // An inlet that vanishes is no reason to end a drain.
+      let chain: String = message.netfilterAttributes.text(NFTA_RULE_CHAIN) ?? ""
+      return ForwardingDevice.owns(chain: chain) ? nil : LeaseGateMark(rule: message)
+    }
+    return Set(tables).union(rules)
   }
 
   private func count(_ set: String, in table: NetfilterTable) throws(NetfilterRefusal) -> Int {

@@ -10,19 +10,24 @@ struct ForwardingChanges {
   let table: NetfilterTable
   let plan: ForwardingPlan
   let links: [ForwardingLink]
+  var features = ForwardingFeatures()
 
-  /// `NFT_TABLE_F_OWNER`, which older headers lack.
-  private static let owner: UInt32 = 2
+  // Older headers lack these.
+  /// `NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST`
+  private static let persistentOwner: UInt32 = 2 | 4
+  /// `NF_NETDEV_EGRESS`
+  private static let egress: UInt32 = 1
+
+  /// The interfaces that have chains.
+  var hooked: Set<Int32> { Set(links.flatMap(\.devices).map(\.index)) }
 
   /// Makes the table, in place of one that is there.
   ///
-  /// - Parameters:
-  ///   - capacity: The most connections of each family.
-  ///   - isOwned: Whether the table goes with the socket, and nobody else can change it.
-  func install(keeping own: ConnectionList, capacity: Int, isOwned: Bool) -> NetfilterBatch {
+  /// - Parameter capacity: The most connections of each family.
+  func install(keeping own: ConnectionList, capacity: Int) -> NetfilterBatch {
     .transaction { batch in
       table.delete(&batch)
-      table.create(flags: isOwned ? Self.owner : nil, &batch)
+      table.create(flags: features.hasPersistentOwner ? Self.persistentOwner : nil, &batch)
       createSets(capacity: capacity, &batch)
       for (address, flows) in own where plan.links.contains(where: { $0.addresses.contains(address) }) {
         let keys: [[UInt8]] = flows.map { flow in
@@ -75,19 +80,30 @@ struct ForwardingChanges {
       let ports: [ForwardingPlan.Port] = plan.exempt.filter { $0.address.family == family.family }
       table.add(ports.map { ForwardingFamily.key($0.address, $0.port) }, to: family.exempt, &batch)
     }
+    table.create(chain: ForwardingFamily.opening, &batch)
+    table.append(ForwardingFamily.both.map(\.openingRule), to: ForwardingFamily.opening, &batch)
     for link in links {
       if !hooked.contains(link.index) {
-        table.create(chain: link.arriving, hook: UInt32(NF_NETDEV_INGRESS.rawValue), device: link.name, &batch)
         for family in ForwardingFamily.both { table.create(chain: link.sorting(family.family), &batch) }
         table.create(chain: link.passing, &batch)
         table.create(chain: link.copying, &batch)
       }
-      table.append(link.arrivingRules, to: link.arriving, &batch)
       for family in ForwardingFamily.both {
-        table.append(link.sortingRules(family), to: link.sorting(family.family), &batch)
+        table.append(link.sortingRules(family, features), to: link.sorting(family.family), &batch)
       }
       table.append(link.passingRules, to: link.passing, &batch)
       table.append(link.copyingRules, to: link.copying, &batch)
+      for device in link.devices { hook(device, of: link, isNew: !hooked.contains(device.index), &batch) }
     }
+  }
+
+  private func hook(_ device: ForwardingDevice, of link: ForwardingLink, isNew: Bool, _ batch: inout NetfilterBatch) {
+    let ingress = UInt32(NF_NETDEV_INGRESS.rawValue)
+    if isNew { table.create(chain: device.arriving, hook: ingress, device: device.name, &batch) }
+    table.append(link.arrivingRules(on: device), to: device.arriving, &batch)
+    // What leaves by a bridge's port may be another host's.
+    guard features.hasEgressHook, !device.isBridgePort else { return }
+    if isNew { table.create(chain: device.leaving, hook: Self.egress, device: device.name, &batch) }
+    table.append([[.goTo(ForwardingFamily.opening)]], to: device.leaving, &batch)
   }
 }

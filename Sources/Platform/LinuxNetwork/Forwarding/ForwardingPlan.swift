@@ -5,7 +5,7 @@ import System
 
 /// Where the packets of older connections go.
 package struct ForwardingPlan: Hashable, Sendable {
-  /// One interface of the group.
+  /// An interface by which frames go to the nodes that drain.
   package struct Link: Hashable, Sendable {
     /// As it is configured, so the one below a virtual MAC address.
     package var interface: String
@@ -14,6 +14,7 @@ package struct ForwardingPlan: Hashable, Sendable {
     /// next, and what comes from the last stays here, so nothing goes round for ever.
     package var hops: [HardwareAddress]
     package var virtualMACs: [HardwareAddress]
+    package var inlets: [Inlet] = []
 
     package init(
       interface: String,
@@ -22,6 +23,18 @@ package struct ForwardingPlan: Hashable, Sendable {
       virtualMACs: [HardwareAddress] = []
     ) {
       (self.interface, self.addresses, self.hops, self.virtualMACs) = (interface, addresses, hops, virtualMACs)
+    }
+  }
+
+  /// A further interface on which packets for the VIPs may arrive, to be passed on by a link. It may vanish during the drain.
+  package struct Inlet: Hashable, Sendable {
+    package let interface: String
+    /// Where frames for this host are addressed; for a bridge's port, to the bridge.
+    package let hardwareAddress: HardwareAddress
+    package let isBridgePort: Bool
+
+    package init(interface: String, hardwareAddress: HardwareAddress, isBridgePort: Bool) {
+      (self.interface, self.hardwareAddress, self.isBridgePort) = (interface, hardwareAddress, isBridgePort)
     }
   }
 
@@ -34,7 +47,10 @@ package struct ForwardingPlan: Hashable, Sendable {
   }
 
   package var group: String
+  /// The interfaces of the group.
   package var links: [Link]
+  /// Other networks that this host shares with the node that drains. They have no VIPs, and may vanish during the drain.
+  package var sideLinks: [Link] = []
   /// Ports that are served here from the start: those of virtual services.
   package var exempt: [Port]
   /// After this time the kernel stops forwarding by itself.
@@ -43,6 +59,14 @@ package struct ForwardingPlan: Hashable, Sendable {
   package init(group: String, links: [Link], exempt: [Port] = [], lifetime: Duration) {
     (self.group, self.links, self.exempt, self.lifetime) = (group, links, exempt, lifetime)
   }
+}
+
+/// What newer kernels add to forwarding.
+package struct ForwardingFeatures: Hashable, Sendable {
+  /// The netdev egress hook (Linux 5.16), which shows the connections that this host opens from a VIP.
+  package var hasEgressHook: Bool = true
+  /// Owned tables that outlive their socket (Linux 6.9).
+  var hasPersistentOwner: Bool = true
 }
 
 /// Whether the kernel forwards for a group, or why not.

@@ -4,6 +4,7 @@
 //     table netdev baton.CLUSTER/GROUP {
 //       chain arriving2 {
 //         type filter hook ingress device "eth0" priority -450; policy accept;
+//         ether saddr COPIED accept
 //         ether saddr TARGET accept
 //         ether daddr OWN ip daddr @addresses4 goto sorting2v4
 //         ether daddr VIRTUAL ip daddr @addresses4 fib daddr type local goto sorting2v4
@@ -15,21 +16,31 @@
 //         icmp type destination-unreachable @th,136,8 0x6 goto copying2
 //         meta l4proto != tcp accept
 //         ip daddr . tcp dport @exempt4 accept
-//         tcp flags syn add @own4 { ip saddr . tcp sport . ip daddr . tcp dport } accept
-//         tcp flags syn add @full { meta protocol } accept
+//         tcp flags syn / syn,ack add @own4 { ip saddr . tcp sport . ip daddr . tcp dport } accept
+//         tcp flags syn / syn,ack add @full { meta protocol } accept
 //         ip saddr . tcp sport . ip daddr . tcp dport != @own4 goto passing2
 //       }
 //       chain passing2 {
 //         ether saddr set OWN ether daddr set TARGET counter fwd to "eth0"
 //       }
 //       chain copying2 {
-//         ether daddr OWN ether saddr set OWN ether daddr set TARGET dup to "eth0" ether daddr set OWN accept
+//         ether daddr OWN ether saddr set OWN ether daddr set TARGET dup to "eth0" ether saddr set COPIED ether daddr set OWN accept
+//       }
+//       chain leaving2 {
+//         type filter hook egress device "eth0" priority -450; policy accept;
+//         goto opening
+//       }
+//       chain opening {
+//         ip saddr @addresses4 tcp flags syn / syn,ack meta protocol @alive add @own4 { ip daddr . tcp dport . ip saddr . tcp sport }
 //       }
 //     }
 //
-// The hook lies before connection tracking and the host's firewall, which would find half a connection invalid. A SYN with ACK is
-// noted too: it answers a connection that this host has opened from the VIP. A switch may flood frames for a virtual MAC address, and
-// those are not this host's until it has the VIP (`fib`).
+// The hook lies before connection tracking and the host's firewall, which would find half a connection invalid. With br_netfilter
+// those run on a bridge's ports, so the ports have an `arriving` chain too, like all inlets. A switch may flood frames for a virtual
+// MAC address, and those are not this host's until it has the VIP (`fib`).
+//
+// Both hosts may open connections from a VIP, so this host notes its own as their SYNs leave. Without an egress hook it takes every
+// SYN with ACK for its own.
 //
 // Both hosts get ICMP errors and later fragments, and the one that has no use for them ignores them. A fragment has no ports. An
 // error has them in places that nft(8) could list but not load again as part of a key.
@@ -39,15 +50,36 @@ import CLinux
 import CNetlink
 import Glibc
 
-/// A link of a plan, with what the kernel says of its interface.
-struct ForwardingLink {
-  let plan: ForwardingPlan.Link
+/// An interface that the table hooks.
+struct ForwardingDevice {
   let index: Int32
   /// The kernel's own name for it.
   let name: String
+  /// Where frames for this host are addressed.
   let hardwareAddress: HardwareAddress
+  var isBridgePort: Bool = false
 
   var arriving: String { "arriving\(index)" }
+  var leaving: String { "leaving\(index)" }
+
+  /// Whether a chain hangs on an interface, with which the kernel may delete it.
+  static func owns(chain: String) -> Bool { chain.hasPrefix("arriving") || chain.hasPrefix("leaving") }
+}
+
+/// A link of a plan, with what the kernel says of its interface.
+struct ForwardingLink {
+  let plan: ForwardingPlan.Link
+  let device: ForwardingDevice
+  var inlets: [ForwardingDevice] = []
+
+  /// The source that a frame has after it was copied, so that a bridge does not copy it again after its port. With this host's own
+  /// address the bridge would warn of a loop.
+  private static let copied: [UInt8] = [0x02, 0, 0, 0, 0xba, 0x70]
+
+  var index: Int32 { device.index }
+  var devices: [ForwardingDevice] { [device] + inlets }
+  private var hardwareAddress: HardwareAddress { device.hardwareAddress }
+
   var passing: String { "passing\(index)" }
   var copying: String { "copying\(index)" }
   func sorting(_ family: IPAddress.Family) -> String { "sorting\(index)\(family == .v4 ? "v4" : "v6")" }
@@ -55,13 +87,16 @@ struct ForwardingLink {
   // MARK: Rules
 
   /// Picks the packets for the VIPs.
-  var arrivingRules: [[NetfilterExpression]] {
-    var rules: [[NetfilterExpression]] = plan.hops.suffix(1).map { Self.has($0, at: 6) + [.accept] }
-    for destination in [hardwareAddress] + plan.virtualMACs {
+  func arrivingRules(on device: ForwardingDevice) -> [[NetfilterExpression]] {
+    var rules: [[NetfilterExpression]] = [[.link(6, count: 6), .compare(NFT_CMP_EQ, Self.copied), .accept]]
+    if let last = plan.hops.last { rules.append(Self.has(last, at: 6) + [.accept]) }
+    for destination in [device.hardwareAddress] + plan.virtualMACs {
       for family in ForwardingFamily.both {
         var rule: [NetfilterExpression] = Self.has(destination, at: 0) + family.matches
+        // A VLAN tag would stay on the frame, and mean something else on the link. Such a frame is left to the VLAN's interface.
+        if device.index != index { rule += [.link(12, count: 2), .compare(NFT_CMP_EQ, family.packetProtocol)] }
         rule += [family.destination(), .lookup(family.addresses, isMember: true)]
-        if destination != hardwareAddress {
+        if destination != device.hardwareAddress {
           rule += [.destinationKind(onArrival: false), .compare(NFT_CMP_EQ, bytes(of: UInt32(RTN_LOCAL)))]
         }
         rules.append(rule + [.goTo(sorting(family.family))])
@@ -71,10 +106,10 @@ struct ForwardingLink {
   }
 
   /// Tells this host's connections from older ones.
-  func sortingRules(_ family: ForwardingFamily) -> [[NetfilterExpression]] {
+  func sortingRules(_ family: ForwardingFamily, _ features: ForwardingFeatures) -> [[NetfilterExpression]] {
     // Those that are known by now are named again, since nft(8) lists headers by them.
     let tcp: [NetfilterExpression] = family.matches + .isTCP
-    let syn: [NetfilterExpression] = tcp + [.transport(13, count: 1), .mask([0x02]), .compare(NFT_CMP_NEQ, [0])]
+    let syn: [NetfilterExpression] = tcp + ForwardingFamily.isSYN(orAnswer: !features.hasEgressHook)
     let rules: [[[NetfilterExpression]]] = [
       [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.alive, isMember: false), .accept]],
       [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.full, isMember: true), .accept]],
@@ -100,11 +135,13 @@ struct ForwardingLink {
   /// Sends the next hop a copy, and gives the frame its destination back.
   var copyingRules: [[NetfilterExpression]] {
     func copy(restoring destination: HardwareAddress) -> [NetfilterExpression] {
-      [outlet, .duplicate] + Self.write(destination, at: 0) + [.accept]
+      let mark: [NetfilterExpression] = [.constant(Self.copied), .write(NFT_PAYLOAD_LL_HEADER, 6, count: 6)]
+      let restore: [NetfilterExpression] = Self.write(destination, at: 0)
+      return [outlet, .duplicate] + mark + restore + [.accept]
     }
     guard let first = plan.hops.first else { return [] }
     var rules: [[NetfilterExpression]] = onward.map { $0 + copy(restoring: hardwareAddress) }
-    for destination in [hardwareAddress] + plan.virtualMACs {
+    for destination in devices.map(\.hardwareAddress).uniqued() + plan.virtualMACs {
       rules.append(Self.has(destination, at: 0) + readdress(to: first) + copy(restoring: destination))
     }
     return Self.onEthernet(rules)
@@ -154,6 +191,18 @@ struct ForwardingFamily {
   var exempt: String { family == .v4 ? "exempt4" : "exempt6" }
   /// The set of this host's connections.
   var own: String { family == .v4 ? "own4" : "own6" }
+  /// The chain that notes the connections that this host opens.
+  static let opening: String = "opening"
+
+  /// Notes a connection from a VIP under the key that its answers have.
+  var openingRule: [NetfilterExpression] {
+    var rule: [NetfilterExpression] = matches + [source(), .lookup(addresses, isMember: true)]
+    rule += .isTCP
+    rule += Self.isSYN(orAnswer: false)
+    rule += [.meta(NFT_META_PROTOCOL), .lookup(Self.alive, isMember: true)]
+    rule += port(at: 0) + sourcePort(at: portKey.length)
+    return rule + [.add(own)]
+  }
 
   // MARK: Keys
 
@@ -181,6 +230,16 @@ struct ForwardingFamily {
     ]
   }
 
+  /// Goes on for a SYN without ACK, or for one with ACK too.
+  static func isSYN(orAnswer: Bool) -> [NetfilterExpression] {
+    let (syn, ack): (UInt8, UInt8) = (0x02, 0x10)
+    return [.transport(13, count: 1), .mask([orAnswer ? syn : syn | ack]), .compare(NFT_CMP_EQ, [syn])]
+  }
+
+  private func source(at offset: UInt32 = 0) -> NetfilterExpression {
+    .network(family == .v4 ? 12 : 8, count: addressKey.length, register: Self.register(at: offset))
+  }
+
   /// Loads the destination, at this offset of a key.
   func destination(at offset: UInt32 = 0) -> NetfilterExpression {
     .network(family == .v4 ? 16 : 24, count: addressKey.length, register: Self.register(at: offset))
@@ -190,12 +249,10 @@ struct ForwardingFamily {
   var port: [NetfilterExpression] { port(at: 0) }
 
   /// Loads the source and its port, and then the destination and its port.
-  var connection: [NetfilterExpression] {
-    let source: [NetfilterExpression] = [
-      .network(family == .v4 ? 12 : 8, count: addressKey.length),
-      .transport(0, count: 2, register: Self.register(at: addressKey.length)),
-    ]
-    return source + port(at: portKey.length)
+  var connection: [NetfilterExpression] { sourcePort(at: 0) + port(at: portKey.length) }
+
+  private func sourcePort(at offset: UInt32) -> [NetfilterExpression] {
+    [source(at: offset), .transport(0, count: 2, register: Self.register(at: offset + addressKey.length))]
   }
 
   private func port(at offset: UInt32) -> [NetfilterExpression] {

@@ -45,19 +45,24 @@ struct DrainLab {
     _ change: (inout DaemonPlan) -> Void = { _ in },
     _ body: (DrainLab) throws -> Void
   ) throws {
-    var plan: DaemonPlan = plan
-    change(&plan)
     try empty(size: size, paths: paths) { lab in
-      if plan.probes != nil { try lab.pair.startServices() }
-      for host in lab.pair.lab.hosts {
-        try lab.pair.write(plan, on: host)
-        try lab.pair.start(on: host)
-        // Without preemption the first to start stays master.
-        if host == lab.alpha { try lab.awaitMaster(host) }
-      }
-      try lab.pair.waitUntilSettled(master: lab.alpha)
+      try lab.settle(change)
       try body(lab)
     }
+  }
+
+  /// Starts the daemons.
+  func settle(_ change: (inout DaemonPlan) -> Void) throws {
+    var plan: DaemonPlan = Self.plan
+    change(&plan)
+    if plan.probes != nil { try pair.startServices() }
+    for host in pair.lab.hosts {
+      try pair.write(plan, on: host)
+      try pair.start(on: host)
+      // Without preemption the first to start stays master.
+      if host == alpha { try awaitMaster(host) }
+    }
+    try pair.waitUntilSettled(master: alpha)
   }
 
   @discardableResult

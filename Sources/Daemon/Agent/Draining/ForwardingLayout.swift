@@ -1,0 +1,48 @@
+// Clients reach a VIP by more than its own interface: by the ports of a bridge, a second card, or another network of the host.
+
+import Base
+import LinuxNetwork
+
+/// How packets from those interfaces get to the old master. It is settled when the forwarding begins.
+struct ForwardingLayout: Sendable {
+  /// By the interface of the group that passes their packets on.
+  private var inlets: [String: [ForwardingPlan.Inlet]] = [:]
+  private var sideLinks: [ForwardingPlan.Link] = []
+
+  init() {}
+
+  init(_ plan: ForwardingPlan, _ links: EthernetLinks, answers: TransitCheck.Answers) {
+    guard let first = plan.links.first else { return }
+    let known: [HardwareAddress] = plan.links.flatMap(\.hops)
+    // Only the newest drain has answered, and a frame that skipped a chain's order could loop.
+    let hasOneHop: Bool = plan.links.allSatisfy { $0.hops.count == 1 }
+    for interface in links.interfaces {
+      let name: String = interface.names[0]
+      let ports: [ForwardingPlan.Inlet] = interface.bridgePorts.map {
+        ForwardingPlan.Inlet(interface: $0, hardwareAddress: interface.hardwareAddress, isBridgePort: true)
+      }
+      let heard: [HardwareAddress] = (answers[interface.index] ?? []).sorted {
+        $0.bytes.lexicographicallyPrecedes($1.bytes)
+      }
+      if let link = plan.links.first(where: { interface.names.contains($0.interface) }) {
+        inlets[link.interface, default: []] += ports
+      } else if hasOneHop, let hop = heard.first(where: known.contains) ?? heard.first {
+        // The old master gets the packets where it got them before, as its reverse path filter and firewall expect.
+        var link = ForwardingPlan.Link(interface: name, addresses: [], hops: [hop])
+        link.inlets = ports
+        sideLinks.append(link)
+      } else if !heard.isEmpty || !interface.isContainerLink {
+        // A container is a client on this host, whose address means nothing to the old master.
+        let own = ForwardingPlan.Inlet(interface: name, hardwareAddress: interface.hardwareAddress, isBridgePort: false)
+        inlets[first.interface, default: []] += [own] + ports
+      }
+    }
+  }
+
+  func complete(_ plan: ForwardingPlan) -> ForwardingPlan {
+    var whole: ForwardingPlan = plan
+    for position in plan.links.indices { whole.links[position].inlets = inlets[plan.links[position].interface] ?? [] }
+    whole.sideLinks = sideLinks
+    return whole
+  }
+}

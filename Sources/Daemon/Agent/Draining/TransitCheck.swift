@@ -1,0 +1,84 @@
+// Whether forwarded packets would reach the old master. They keep their client's source address, which a switch with anti-spoofing
+// drops although the nodes hear each other. The same probe, as a broadcast, finds the old master on this host's other networks.
+
+import Base
+import LinuxNetwork
+import System
+
+/// The probes to the node that offers a group, on one link of that group.
+struct TransitCheck: Sendable {
+  /// The MAC addresses from which the node has answered, by the index of the interface here.
+  typealias Answers = [Int32: Set<HardwareAddress>]
+
+  struct Target: Hashable {
+    let hardwareAddress: HardwareAddress
+    let interface: Int32
+    let families: [IPAddress.Family]
+  }
+
+  let target: Target
+  /// Why the node cannot be forwarded to, should it not answer.
+  let failure: String
+  private let source: HardwareAddress
+  /// One of each family, since a filter may know only one.
+  private let vips: [IPAddress]
+
+  /// How long to wait after each attempt. The first may come before the node listens.
+  private static let waits: [Duration] = [3, 10, 20, 40, 80, 120, 200].map { .milliseconds($0) }
+  /// How much later than the answer on the link those from other networks may come.
+  private static let grace: Duration = .milliseconds(3)
+
+  init(node: String, at mac: HardwareAddress, on interface: String, _ port: PingExchange.Port, vips all: [IPAddress]) {
+    let families: [IPAddress.Family] = [.v4, .v6]
+    let vips: [IPAddress] = families.compactMap { family in all.first { $0.family == family } }
+    (self.vips, source) = (vips, port.hardwareAddress)
+    target = Target(hardwareAddress: mac, interface: port.index, families: vips.map(\.family))
+    failure = "packets with a client's source address do not reach \(node) on \(interface), as behind anti-spoofing"
+  }
+
+  /// Nil if the node does not answer on the link.
+  func run(_ kernel: Kernel, _ links: EthernetLinks) throws(SystemError) -> Answers? {
+    let socket = try TransitSocket()
+    // The handover does not wait for the socket to close.
+    defer { SideThread.start { withExtendedLifetime(socket) { _ = socket.read(within: Self.grace) } } }
+    guard let answers = ask(alsoOn: [], socket, kernel, links) else { return nil }
+    // Only now, because the node is known to listen and a network without it gives no sign.
+    let others: [EthernetLinks.Interface] = links.interfaces.filter { $0.index != target.interface }
+    return others.isEmpty ? answers : ask(alsoOn: others, socket, kernel, links) ?? answers
+  }
+
+  private func ask(
+    alsoOn others: [EthernetLinks.Interface],
+    _ socket: TransitSocket,
+    _ kernel: Kernel,
+    _ links: EthernetLinks
+  ) -> Answers? {
+    let token = UInt32.random(in: .min ... .max)
+    var questions: [TransitProbe] = []
+    for other in others {
+      questions += vips.prefix(1).map {
+        TransitProbe(to: .broadcast, from: other.hardwareAddress, vip: $0, token: token, interface: other.index)
+      }
+    }
+    questions += vips.map {
+      TransitProbe(to: target.hardwareAddress, from: source, vip: $0, token: token, interface: target.interface)
+    }
+    var (answers, missing): (Answers, Set<IPAddress>) = ([:], Set(vips))
+    func listen(until end: Instant) {
+      for (probe, index) in socket.read(within: end - BootClock.now) where probe.isAnswer && probe.token == token {
+        guard index == probe.interface || links.receiver(of: index)?.index == probe.interface else { continue }
+        answers[probe.interface, default: []].insert(probe.source)
+        if probe.interface == target.interface { missing.remove(probe.vip) }
+      }
+    }
+    for wait in Self.waits where !missing.isEmpty {
+      for question in questions { _ = kernel.transmit(question.frame, on: question.interface) }
+      let end: Instant = BootClock.now + wait
+      repeat { listen(until: end) } while !missing.isEmpty && BootClock.now < end
+    }
+    guard missing.isEmpty else { return nil }
+    let end: Instant = BootClock.now + Self.grace
+    while !others.isEmpty, BootClock.now < end { listen(until: end) }
+    return answers
+  }
+}
