@@ -2,6 +2,7 @@
 // from the same port.
 
 import Base
+import CLinux
 import Glibc
 import Synchronization
 import System

@@ -3,6 +3,7 @@
 // taken away.
 
 import Base
+import CLinux
 import CNetlink
 import Glibc
 import System
