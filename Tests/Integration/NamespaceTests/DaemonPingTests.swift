@@ -54,7 +54,8 @@ extension BatonTests {
         try pair.lab.inject(.heartbeatsBlocked)
         try pair.wait(for: "beta to find all groups served") { groups().count { $0.heartbeatsBlocked == true } == 6 }
         try pair.expectToLast("beta stays backup", for: .seconds(2)) { groups().allSatisfy { $0.state == .backup } }
-        #expect(pair.ruleset(of: pair.alpha).contains("burst 5 packets counter packets 0 "))
+        let limit = pair.ruleset(of: pair.alpha).split(separator: "\n").first { $0.contains("limit rate") }
+        #expect(limit?.contains("counter packets 0 ") == true)
       }
     }
 

@@ -2,6 +2,7 @@
 // or in at least one error with a place in the file.
 
 import Configuration
+import Glibc
 import Testing
 
 /// Reads bytes and checks what must hold for every outcome.
@@ -76,10 +77,19 @@ func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
   #expect(time < .seconds(20), "took \(time)")
 }
 
+/// That of this thread: other tests take the processor for long stretches.
+private func processorTime() -> Duration {
+  var time = timespec()
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+  return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+}
+
 @Test func `the time for different keys does not grow with their square`() {
   let times = [500, 20_000].map { count in
     let text = (0..<count).map { "k\($0): v" }.joined(separator: "\n")
-    return ContinuousClock().measure { check(Array(text.utf8)) } / count
+    let before = processorTime()
+    check(Array(text.utf8))
+    return (processorTime() - before) / count
   }
   #expect(times[1] < times[0] * 10, "took \(times) for a key")
 }
