@@ -47,8 +47,9 @@ struct PingBudget: Hashable, Codable, Sendable {
   /// Takes that an echo request has just been sent to a suspect master.
   mutating func expectEcho(_ context: Context) { echoDue = context.now + context.roundTrip * 5 / 4 }
 
-  /// How long an answer may take.
+  /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since the reply to an
+  /// earlier request answers the latest question.
   func timeout(_ context: Context) -> Duration {
-    max(Timing.pingTimeout, min(latency * 3, max(context.timing.detectionTime(), context.roundTrip * 3)))
+    max(Timing.pingTimeout, context.roundTrip * 3, min(latency * 3, context.timing.detectionTime()))
   }
 }
