@@ -56,17 +56,16 @@ package struct Matrix {
     return rows
   }
 
-  /// Adds a run to some rows. Rows of one incident take equally long and share a batch. Load is for the whole machine, so
-  /// the busy rows keep to themselves.
+  /// Adds a run to some rows. A batch mixes the incidents, since agents that start side by side would starve each other. Load is for the
+  /// whole machine, so the busy rows keep to themselves.
   private func run(
     _ indices: [Int],
     of rows: inout [Comparison],
     _ workspace: Workspace,
     _ narrate: (String) -> Void
   ) throws(DrillError) {
-    let ordered: [Int] = Incident.allCases.flatMap { incident in indices.filter { rows[$0].incident == incident } }
     for isBusy in [false, true] {
-      let part: [Int] = ordered.filter { (rows[$0].surroundings == .busy) == isBusy }
+      let part: [Int] = indices.filter { (rows[$0].surroundings == .busy) == isBusy }
       for start in stride(from: 0, to: part.count, by: Self.width) {
         let batch = Array(part[start...].prefix(Self.width))
         let results = try observe(batch.flatMap { runs(of: rows[$0]) }, underLoad: isBusy, workspace)
