@@ -154,7 +154,7 @@ struct DaemonConnectionTests {
   func oldPort() throws {
     try withPair { pair in
       let filter = "table inet f { chain i { type filter hook input priority 0; ct state invalid counter drop; }; }"
-      try pair.nft(pair.beta, filter)
+      for host in pair.lab.hosts { try pair.nft(host, filter) }
       func connect(to host: Host) throws -> [IdleConnection] {
         try Self.addresses.enumerated().map {
           try IdleConnection(from: pair.lab.clientNamespace, 871 + UInt16($0), to: $1, servedIn: host.namespace)
@@ -172,6 +172,9 @@ struct DaemonConnectionTests {
       try pair.wait(for: "the exemption to be removed") {
         (try? Self.shell(pair.beta.namespace, "! nft list tables | grep tickles")) != nil
       }
+      // Alpha's filter must not judge these by the entries of the first connections.
+      #expect(try pair.baton(pair.beta, "handover", "web").status == 0)
+      try pair.wait(for: "the clients to be reset again") { connections.allSatisfy(\.isClientEnded) }
     }
   }
 

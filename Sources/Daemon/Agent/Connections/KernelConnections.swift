@@ -141,6 +141,10 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       if sockets == nil { sockets = try SocketTable() }
       outcomes += zip(plain, sockets?.destroy(plain) ?? [])
+      // A socket's entry would outlive it by days. Should the VIP return with a client that has reconnected from its old port, a firewall
+      // would drop that client's segments as invalid, and no reset would reach it.
+      let closed: [LocalConnection] = outcomes.filter { $0.0.kind == .service && $0.1 == nil }.map(\.0)
+      if !closed.isEmpty, Conntrack.isInUse, var table = try? Conntrack() { _ = table.delete(closed) }
       if !entries.isEmpty {
         var table: Conntrack = try Conntrack()
         outcomes += zip(entries, table.delete(entries))

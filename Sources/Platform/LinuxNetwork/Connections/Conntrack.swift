@@ -91,7 +91,7 @@ package struct Conntrack: ~Copyable {
     }
   }
 
-  /// Deletes entries.
+  /// Deletes the entries of translations, or of sockets.
   ///
   /// - Returns: For each nil, or the cause. ENOENT means that it was gone.
   package mutating func delete(_ connections: [LocalConnection]) -> [Errno?] {
@@ -115,7 +115,7 @@ package struct Conntrack: ~Copyable {
       + field(CTA.destinationPort, bytes(of: flow.port.bigEndian))
     let tuple: [UInt8] = nest(CTA.original, nest(CTA.addresses, ends) + nest(CTA.ports, ports))
     let id: [UInt8] = field(CTA.id, bytes(of: UInt32(truncatingIfNeeded: connection.identity).bigEndian))
-    return [UInt8(isV4 ? AF_INET : AF_INET6), 0, 0, 0] + tuple + id
+    return [UInt8(isV4 ? AF_INET : AF_INET6), 0, 0, 0] + tuple + (connection.kind == .translation ? id : [])
   }
 
   /// IPCTNL_MSG_CT_GET and IPCTNL_MSG_CT_DELETE.
