@@ -17,10 +17,16 @@ package protocol Dialogue {
   var canGoOn: Bool { get }
   /// What to say before leaving after a complete answer.
   var farewell: [UInt8] { get }
+  /// What a database has said of its role in the answer just completed.
+  var evidence: RoleEvidence? { get }
+  /// What the service would not say, though that is no failure.
+  var warning: String? { get }
 }
 
 extension Dialogue {
   package var canGoOn: Bool { true }
+  package var evidence: RoleEvidence? { nil }
+  package var warning: String? { nil }
 
   package mutating func hearEnd() -> DialogueProgress {
     faultSoFar.map { .complete(fault: $0, said: "") } ?? .incomplete

@@ -24,8 +24,17 @@ package struct ProbeResult: Codable, Hashable, Sendable {
   package let warning: String?
   /// What a success adds to the priority, −254 to 254: the number in a watched file. Means nothing for a failure.
   package let weight: Int
+  /// What a database has said of its role, whether or not that was the wanted one.
+  package let evidence: RoleEvidence?
 
-  package init(outcome: ProbeOutcome, isDecisive: Bool = false, warning: String? = nil, weight: Int = 0) {
+  package init(
+    outcome: ProbeOutcome,
+    isDecisive: Bool = false,
+    warning: String? = nil,
+    weight: Int = 0,
+    evidence: RoleEvidence? = nil
+  ) {
+    self.evidence = evidence
     self.outcome = outcome
     self.isDecisive = isDecisive
     self.warning = warning

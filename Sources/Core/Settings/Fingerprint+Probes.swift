@@ -49,7 +49,9 @@ extension ProbeSpecification.Kind: Canonical {
         probe.expectedCode.rawValue,
         probe.expectedAddresses
       )
-    case .redis(let probe): bytes.write(case: 4, probe.target, probe.user, probe.passwordFile, probe.role?.rawValue)
+    case .redis(let probe):
+      let tls = OptionalField("tls", probe.tls, isUsed: probe.tls != nil)
+      bytes.write(case: 4, probe.target, probe.user, probe.passwordFile, probe.role?.rawValue, tls)
     case .postgres(let probe):
       let login: Fields = Fields(probe.passwordFile, probe.tls, probe.role?.rawValue, probe.isHeld)
       let isUsed: Bool = probe.logsIn || probe.tls != nil || !probe.isHeld

@@ -191,7 +191,7 @@ extension ConfigurationReport.Group {
     if let router = settings.vrrp { lines += router.lines }
     if settings.followsPrimary, !settings.isAnycast {
       lines.append(
-        "  failback  never: the VIPs follow the primary, and stay where they are if two nodes claim to be it"
+        "  failback  never: the VIPs follow the primary, and do not return to a former one"
       )
     } else if !settings.preempt {
       lines.append("  failback  never: the current master keeps the group (preempt: false)")

@@ -7,13 +7,18 @@ import Protocols
 import Testbed
 import Testing
 
-/// What one attempt finds, in words.
-func finding(of kind: ProbeSpecification.Kind, in host: Namespace? = nil) async throws -> String {
-  var found: String = ""
+/// What one attempt finds.
+func result(of kind: ProbeSpecification.Kind, in host: Namespace? = nil) async throws -> ProbeResult {
+  var found = ProbeResult(outcome: .notAsked("no attempt"))
   try await withProbes([probe(kind)], makes: { make in try host?.run(make) ?? make() }) { _, results in
-    found = "\(try await results.next().outcome)"
+    found = try await results.next()
   }
   return found
+}
+
+/// The same in words.
+func finding(of kind: ProbeSpecification.Kind, in host: Namespace? = nil) async throws -> String {
+  "\(try await result(of: kind, in: host).outcome)"
 }
 
 /// Expects one attempt to find something that begins with these words.

@@ -53,6 +53,10 @@ extension ProbeTests {
         try server.execute("SET GLOBAL read_only = OFF")
         try await results.wait(for: .passed(.zero))
       }
+      try server.execute("SET GLOBAL read_only = ON")
+      let replica = try #require(try await result(of: .mysql(login)).evidence)
+      try server.execute("SET GLOBAL read_only = OFF")
+      #expect(try await result(of: .mysql(login)).evidence?.isPromotion(after: replica) == true)
       try await withProbes([probe(.mysql(login))]) { _, results in
         try await results.nextPasses()
         server.end(by: SIGKILL)
@@ -130,6 +134,13 @@ extension ProbeTests {
       }
       try await wait(until: asking(.synced, .primary), finds: "passed")
       try await expect(asking(.synced, .replica), finds: "wrong role: it is the primary")
+      #expect(try await result(of: asking(.synced, .primary)).evidence?.role == .writer)
+      try second.execute("SET GLOBAL wsrep_reject_queries = ALL")
+      try await expect(
+        .mysql(MySQLProbe(target: second.mysqlSocket, user: "root")),
+        finds: "wrong role: it rejects queries"
+      )
+      try second.execute("SET GLOBAL wsrep_reject_queries = NONE")
       try second.execute("SET GLOBAL wsrep_desync = ON")
       try await wait(until: asking(.synced), finds: "wrong role: its Galera state is Donor/Desynced")
       try await expect(asking(.syncedOrDonor), finds: "passed")

@@ -19,6 +19,27 @@ import Testing
 
   @Test(arguments: cases)
   func `status and body must agree`(body: String, ofHead: ProbeOutcome?, fault: ProbeOutcome?) {
-    #expect(PatroniAnswer.fault(in: Array(body.utf8), wanted: .primary, besides: ofHead) == fault)
+    #expect(PatroniAnswer.judge(Array(body.utf8), at: "/primary", wanted: .primary, besides: ofHead).fault == fault)
+  }
+
+  @Test(arguments: [("/leader", true), ("/standby-leader?tag=x", true), ("/health", false)])
+  func `a standby leader is primary only where the path asks for a leader`(path: String, passes: Bool) {
+    let body = Array(#"{"state": "running", "role": "standby_leader", "timeline": 4}"#.utf8)
+    let (fault, evidence) = PatroniAnswer.judge(body, at: path, wanted: .primary, besides: nil)
+    #expect((fault == nil) == passes)
+    #expect(evidence?.history == nil)
+  }
+
+  @Test func `a higher timeline is a promotion, and a restart is none`() throws {
+    func evidence(_ role: String, _ timeline: Int, _ start: String) throws -> RoleEvidence {
+      let body =
+        #"{"state": "running", "role": "\#(role)", "timeline": \#(timeline), "postmaster_start_time": "\#(start)"}"#
+      return try #require(
+        PatroniAnswer.judge(Array(body.utf8), at: "/primary", wanted: .primary, besides: nil).evidence
+      )
+    }
+    let replica = try evidence("replica", 1, "Monday")
+    #expect(try evidence("primary", 2, "Tuesday").isPromotion(after: replica))
+    #expect(try !evidence("primary", 1, "Tuesday").isPromotion(after: replica))
   }
 }

@@ -34,6 +34,19 @@ extension ProbeTests {
       return server
     }
 
+    @Test func `the timeline is evidence, and a login without the right for it gets a warning`() async throws {
+      let server = try await Self.server(try Certificates())
+      defer { server.end(by: SIGQUIT) }
+      let login = PostgresProbe(target: server.postgresSocket, user: "root", database: "postgres", role: .primary)
+      let found = try await result(of: .postgres(login))
+      guard case .timeline(1, _)? = found.evidence?.history, found.warning == nil else {
+        return _ = Issue.record("\(found)")
+      }
+      try server.psql("REVOKE ALL ON FUNCTION pg_control_system FROM PUBLIC")
+      let refused = try await result(of: .postgres(login))
+      #expect(refused.outcome.isSuccess && refused.warning?.contains("permission denied") == true, "\(refused)")
+    }
+
     @Test func loginsAndRoles() async throws {
       let certificates: Certificates = try Certificates()
       let server: RealServer = try await Self.server(certificates)

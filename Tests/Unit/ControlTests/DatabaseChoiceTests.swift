@@ -35,6 +35,7 @@ private func first(
     ("mariadbd", nil, #"mysql: "unix:/var/lib/mysql/mysql.sock""#, "VIA unix_socket"),
     ("redis-server", "+PONG\r\n", #"redis: "127.0.0.1:81", role"#, nil),
     ("redis-server", "-NOAUTH Authentication required.\r\n", "password-file", "/etc/baton/redis-password"),
+    ("redis-server", nil, "tls: true, verify: false, role: primary", "over TLS"),
   ]
 
   @Test(arguments: cases)
@@ -59,7 +60,8 @@ private func first(
     #expect(try first(["redis-server": 6379, "redis-sentinel": 26379], answer: "+PONG\r\n").probe?.key == "redis")
   }
 
-  @Test func `a Redis that speaks TLS gets a probe that passes`() throws {
-    #expect(try first(["redis-server": 6379]).probe?.key == "tcp")
+  @Test func `a probe without a role says so`() throws {
+    let probe = try #require(try first(["pgbouncer": 6432]).probe)
+    #expect(!probe.followsPrimary && probe.preparation.contains { $0.contains("may go to a replica") })
   }
 }

@@ -30,7 +30,9 @@ struct ConfigurationTableTests {
     for kind in ProbeKind.all {
       let tables = Self.tables.filter { table in
         let kinds = table.name.split(separator: " ").dropFirst(2).joined()
-        return (kinds == "tls" ? "http,grpc,postgres,mysql" : kinds).split(separator: ",").contains { $0 == kind.key }
+        return (kinds == "tls" ? "http,grpc,redis,postgres,mysql" : kinds).split(separator: ",").contains {
+          $0 == kind.key
+        }
       }
       expectSame(try tables.flatMap { try $0.rows("Key").map { plain($0[0]) } }, kind.options)
     }

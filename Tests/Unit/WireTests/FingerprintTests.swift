@@ -271,6 +271,7 @@ struct FingerprintTests {
       [
         "target": { $0.target = .endpoint(other) }, "user": { $0.user = "baton" },
         "passwordFile": { $0.passwordFile = "baton" }, "role": { $0.role = .master },
+        "tls": { $0.tls = TLSSettings(serverName: nil) },
       ]
     )
     check(

@@ -1,14 +1,10 @@
-// A login to MySQL or MariaDB, and then one or two queries for each attempt, for which the account needs no privilege.
+// A login to MySQL or MariaDB, and then the queries of `MySQLFacts` in each attempt. Those that need a privilege are optional.
 
 import Protocols
 
 /// The conversation with a MySQL or MariaDB server.
 package struct MySQLSession: Dialogue {
-  private enum Query: String {
-    case readOnly = "SELECT @@global.read_only"
-    case galera =
-      "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_status', 'wsrep_local_state', 'wsrep_local_state_comment')"
-  }
+  private typealias Query = MySQLFacts.Query
 
   private enum State {
     case loggingIn(MySQLLogin)
@@ -22,15 +18,22 @@ package struct MySQLSession: Dialogue {
   private let probe: MySQLProbe
   private var reader: MySQLReader = MySQLReader()
   private var state: State
+  private var facts: MySQLFacts
+  private var optional: [Query: OptionalQuestion] = [:]
+  /// The first that this session has found: it may vary, and the server does not.
+  private var instance: UInt64?
+  package private(set) var evidence: RoleEvidence?
 
   package init(_ probe: MySQLProbe, _ credentials: Credentials) {
-    self.probe = probe
+    (self.probe, facts) = (probe, MySQLFacts(probe))
     state = .loggingIn(MySQLLogin(probe, credentials))
   }
 
   package var faultSoFar: ProbeOutcome? {
     if case .loggingIn(let login) = state { login.fault } else { nil }
   }
+
+  package var warning: String? { Query.allCases.lazy.filter(facts.needs).compactMap { optional[$0]?.warning }.first }
 
   package var canGoOn: Bool {
     if case .idle = state { reader.isEmpty } else { false }
@@ -42,7 +45,7 @@ package struct MySQLSession: Dialogue {
   }
 
   package mutating func question() -> [UInt8] {
-    guard case .loggingIn(var login) = state else { return ask(firstQuery) }
+    guard case .loggingIn(var login) = state else { return begin() }
     defer { state = .loggingIn(login) }
     return login.opening()
   }
@@ -62,11 +65,30 @@ package struct MySQLSession: Dialogue {
     return replies.isEmpty ? .incomplete : .reply(replies)
   }
 
-  private var firstQuery: Query { probe.galera == nil ? .readOnly : .galera }
+  private mutating func begin() -> [UInt8] {
+    (facts, evidence) = (MySQLFacts(probe), nil)
+    return nextQuery(after: nil).map { ask($0) } ?? []
+  }
+
+  private mutating func nextQuery(after last: Query?) -> Query? {
+    let rest: [Query] = last.map { last in Array(Query.allCases.drop { $0 != last }.dropFirst()) } ?? Query.allCases
+    for query in rest where facts.needs(query) {
+      if optional[query, default: OptionalQuestion()].isDue() { return query }
+    }
+    return nil
+  }
+
+  private mutating func goOn(after query: Query) -> DialogueProgress {
+    if let next = nextQuery(after: query) { return .reply(ask(next)) }
+    (state, evidence) = (.idle, facts.evidence)
+    instance = instance ?? evidence?.instance
+    evidence?.instance = instance
+    return facts.verdict
+  }
 
   private mutating func ask(_ query: Query) -> [UInt8] {
     state = .querying(query, MySQLResult())
-    return MySQLPacket.query(query.rawValue).bytes
+    return MySQLPacket.query(query.text).bytes
   }
 
   private mutating func take(_ next: MySQLReader.Progress) -> DialogueProgress {
@@ -75,8 +97,11 @@ package struct MySQLSession: Dialogue {
     case .packet(let packet):
       guard let (code, text) = packet.error else { return take(packet) }
       if case .loggingIn(let login) = state { return .failed(login.fault ?? .loginFailed(because: text)) }
-      return Self.endsOfSession.contains(code)
-        ? .incomplete : .failed(.unexpected("\(code) \(ReceivedText.shown(text, atMost: 160))"))
+      if Self.endsOfSession.contains(code) { return .incomplete }
+      let error: String = "\(code) \(ReceivedText.shown(text, atMost: 160))"
+      guard case .querying(let query, _) = state, !facts.requires(query) else { return .failed(.unexpected(error)) }
+      optional[query]?.noteRefusal("cannot ask \(query.subject): \(error)")
+      return goOn(after: query)
     }
   }
 
@@ -87,7 +112,7 @@ package struct MySQLSession: Dialogue {
         state = .loggingIn(login)
         return progress
       }
-      let query: [UInt8] = ask(firstQuery)
+      let query: [UInt8] = begin()
       // A later method of the account may have let it in, but nothing stands in for TLS.
       if let fault = login.fault, case .tls = fault { return .failed(fault) }
       return .reply(query)
@@ -99,31 +124,10 @@ package struct MySQLSession: Dialogue {
       case .malformed: return .failed(.malformed("not the result of a query"))
       case .complete(let rows):
         state = .idle
-        return query == .galera ? judge(galera: rows) : judge(readOnly: rows)
+        optional[query]?.noteAnswer()
+        return facts.take(rows, of: query).map { .failed($0) } ?? goOn(after: query)
       }
     case .idle: return .failed(.malformed("a packet out of turn"))
     }
-  }
-
-  private func judge(readOnly rows: [[String]]) -> DialogueProgress {
-    guard rows.count == 1, let value = rows.first?.first else { return .failed(.malformed("no value for read_only")) }
-    // From MariaDB 12 on it is a word, and there are several for "on".
-    let found: DatabaseRole = ["0", "OFF"].contains(value) ? .primary : .replica
-    return found.verdict(expecting: probe.role)
-  }
-
-  private mutating func judge(galera rows: [[String]]) -> DialogueProgress {
-    func value(_ name: String) -> String? { rows.first { $0.first?.lowercased() == name }?.last }
-    guard let number = value("wsrep_local_state") else { return .failed(.wrongRole("it is no Galera node")) }
-    let component: String = value("wsrep_cluster_status") ?? ""
-    guard component == "Primary" else {
-      return .failed(.wrongRole("its Galera component is \(ReceivedText.shown(component))"))
-    }
-    let said: String = "its Galera state is \(ReceivedText.shown(value("wsrep_local_state_comment") ?? number))"
-    let (donor, synced): (String, String) = ("2", "4")
-    guard number == synced || number == donor && probe.galera == .syncedOrDonor else {
-      return .failed(.wrongRole(said))
-    }
-    return probe.role == nil ? .complete(fault: nil, said: said) : .reply(ask(.readOnly))
   }
 }

@@ -99,6 +99,8 @@ package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
   package var faultSoFar: ProbeOutcome? { inner.faultSoFar }
   package var canGoOn: Bool { isAgreed && inner.canGoOn }
   package var farewell: [UInt8] { inner.farewell }
+  package var evidence: RoleEvidence? { inner.evidence }
+  package var warning: String? { inner.warning }
 
   package mutating func question() -> [UInt8] { isAgreed ? inner.question() : PostgresRequest.tls }
 

@@ -1,5 +1,7 @@
-// A login to PostgreSQL, and then one query for each attempt. Every release answers `pg_is_in_recovery()`, and for every user.
+// A login to PostgreSQL, and then its role in each attempt. Every release answers `pg_is_in_recovery()`, and for every user. The evidence
+// of a promotion is a query of its own, since it needs release 10, and functions whose use can be revoked.
 
+import Base
 import Protocols
 
 /// The conversation with a PostgreSQL server that must let the probe in.
@@ -9,6 +11,8 @@ package struct PostgresSession: Dialogue {
     /// Logged in, and the server is not ready for a query yet.
     case starting
     case querying(found: DatabaseRole?)
+    /// The row is nil until it has come, and if the server refuses it.
+    case askingEvidence(DatabaseRole, row: [UInt8]?)
     case idle
   }
 
@@ -20,13 +24,20 @@ package struct PostgresSession: Dialogue {
   private let probe: PostgresProbe
   private var reader: PostgresReader = PostgresReader()
   private var state: State
+  private var history = OptionalQuestion()
+  /// Stands in for the time of the server's start: one session has one server.
+  private let session: UInt64?
+  package private(set) var evidence: RoleEvidence?
 
   package init(_ probe: PostgresProbe, _ credentials: Credentials) {
     self.probe = probe
+    session = probe.isHeld ? fnv1a(credentials.random) : nil
     state = .loggingIn(PostgresLogin(probe, credentials))
   }
 
   package var faultSoFar: ProbeOutcome? { nil }
+
+  package var warning: String? { history.warning }
 
   package var canGoOn: Bool {
     if case .idle = state { reader.isEmpty } else { false }
@@ -39,7 +50,7 @@ package struct PostgresSession: Dialogue {
 
   package mutating func question() -> [UInt8] {
     if case .loggingIn = state { return probe.startup }
-    state = .querying(found: nil)
+    (state, evidence) = (.querying(found: nil), nil)
     return Self.query
   }
 
@@ -60,6 +71,8 @@ package struct PostgresSession: Dialogue {
     switch (message, state) {
     case (.malformed(let bytes), _):
       return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
+    case (.error(let code, let text), .askingEvidence) where !Self.endsOfSession.contains(code):
+      history.noteRefusal("cannot read the timeline, which tells two primaries apart: \(ReceivedText.shown(text))")
     case (.error(let code, let text), _): return verdict(onError: code, text)
     case (.authentication(let step), .loggingIn(var login)):
       let progress: DialogueProgress = login.take(step)
@@ -69,11 +82,40 @@ package struct PostgresSession: Dialogue {
     case (.row([UInt8(ascii: "f")]), .querying(nil)): state = .querying(found: .primary)
     case (.row([UInt8(ascii: "t")]), .querying(nil)): state = .querying(found: .replica)
     case (.ready, .querying(let found?)):
-      state = .idle
-      return found.verdict(expecting: probe.role)
+      guard probe.role == .primary, history.isDue() else { return conclude(found, row: nil) }
+      state = .askingEvidence(found, row: nil)
+      return .reply(PostgresRequest.query(Self.evidenceQuery(for: found)))
+    case (.row(let row), .askingEvidence(let found, nil)):
+      history.noteAnswer()
+      state = .askingEvidence(found, row: row)
+    case (.ready, .askingEvidence(let found, let row)): return conclude(found, row: row)
     case (.authentication, _), (.row, _), (.ready, _): return .failed(.malformed("a message out of turn"))
     }
     return .incomplete
+  }
+
+  /// One column of words: the server's start, then a primary's system and timeline, or how many WAL receivers a replica has.
+  private static func evidenceQuery(for role: DatabaseRole) -> String {
+    let facts: String =
+      role == .primary
+      ? "(SELECT system_identifier FROM pg_catalog.pg_control_system()), "
+        + "pg_catalog.left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8)"
+      : "(SELECT pg_catalog.count(*) FROM pg_catalog.pg_stat_wal_receiver)"
+    return "SELECT pg_catalog.concat_ws(' ', EXTRACT(epoch FROM pg_catalog.pg_postmaster_start_time()), \(facts))"
+  }
+
+  private mutating func conclude(_ found: DatabaseRole, row: [UInt8]?) -> DialogueProgress {
+    state = .idle
+    let words: [Substring] = String(decoding: row ?? [], as: UTF8.self).split(separator: " ")
+    var new = RoleEvidence(role: found == .primary ? .primary : .replica)
+    new.instance = words.first.map(RoleEvidence.hash) ?? session
+    if found == .replica {
+      new.isReplicating = words.count == 2 && words[1] != "0"
+    } else if words.count == 3, let timeline = UInt32(words[2], radix: 16) {
+      new.history = .timeline(timeline, system: RoleEvidence.hash(words[1]))
+    }
+    if probe.role != nil { evidence = new }
+    return found.verdict(expecting: probe.role)
   }
 
   private func verdict(onError code: String, _ text: String) -> DialogueProgress {

@@ -1,7 +1,7 @@
 // What a probe asks of Redis and of those that speak its protocol: PING, and perhaps which part it plays.
 //
 // All commands of one question go out together and their replies come in that order, so there is nothing to wait for
-// in between. Only the replies that these commands have are read: lines, and one text of known length
+// in between. The whole `INFO` follows only when the role or the replication id is new. Only the replies that these commands have are read: lines, and one text of known length
 // (https://redis.io/docs/latest/develop/reference/protocol-spec/).
 
 import Protocols
@@ -22,8 +22,17 @@ package struct RedisProbe: Codable, Hashable, Sendable {
   package var passwordFile: String?
   /// The part that the server must play; nil when either will do.
   package var role: Role?
+  /// How TLS is spoken; nil when it is not.
+  package var tls: TLSSettings?
 
-  package init(target: Target, user: String? = nil, passwordFile: String? = nil, role: Role? = nil) {
+  package init(
+    target: Target,
+    user: String? = nil,
+    passwordFile: String? = nil,
+    role: Role? = nil,
+    tls: TLSSettings? = nil
+  ) {
+    self.tls = tls
     self.target = target
     self.user = user
     self.passwordFile = passwordFile
@@ -33,13 +42,18 @@ package struct RedisProbe: Codable, Hashable, Sendable {
 
 /// The conversation with a Redis server.
 package struct RedisDialogue: Dialogue {
-  private enum Command { case authenticate, ping, role }
+  private enum Command { case authenticate, ping, role, details }
 
   private let role: RedisProbe.Role?
   private var login: [[UInt8]]?
   private var awaited: [Command] = []
   private var reader = RedisReplyReader()
   private var said = ""
+  /// The answer to `INFO replication` in this attempt.
+  private var replication: RedisInfo?
+  /// The whole `INFO`, and the answer that called for it.
+  private var details: (info: RedisInfo?, after: RedisInfo)?
+  package private(set) var warning: String?
   package private(set) var faultSoFar: ProbeOutcome?
   /// A login that failed is not tried again on the same connection: the password is read for a new one.
   package private(set) var canGoOn = true
@@ -52,8 +66,10 @@ package struct RedisDialogue: Dialogue {
 
   package let farewell: [UInt8] = []
 
+  package var evidence: RoleEvidence? { replication?.evidence(with: details?.info) }
+
   package mutating func question() -> [UInt8] {
-    faultSoFar = nil
+    (faultSoFar, replication) = (nil, nil)
     said = ""
     var bytes: [UInt8] = []
     awaited = []
@@ -72,6 +88,7 @@ package struct RedisDialogue: Dialogue {
   }
 
   package mutating func hear(_ bytes: some Collection<UInt8>) -> DialogueProgress {
+    var request: [UInt8] = []
     for byte in bytes {
       switch reader.take(byte) {
       case .incomplete:
@@ -85,34 +102,48 @@ package struct RedisDialogue: Dialogue {
         let fault = judge(reply, to: command)
         if command == .authenticate, fault != nil { canGoOn = false }
         faultSoFar = faultSoFar ?? fault
+        if command == .role, needsDetails {
+          request = RedisCommand.encoded([Array("INFO".utf8)])
+          awaited.append(.details)
+        }
       }
       if awaited.isEmpty { return .complete(fault: faultSoFar, said: said) }
     }
-    return .incomplete
+    return request.isEmpty ? .incomplete : .reply(request)
+  }
+
+  private var needsDetails: Bool {
+    guard let replication, replication.replicationID != nil else { return false }
+    guard let known = details?.after else { return true }
+    return known.role != replication.role || known.replicationID != replication.replicationID
+      || role == .replica && replication.hasNeverConnected
   }
 
   private mutating func judge(_ reply: RedisReply, to command: Command) -> ProbeOutcome? {
     if said.isEmpty || command == .ping { said = reply.description }
     switch (command, reply) {
+    case (.details, _): return judge(details: reply)
     case (_, .error(let text)): return Self.outcome(ofError: text)
     case (.authenticate, .line("OK")), (.ping, .line("PONG")): return nil
     case (.role, .text(let text)):
-      guard let role, let found = Self.role(in: text) else { return .malformed("no role in INFO") }
+      replication = RedisInfo(text)
+      guard let role, let found = replication?.role else { return .malformed("no role in INFO") }
       return found == role ? nil : .wrongRole("it is a \(found.rawValue)")
     case (_, .line), (_, .text): return .unexpected(reply.description)
     }
   }
 
-  /// The role in the answer to `INFO replication`; a replica calls itself `slave`.
-  private static func role(in info: String) -> RedisProbe.Role? {
-    for line in info.utf8.split(whereSeparator: { $0 == 13 || $0 == 10 }) where line.starts(with: "role:".utf8) {
-      switch String(decoding: line.dropFirst(5), as: UTF8.self) {
-      case "master": return .master
-      case "slave": return .replica
-      default: return nil
-      }
+  private mutating func judge(details reply: RedisReply) -> ProbeOutcome? {
+    guard let replication else { return nil }
+    guard case .text(let text) = reply else {
+      details = (nil, replication)
+      warning = "cannot read `INFO`, which shows promotions and empty replicas: \(reply)"
+      return nil
     }
-    return nil
+    let info = RedisInfo(text)
+    (details, warning) = ((info, replication), nil)
+    let isUnusable: Bool = role == .replica && info.hasNeverConnected && !info.hasReplicatedData
+    return isUnusable ? .unexpected("the replica has never synchronised with its primary") : nil
   }
 
   /// An error reply in words: its first word says which one it is.
@@ -127,5 +158,4 @@ package struct RedisDialogue: Dialogue {
     default: .unexpected(ReceivedText.shown(text))
     }
   }
-
 }

@@ -16,7 +16,8 @@ extension Conversation {
 
   /// One connection for all questions, as Redis' own clients have it.
   init(_ probe: RedisProbe) {
-    self.init(target: probe.target, keepAlive: .askedAgain) { () throws(DialogueUnavailable) in
+    self.init(target: probe.target, keepAlive: .askedAgain, tls: probe.tls, beginsWithTLS: probe.tls != nil) {
+      () throws(DialogueUnavailable) in
       let password: [UInt8]? = if let path = probe.passwordFile { try Self.password(in: path) } else { nil }
       return RedisDialogue(user: probe.user, password: password, role: probe.role)
     }

@@ -56,6 +56,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   private var lastError: (any Error)?
   package private(set) var answers = 0
   package private(set) var lastAnswerWasGood = false
+  package private(set) var evidence: RoleEvidence?
 
   package init(_ probe: HTTPProbe, owner: any ProbeConnectionOwner) {
     self.probe = probe
@@ -103,7 +104,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   package func ask() {
     guard let channel else { return }
-    state = .waiting
+    (state, evidence) = (.waiting, nil)
     gate.reset()
     lineEnds.reset()
     channel.pipeline.syncOperations.write(NIOAny(HTTPClientRequestPart.head(head)), promise: nil)
@@ -198,7 +199,9 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     case (.end, .reading(let reading)):
       onStep?("answer complete")
       var fault: ProbeOutcome? = reading.fault ?? (reading.body.isKept ? nil : .wrongBody) ?? tls?.fault
-      if let role = probe.role { fault = PatroniAnswer.fault(in: reading.kept, wanted: role, besides: fault) }
+      if let role = probe.role {
+        (fault, evidence) = PatroniAnswer.judge(reading.kept, at: probe.path, wanted: role, besides: fault)
+      }
       answered(with: fault, isStanding: reading.keepsAlive && tls?.fault == nil)
     case (_, .reading), (_, .connecting), (_, .agreeing), (_, .waiting), (_, .idle), (_, .over):
       break

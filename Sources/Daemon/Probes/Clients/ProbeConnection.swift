@@ -20,6 +20,8 @@ package protocol ProbeConnection: AnyObject {
   var saidGoodbye: Bool? { get }
   /// What is not wrong yet, and will be.
   var warning: String? { get }
+  /// What a database has said of its role in the latest answer.
+  var evidence: RoleEvidence? { get }
   /// Hears of each step, such as "connected".
   var onStep: ((String) -> Void)? { get set }
 
@@ -34,6 +36,7 @@ package protocol ProbeConnection: AnyObject {
 extension ProbeConnection {
   package var takesFurtherQuestions: Bool { true }
   package var saidGoodbye: Bool? { nil }
+  package var evidence: RoleEvidence? { nil }
 }
 
 /// Who owns a connection and hears what becomes of it, on the connection's event loop.

@@ -195,10 +195,11 @@ extension StandingProbeClient: ProbeConnectionOwner {
     dismissPredecessor()
     state = isStanding ? .standing(connection) : .disconnected
     if let fault {
-      report(ProbeResult(outcome: fault))
-    } else if !attempt.isExtra {
+      report(ProbeResult(outcome: fault, evidence: connection.evidence))
+    } else if !attempt.isExtra || connection.evidence != nil {
+      // Sentinel ends a server's connections when it promotes it, so a role counts also when it was asked off schedule.
       let span = Duration.nanoseconds((NIODeadline.now() - attempt.started).nanoseconds)
-      report(ProbeResult(outcome: .passed(span), warning: connection.warning))
+      report(ProbeResult(outcome: .passed(span), warning: connection.warning, evidence: connection.evidence))
     }
     // A server that keeps connections ends one with its answer now and then: after so many requests, or on its way
     // down, when its other workers may answer a little longer. One that does so at every tick keeps none.
@@ -212,7 +213,8 @@ extension StandingProbeClient: ProbeConnectionOwner {
     if case .standing = state, case .timeout = outcome { endedInSilence = true }
     switch state {
     case .standing(connection):
-      standingConnectionEnded(wasHealthy: connection.lastAnswerWasGood, saidGoodbye: connection.saidGoodbye)
+      let wasHealthy: Bool = connection.lastAnswerWasGood || connection.evidence != nil
+      standingConnectionEnded(wasHealthy: wasHealthy, saidGoodbye: connection.saidGoodbye)
     case .asking(var attempt, connection):
       switch attempt.connectionFailed(outcome, saidGoodbye: connection.saidGoodbye) {
       case .finish(let result): finish(result, in: .disconnected)

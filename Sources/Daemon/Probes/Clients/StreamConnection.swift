@@ -27,6 +27,8 @@ struct Conversation {
   let keepAlive: KeepAlivePolicy
   /// How TLS is spoken from the moment at which the dialogue says so.
   var tls: TLSSettings?
+  /// Whether that moment is the first.
+  var beginsWithTLS = false
   /// Begins a dialogue for a new connection; nil where the handshake is all that is asked.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }
@@ -73,7 +75,9 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     self.owner = owner
   }
 
-  var warning: String? { tls?.warning }
+  var warning: String? { tls?.warning ?? dialogue?.warning }
+
+  var evidence: RoleEvidence? { dialogue?.evidence }
 
   var takesFurtherQuestions: Bool { conversation.keepAlive == .askedAgain }
 
@@ -157,7 +161,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   func channelActive(context: ChannelHandlerContext) {
     if Connecting.isConnectedToItself(context.channel) { return end(with: .refused) }
     onStep?("connected")
-    ask()
+    if conversation.beginsWithTLS { startTLS(after: [], in: context.pipeline.syncOperations) } else { ask() }
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -46,7 +46,7 @@ extension ProbeSpecification.Kind {
     switch self {
     case .http(let probe): probe.tls?.files ?? []
     case .grpc(let probe): probe.tls?.files ?? []
-    case .redis(let probe): probe.passwordFile.map { [$0] } ?? []
+    case .redis(let probe): (probe.passwordFile.map { [$0] } ?? []) + (probe.tls?.files ?? [])
     case .postgres(let probe): (probe.passwordFile.map { [$0] } ?? []) + (probe.tls?.files ?? [])
     case .mysql(let probe): (probe.passwordFile.map { [$0] } ?? []) + (probe.tls?.files ?? [])
     case .tcp, .udp, .dns, .exec, .watch: []

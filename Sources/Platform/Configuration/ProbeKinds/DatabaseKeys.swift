@@ -17,11 +17,16 @@ struct DatabaseKeys {
     passwordFile = map.optional("password-file", .absolutePath)
     role = map.optional("role", Reader<DatabaseRole>.word)
     isHeld = map.optional("hold", .bool) ?? true
+    tls = Self.tls(map, target: target)
+  }
+
+  /// Nil without `tls: true`.
+  static func tls(_ map: MappingReader, target: Target?) -> TLSSettings? {
     let speaksTLS: Bool = map.optional("tls", .bool) ?? false
     if !speaksTLS { map.reject(TLSKeys.all, because: "only a probe with TLS has it", "add `tls: true`") }
     if speaksTLS, target?.isLocal == true {
       map.reject(["tls"], because: "a database's Unix socket has no TLS", "remove it, or use an address and a port")
     }
-    tls = speaksTLS ? TLSKeys.read(map, host: "", isLocal: false) : nil
+    return speaksTLS ? TLSKeys.read(map, host: "", isLocal: false) : nil
   }
 }

@@ -2,14 +2,17 @@
 
 import Base
 import Health
+import Protocols
 
 extension ProbeKind {
   static var redis: ProbeKind {
-    ProbeKind(key: "redis", options: ["user", "password-file", "role"], example: "redis: 127.0.0.1:6379") { map in
+    let options: [String] = ["user", "password-file", "role", "tls"] + TLSKeys.all
+    return ProbeKind(key: "redis", options: options, example: "redis: 127.0.0.1:6379") { map in
       let target = map.optional("redis", .target(example: "127.0.0.1:6379"))
       let user = map.optional("user", .text("the name of a user", example: "probe"))
       let file = map.optional("password-file", .text("the path of a file", example: "/etc/baton/redis-password"))
       let role = map.optional("role", .role)
+      let tls: TLSSettings? = DatabaseKeys.tls(map, target: target)
       if user != nil, file == nil, let position = map.keyPosition("user") {
         map.subject.diagnostics.error(
           at: position,
@@ -17,7 +20,7 @@ extension ProbeKind {
           "add `password-file`, or remove `user`"
         )
       }
-      return target.map { .redis(RedisProbe(target: $0, user: user, passwordFile: file, role: role)) }
+      return target.map { .redis(RedisProbe(target: $0, user: user, passwordFile: file, role: role, tls: tls)) }
     }
   }
 }

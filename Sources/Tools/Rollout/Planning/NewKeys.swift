@@ -16,6 +16,10 @@ enum NewKeys {
     Key(name: "ride-through", since: Version(0, 3, 0)) { tree in
       tree["groups"]?.entries.contains { $0.value["ride-through"] != nil } ?? false
     },
+    Key(name: "tls (of a redis probe)", since: Version(0, 3, 0)) { tree in
+      let probes = (tree["groups"]?.entries ?? []).flatMap { $0.value["probes"]?.entries ?? [] }
+      return probes.contains { $0.value["redis"] != nil && $0.value["tls"] != nil }
+    },
   ]
 
   /// A sentence for each key of the file that a daemon does not know.

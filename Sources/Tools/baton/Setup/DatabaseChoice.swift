@@ -9,6 +9,10 @@ struct DatabaseChoice {
 
   private static let postgres: Set<String> = ["postgres", "postmaster"]
   private static let redis: Set<String> = ["redis-server", "valkey-server"]
+  private static let withoutRoleProbe: Set<String> = [
+    "pgbouncer", "pgpool", "odyssey", "proxysql", "maxscale", "mysqlrouter", "keydb-server", "dragonfly", "mongod",
+    "sqlservr",
+  ]
   private static let passwordFile: String = "/etc/baton/redis-password"
 
   private var patroni: LocalService? { host.services.first { $0.program == LocalService.patroni } }
@@ -22,13 +26,14 @@ struct DatabaseChoice {
     return host.services.filter { !parts.contains($0.program) }
   }
 
-  /// Nil for a service that is no database, or that does not speak its plain protocol.
+  /// Nil for a service that is no database.
   func probe(of service: LocalService) -> FirstConfiguration.Probe? {
     switch service.program {
     case LocalService.patroni: patroniProbe(service)
     case let program where Self.postgres.contains(program): patroni.map(patroniProbe) ?? postgresProbe(service)
     case "mysqld", "mariadbd": mysqlProbe(service)
     case let program where Self.redis.contains(program): redisProbe(service)
+    case let program where Self.withoutRoleProbe.contains(program): roleless(service)
     default: nil
     }
   }
@@ -69,10 +74,19 @@ struct DatabaseChoice {
     )
   }
 
-  private func redisProbe(_ service: LocalService) -> FirstConfiguration.Probe? {
+  private func redisProbe(_ service: LocalService) -> FirstConfiguration.Probe {
     let (answer, target): (String?, String) = (host.trial("PING\r\n", service.port), "127.0.0.1:\(service.port)")
     if answer == "+PONG\r\n" { return primary("redis", "redis", target) }
-    guard answer?.hasPrefix("-NOAUTH") == true else { return nil }
+    // A TLS port answers plain text with an alert, or not at all.
+    if answer?.hasPrefix("-") != true {
+      let steps: [String] = [
+        "Redis does not answer plain text, so the probe asks for its role over TLS, without checking the certificate of 127.0.0.1.",
+        "If Redis demands them, add `client-certificate` and `client-key`, or `password-file`. `baton probe redis` tries it.",
+      ]
+      return primary("redis", "redis", target, ["tls: true", "verify: false"], after: steps)
+    }
+    // Such as -LOADING, which passes.
+    guard answer?.hasPrefix("-NOAUTH") == true else { return primary("redis", "redis", target) }
     return primary(
       "redis",
       "redis",
@@ -80,6 +94,15 @@ struct DatabaseChoice {
       ["password-file: \(Self.passwordFile)"],
       after: ["On each host, write the password of Redis into \(Self.passwordFile), with mode 0600."]
     )
+  }
+
+  private func roleless(_ service: LocalService) -> FirstConfiguration.Probe {
+    var probe: FirstConfiguration.Probe = ProbeChoice(service: service, trial: host.trial).probe
+    probe.preparation = [
+      "The probe of \(service.program) does not ask for a database's role, so the VIP may go to a replica's host.",
+      "To follow the primary, add a probe with `role: primary` (see the guide to databases), or an `exec` probe.",
+    ]
+    return probe
   }
 
   private func primary(
