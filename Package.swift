@@ -113,7 +113,7 @@ let package = Package(
     core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "Protocols", "VRRP"]),
     core.library("Connections", ["Base", "BGP", "Settings"]),
     core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
-    core.library("Wire", ["Base", "Connections", "Election", "Settings", "Sodium"]),  // the heartbeat codec
+    core.library("Wire", ["Base", "Connections", "Election", "Health", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("BGP", ["Base"]),
     core.library("Cloud", ["Base", "Settings"]),
@@ -183,7 +183,7 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Balancing", "Base", "BGP", "Configuration", "Control", "KeepalivedImport", "LinuxNetwork", "Rollout",
+        "Balancing", "Base", "BGP", "Configuration", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rollout",
         "Settings", "Sodium", "System", argumentParser,
       ]
     ),

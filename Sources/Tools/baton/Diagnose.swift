@@ -56,7 +56,7 @@ struct Diagnose: ParsableCommand {
       let own = try Check.examine(config, node: nil, withoutKey: geteuid() != 0)
       // The daemon's own word on a file that is not in force is among the findings.
       diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
-      for problem in UDPReplyCheck(own.settings).problems() {
+      for problem in UDPReplyCheck(own.settings).problems() + ListenerCheck(own.settings).problems() {
         diagnosis.add(.warning, problem.message, problem.suggestion)
       }
       if let status {
