@@ -30,6 +30,13 @@ groups:
           summary: "split brain: {{ $value }} masters in group {{ $labels.group }} of {{ $labels.cluster }}"
           description: "The masters receive no heartbeats from each other. Check the paths: baton status"
 
+      - alert: BatonTwoPrimaries
+        expr: max by (cluster, group) (baton_group_primary_conflict) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "group {{ $labels.group }} of {{ $labels.cluster }} has two primary databases"
+          description: "Both accept writes. Make one a replica: baton status says which is the former primary"
+
       - alert: BatonHeartbeatsBlocked
         expr: baton_group_heartbeats_blocked == 1
         for: 30s

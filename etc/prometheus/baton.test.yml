@@ -30,6 +30,21 @@ tests:
       - { eval_time: 6m, alertname: BatonGateMissing }
       - { eval_time: 6m, alertname: BatonAgentSilent }
 
+  - name: two primaries are one alert
+    interval: 5s
+    input_series:
+      - { series: 'baton_group_primary_conflict{cluster="shop",group="db",instance="alpha"}', values: "0x12 1x24" }
+      - { series: 'baton_group_primary_conflict{cluster="shop",group="db",instance="beta"}', values: "0x12 1x24" }
+    alert_rule_test:
+      - { eval_time: 50s, alertname: BatonTwoPrimaries }
+      - eval_time: 2m
+        alertname: BatonTwoPrimaries
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: db }
+            exp_annotations:
+              summary: "group db of shop has two primary databases"
+              description: "Both accept writes. Make one a replica: baton status says which is the former primary"
+
   - name: a firewall blocks the heartbeats
     interval: 5s
     input_series:

@@ -59,6 +59,8 @@ enum BlockType: UInt8, CaseIterable {
   case recheck = 45
   /// The sender has done so, and its weighted probes pass.
   case rechecked = 46
+  /// The role and the past of the sender's database.
+  case role = 47
 }
 
 extension ByteWriter {
@@ -119,6 +121,7 @@ extension ByteWriter {
       if record.awaitsReturn { writer.writeBlock(BlockType.awaitsReturn.rawValue) { _ in } }
       if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
       if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
+      if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
     }
   }
 
@@ -244,12 +247,7 @@ extension ByteReader {
     case .drain:
       guard let drain = readDrain() else { return false }
       record.drain = drain
-    case .forwardingFault:
-      guard let cause = readCause() else { return false }
-      record.forwardingFault = cause
-    case .drainLoss:
-      guard let count = read(UInt32.self), let cause = readCause() else { return false }
-      record.drainLoss = DrainLoss(connections: count == .max ? nil : count, cause: cause)
+    case .forwardingFault, .drainLoss: return readDrainNews(type, into: &record)
     case .digest:
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
@@ -263,6 +261,9 @@ extension ByteReader {
     case .displaced:
       guard let node = read(UInt32.self), let flags = read(UInt8.self) else { return false }
       record.displaced = Displacement(node: WireID(rawValue: node), isBarred: flags & 1 != 0)
+    case .role:
+      record.role = readRole()
+      return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
     case .recheck, .rechecked:
       guard let round = read(UInt32.self) else { return false }
@@ -289,6 +290,16 @@ extension ByteReader {
       connections: connections == .max ? nil : connections,
       links: links
     )
+  }
+
+  private mutating func readDrainNews(_ type: BlockType, into record: inout GroupRecord) -> Bool {
+    guard let count = type == .drainLoss ? read(UInt32.self) : 0, let cause = readCause() else { return false }
+    if type == .drainLoss {
+      record.drainLoss = DrainLoss(connections: count == .max ? nil : count, cause: cause)
+    } else {
+      record.forwardingFault = cause
+    }
+    return true
   }
 
   /// Nil when it is cut short.

@@ -10,7 +10,7 @@ package protocol NodeAccess: Sendable {
   /// How things stand.
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
   /// Hands a group over; answers when that is done, or refused.
-  func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void)
+  func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void)
   /// Switches maintenance; answers when every group has settled.
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void)
   /// Hands over what was recorded of the last minutes; nil when nothing was.

@@ -64,7 +64,8 @@ package final class RequestRouter: ControlHandler {
         Self.histories(of: probes.value) { reply(.probes(ProbesReport(report, $0))) }
       }
     case .probe(let name, let group): attempt(name, of: group, reply)
-    case .handover(let group, let target): ask(reply) { $0.handover(of: group, to: target, answer: reply) }
+    case .handover(let group, let target, let isForced):
+      ask(reply) { $0.handover(of: group, to: target, isForced: isForced, answer: reply) }
     case .record: record(reply)
     case .reload(let check, let all):
       guard let reload = reloader.value else {

@@ -16,7 +16,7 @@ extension Reason {
     // A host that is silent may have lost its power, its kernel or its network.
     case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,
       .successorFailed, .yielded,
-      .yieldedToIncumbent, .yieldedToSuccessor, .yieldedUnheard:
+      .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedUnheard:
       .unknown
     }
   }
@@ -37,7 +37,7 @@ extension HandoverCause {
     switch self {
     // A failback is what the configuration asks for.
     case .operator, .shutdown, .maintenance, .preempted: .people
-    case .probe, .degraded: .software
+    case .probe, .degraded, .superseded: .software
     case .coverage, .unrouted, .hiccup: .environment
     }
   }
@@ -45,7 +45,7 @@ extension HandoverCause {
   fileprivate var isPlanned: Bool {
     switch self {
     case .operator, .shutdown, .maintenance, .preempted: true
-    case .probe, .degraded, .coverage, .unrouted, .hiccup: false
+    case .probe, .degraded, .coverage, .unrouted, .hiccup, .superseded: false
     }
   }
 }
@@ -54,7 +54,7 @@ extension Ineligibility {
   fileprivate var origin: OutageCause.Origin {
     switch self {
     case .notParticipating, .leaving, .maintenance, .awaitsOperator: .people
-    case .probePending, .probeFailing, .addressFailure, .selfDoubt, .promotionRefused: .software
+    case .probePending, .probeFailing, .addressFailure, .selfDoubt, .promotionRefused, .superseded: .software
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .linkFading: .environment
     case .addressBarred, .heldElsewhere: .unknown
     }

@@ -52,6 +52,8 @@ package enum Command: Hashable, Sendable {
   case hooks(Int, Hooks)
   /// What a probe finds from now on, whoever asks; or if somebody is named, what that host alone finds.
   case probe(Int, group: Int, name: String, Service, by: Int?)
+  /// From the first of these on, the host's service is a database server.
+  case database(Int, group: Int, DatabaseStep)
 
   // The network.
   case cut([Int], [Int], path: Int?, bothWays: Bool)
@@ -69,6 +71,8 @@ package enum Command: Hashable, Sendable {
 
   // People.
   case handover(Int, group: Int, to: Int?)
+  /// A handover with `--force`.
+  case force(Int, group: Int, to: Int)
   case maintenance(Int, on: Bool, Duration?)
   /// Changes the configuration; one host reads it, or all do.
   case reload(Int?, Change)
@@ -229,7 +233,7 @@ package enum Command: Hashable, Sendable {
       .powerOff(let host), .suspend(let host, _), .freeze(let host, _), .clock(let host, _), .link(let host, _, _),
       .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _), .session(let host, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
-      .handover(let host, _, _),
+      .handover(let host, _, _), .force(let host, _, _), .database(let host, _, _),
       .maintenance(let host, _, _),
       .upgrade(let host, _), .attack(_, let host, _):
       host

@@ -143,6 +143,12 @@ extension Command {
       }
       guard words.take("seen") else { return .probe(host, group: group, name: String(probe), service, by: nil) }
       return words.host().map { .probe(host, group: group, name: String(probe), service, by: $0) }
+    case "database":
+      return words.group().flatMap { group in words.choice(DatabaseStep.self).map { .database(host, group: group, $0) }
+      }
+    case "force":
+      guard let group = words.group(), words.take("to") else { return nil }
+      return words.host().map { .force(host, group: group, to: $0) }
     case "handover":
       guard let group = words.group() else { return nil }
       guard words.take("to") else { return .handover(host, group: group, to: nil) }

@@ -49,6 +49,8 @@ extension Command: CustomStringConvertible {
         + (path.map { " path \($0)" } ?? "") + "\(weather)"
     case .handover(let host, let group, let target):
       "handover \(name(host)) \(Plan.groupName(group))" + (target.map { " to \(name($0))" } ?? "")
+    case .force(let host, let group, let target): "force \(name(host)) \(Plan.groupName(group)) to \(name(target))"
+    case .database(let host, let group, let step): "database \(name(host)) \(Plan.groupName(group)) \(step.rawValue)"
     case .maintenance(let host, let on, let span):
       "maintenance \(name(host)) \(on ? "on" : "off")" + (span.map { " \($0.spelled)" } ?? "")
     case .reload(let host, let change): "reload \(host.map(name) ?? "all") \(change)"

@@ -157,6 +157,7 @@ final class Host {
   var maintenance = Maintenance(isOn: false)
   var longestInterval: Duration?
   var voters: Set<String>?
+  var roles: [WireID: RoleMemory] = [:]
 
   /// Until when a flood keeps the socket's buffer full.
   var floodEnds: Int64 = .min / 2

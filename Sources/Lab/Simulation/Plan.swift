@@ -36,6 +36,8 @@ package struct Plan: Hashable, Sendable {
   package var hasProbes = false
   /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
   package var followsPrimary: Bool = false
+  /// What its databases know of promotions.
+  package var evidence = Databases.Evidence.uptime
   /// Whether the hosts ask each other's services too, and when one is sick then.
   package var peers: PeerRule?
   /// What becomes of a group whose service is sick everywhere.

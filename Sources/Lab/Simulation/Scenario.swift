@@ -88,6 +88,7 @@ package struct Scenario: Hashable, Sendable {
     case "anycast": plan.isAnycast = words.isOn() ?? plan.isAnycast
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
+    case "evidence": plan.evidence = words.choice(Databases.Evidence.self) ?? plan.evidence
     case "primary": plan.followsPrimary = words.isOn() ?? plan.followsPrimary
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
     case "when-all-fail": plan.whenAllFail = words.choice(GroupSettings.WhenAllFail.self) ?? plan.whenAllFail
@@ -128,6 +129,7 @@ package struct Scenario: Hashable, Sendable {
     if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }
     if plan.followsPrimary { lines.append("primary on") }
+    if plan.evidence != .uptime { lines.append("evidence \(plan.evidence.rawValue)") }
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }
     if plan.whenAllFail != standard.whenAllFail { lines.append("when-all-fail \(plan.whenAllFail.rawValue)") }
     if !plan.hasGate { lines.append("gate off") }

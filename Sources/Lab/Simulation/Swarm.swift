@@ -29,6 +29,8 @@ package struct Swarm {
     case drain
     /// As ordinary, with anycast groups behind routers, which may change their mode.
     case anycast
+    /// As ordinary, with a group that follows databases which are promoted, demoted and restarted.
+    case primary
   }
 
   /// The climate of a seed where nobody asks for one: one in eight is hostile, and one in sixteen has voters.
@@ -200,6 +202,8 @@ package struct Swarm {
     let size: Size = dice.chance(0.93) ? .skirmish : dice.chance(0.85) ? .battle : .war
     drawPlan(size)
     for kind in Kind.allCases where dice.chance(0.4) { kinds.append(kind) }
+    // The databases take the place of the probes' faults, and the failover after the storm needs the first file.
+    if climate == .primary { kinds.removeAll { [.probes, .reloads, .flaps].contains($0) } }
     if kinds.isEmpty { kinds = [.crashes] }
     drawClocks()
     if kinds.contains(.upgrades) {
@@ -219,6 +223,11 @@ package struct Swarm {
     for _ in 0..<faults {
       drawFault()
       drawPause(size)
+    }
+    if climate == .primary {
+      var primaries = PrimaryDraw(scenario)
+      primaries.mix(into: &scenario.commands)
+      return scenario.commands += primaries.failover()
     }
     drawArbiter()
     drawContest()
@@ -268,6 +277,12 @@ package struct Swarm {
     if climate == .anycast {
       scenario.plan.nodes = max(plan.nodes, dice.pick([2, 3, 3, 4], else: 2))
       (scenario.plan.isRouted, scenario.plan.isAnycast) = (true, true)
+    }
+    if climate == .primary {
+      (scenario.plan.hasProbes, scenario.plan.followsPrimary, scenario.plan.whenAllFail) = (true, true, .drop)
+      (scenario.plan.groups, scenario.plan.preempt, scenario.plan.preemptDelay) = (1, false, .zero)
+      scenario.plan.interval = .milliseconds(dice.pick([100, 100, 300, 1000], else: 100))
+      scenario.plan.evidence = dice.pick(Databases.Evidence.allCases, else: .uptime)
     }
     if climate == .hostile { scenario.plan.hasGate = dice.chance(0.6) }
   }

@@ -112,6 +112,7 @@ package func text(of event: Event) -> String {
   case .masterSeen(let group, let node, let term): "\(group): \(node) is master, term \(term)"
   case .movePending(let group, let move):
     "\(group): " + (move.map { "the move to \($0.node) waits: \($0.cause)" } ?? "no move waits")
+  case .primary(let group, let news): "\(group): database: \(news)"
   case .vacant(let group, _): "\(group): no node holds it"
   case .rivalSeen(let group, let node): "\(group): \(node) is master too"
   case .heartbeatsBlocked(let group, let node): "\(group): \(node) is not heard, and answers pings"

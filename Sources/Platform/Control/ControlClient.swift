@@ -65,8 +65,10 @@ extension ControlClient {
   }
 
   /// Moves a group; returns when it has moved.
-  package func handover(group: String, to node: String? = nil) throws(ControlError) -> HandoverReport {
-    let answer = try ask(.handover(group: group, to: node))
+  package func handover(group: String, to node: String? = nil, force: Bool = false) throws(ControlError)
+    -> HandoverReport
+  {
+    let answer = try ask(.handover(group: group, to: node, force: force))
     if case .handover(let report) = answer { return report }
     throw answer.asError
   }

@@ -136,7 +136,8 @@ extension GroupReport {
       warnings.append("\(node) is in fault state: \(sickness ?? reason)")
     }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
-    return bad.map { Finding(gravity: .bad, text: $0) } + [pendingFinding].compactMap(\.self) + routeFindings
+    return bad.map { Finding(gravity: .bad, text: $0) } + primaryFindings + [pendingFinding].compactMap(\.self)
+      + routeFindings
       + providerFindings(on: node) + warnings.map { Finding(gravity: .warning, text: $0) }
   }
 }

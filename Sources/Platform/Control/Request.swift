@@ -26,8 +26,8 @@ package enum ControlProtocol {
 package enum Command: Hashable, Sendable {
   /// The whole cluster, or one group of it; `watch` for a report now and at each change.
   case status(group: String?, watch: Bool)
-  /// Move a group from its master to the named node, or to the best other one.
-  case handover(group: String, to: String?)
+  /// Move a group from its master to the named node, or to the best other one. `force` declares that node's database the true primary.
+  case handover(group: String, to: String?, force: Bool = false)
   /// Enter maintenance, for so many seconds or until told otherwise; or leave it.
   case maintenance(on: Bool, forSeconds: Int?)
   /// The last `limit` journal records after the one numbered `since`; `follow` to go on with those to come.
@@ -84,7 +84,8 @@ package enum Command: Hashable, Sendable {
   /// Whether the action token permits it too.
   package var isAction: Bool {
     switch self {
-    case .handover, .maintenance, .drain: true
+    case .handover(_, _, let force): !force
+    case .maintenance, .drain: true
     default: false
     }
   }
@@ -139,7 +140,8 @@ package struct Request: Hashable, Sendable {
     case .status(let group, let watch):
       body.group = group
       body.follow = watch ? true : nil
-    case .handover(let group, let to):
+    case .handover(let group, let to, let force):
+      body.force = force ? true : nil
       body.group = group
       body.to = to
     case .maintenance(let on, let seconds):
@@ -180,7 +182,7 @@ package struct Request: Hashable, Sendable {
     command =
       switch body.command {
       case "status": .status(group: body.group, watch: body.follow ?? false)
-      case "handover": .handover(group: try Self.require(body.group, "group"), to: body.to)
+      case "handover": .handover(group: try Self.require(body.group, "group"), to: body.to, force: body.force ?? false)
       case "maintenance":
         .maintenance(on: try Self.require(body.on, "on"), forSeconds: try Self.checkSeconds(body))
       case "events":
@@ -257,6 +259,7 @@ package struct Request: Hashable, Sendable {
     var service: String?
     var server: String?
     var to: String?
+    var force: Bool?
     var on: Bool?
     var forSeconds: Int?
     var since: UInt64?

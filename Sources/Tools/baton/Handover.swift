@@ -3,7 +3,7 @@
 import ArgumentParser
 import Control
 
-/// `baton handover GROUP [--to NODE] [--wait]`
+/// `baton handover GROUP [--to NODE] [--wait] [--force]`
 struct Handover: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Move a group to another node.",
@@ -27,6 +27,12 @@ struct Handover: ParsableCommand {
   @Flag(help: "Return when the old master has drained its connections.")
   var wait: Bool = false
 
+  @Flag(
+    help:
+      "Declare the database on NODE, or on this node, the true primary. Writes that only another primary has are lost to clients."
+  )
+  var force = false
+
   @Flag(help: "Print JSON.")
   var json = false
 
@@ -34,7 +40,7 @@ struct Handover: ParsableCommand {
 
   func run() throws {
     let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
-      let report = try client.handover(group: group, to: node)
+      let report = try client.handover(group: group, to: node, force: force)
       if json {
         try printJSON(report, pretty: true)
       } else {

@@ -114,8 +114,8 @@ struct NodeDriverTests {
   @Test func `an operator learns of what does not exist at once, and of maintenance when all has settled`() throws {
     try #require(stage.becomeMaster())
     let asker = Collector<Response>()
-    stage.driver.handover(of: "mail", to: nil, answer: asker.take)
-    stage.driver.handover(of: "web", to: "delta", answer: asker.take)
+    stage.driver.handover(of: "mail", to: nil, isForced: false, answer: asker.take)
+    stage.driver.handover(of: "web", to: "delta", isForced: false, answer: asker.take)
     #expect(
       asker.all == [
         .failure(.unknownGroup("mail", known: ["web"])),

@@ -23,7 +23,7 @@ final class CountingNode: NodeAccess {
     completion(Snapshot(node: node.status(at: Instant(nanoseconds: 1_000_000))))
   }
 
-  func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
+  func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void) {
     answer(.failure(Failure(.refused, "\(group) to \(target ?? "anybody")")))
   }
 

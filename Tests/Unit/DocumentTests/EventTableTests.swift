@@ -52,7 +52,11 @@ private func event(after event: Event) -> Event? {
   case .movePending: .masterSeen(group: "web", node: "beta", term: 1)
   case .masterSeen: .vacant(group: "web", for: .seconds(1))
   case .vacant: .rivalSeen(group: "web", node: "beta")
-  case .rivalSeen: .heartbeatsBlocked(group: "web", node: "beta")
+  case .rivalSeen: .primary(group: "web", .superseded(by: "beta"))
+  case .primary(_, .superseded): .primary(group: "web", .conflict(["alpha", "beta"]))
+  case .primary(_, .conflict): .primary(group: "web", .promoted)
+  case .primary(_, .promoted): .primary(group: "web", .forced)
+  case .primary: .heartbeatsBlocked(group: "web", node: "beta")
   case .heartbeatsBlocked: .vipUnanswered(group: "web", node: "beta", for: .seconds(2))
   case .vipUnanswered: .termRefused(group: "web", node: "beta", term: .max)
   case .termRefused:

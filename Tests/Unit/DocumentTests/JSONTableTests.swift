@@ -45,7 +45,8 @@ struct JSONTableTests {
 
   @Test func commands() throws {
     let commands: [Command] = [
-      .status(group: "web", watch: true), .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
+      .status(group: "web", watch: true), .handover(group: "web", to: "beta", force: true),
+      .maintenance(on: true, forSeconds: 60),
       .events(
         since: 1,
         limit: 1,

@@ -31,6 +31,12 @@ struct SwarmTests {
     #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate anycast\"")
   }
 
+  @Test("Groups that follow a primary end on the promoted server", arguments: [4, 7, 17] as [UInt64])
+  func primary(seed: UInt64) {
+    let violation: Violation? = Swarm.scenario(seed: seed, .primary).run().violation
+    #expect(violation == nil, "see it by: make sim SEED=\(seed) OPTIONS=\"--climate primary\"")
+  }
+
   @Test("one seed in eight or so is hostile")
   func climates() {
     let hostile = (1...512 as ClosedRange<UInt64>).count { Swarm.climate(of: $0) == .hostile }

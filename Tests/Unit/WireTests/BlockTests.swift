@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Health
 import Testing
 
 @testable import Wire
@@ -271,4 +272,15 @@ func `an authentic datagram that makes no sense is malformed`(what: String, bloc
   #expect(datagram.count == heartbeat.encodedSize)
   #expect(try signer.decode(datagram) == heartbeat)
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(10, [1, 2, 3])) }
+}
+
+@Test(arguments: [nil, .timeline(7, system: 9), .replicationID(3, promotedFrom: 4)] as [RoleEvidence.History?])
+func `a role reads back, and has the size that is planned for it`(history: RoleEvidence.History?) throws {
+  var record = plainRecord()
+  var role = RoleRecord(role: .primary)
+  (role.tenure, role.supersedes, role.history, role.isForced) = (5, 6, history, true)
+  (role.supersededBy, role.forces) = (WireID(name: "b"), WireID(name: "c"))
+  record.role = role
+  #expect(try read(blocks(of: [record])) == [record])
+  #expect(try blocks(of: [record]).count == record.encodedSize)
 }

@@ -25,6 +25,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case drain, connectionCount, forwarding, routes
   // After a provisional takeover.
   case rideThrough
+  // In a group that follows a primary.
+  case primaries, rolePolling
   // For an operator.
   case request, pendingMove
   // As a voter.

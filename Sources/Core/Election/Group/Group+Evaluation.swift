@@ -7,6 +7,7 @@ extension Group {
   mutating func evaluate(_ context: Context, _ outbox: inout Outbox) {
     learnTerms(context, &outbox)
     probes.hear(peers, in: settings, context, &outbox)
+    reviewPrimary(context, &outbox)
     if settings.isRouted { sessionGrace.review(unrouted: unrouted(context), peers, context) }
     // A handful is the longest chain of conclusions there is.
     for _ in 0..<Self.longestChain {
@@ -23,6 +24,7 @@ extension Group {
         promotion.settleSlot(context, &alarms)
         probes.recheck.settle(&outbox)
         probes.recheck.answerMaster(of: id, isBackup: publicState == .backup, health, peers, context, &outbox)
+        settlePrimary(context, &outbox)
         reviewRoutes(context, &outbox)
         sendPing(context, &outbox)
         settleMasterHook(context, &outbox)

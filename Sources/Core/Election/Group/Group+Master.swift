@@ -64,7 +64,7 @@ extension Group {
   /// Own ineligibility, a better peer that asks, an operator that demands. Whether the state changed.
   private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
-    if let ineligibility, ineligibility.isImmediate {
+    if let ineligibility, ineligibility.isImmediate || isDemoted {
       if ineligibility.endsWithHiccup { rideThrough.noteInterruption(settings, &outbox) }
       handovers.current = nil
       release(next: .fault(ineligibility), &outbox)
@@ -96,8 +96,8 @@ extension Group {
       guard let successor = equalSuccessor(context) else { return false }
       return offer(to: successor, cause: .maintenance, context, &outbox)
     case .ownAddressLost?, .linkDown?, .linkFading?, .addressBarred?, .addressFailure?, .selfDoubt?, .promotionRefused?,
-      .vrrpUnavailable?, .awaitsOperator?, nil:
-      return considerRequests(context, &outbox)
+      .vrrpUnavailable?, .awaitsOperator?, .superseded?, nil:
+      return considerLaterPrimary(context, &outbox) || considerRequests(context, &outbox)
     }
   }
 

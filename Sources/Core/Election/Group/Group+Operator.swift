@@ -31,18 +31,41 @@ extension Group {
     evaluate(context, &outbox)
   }
 
+  /// Declares a node's database the true primary, and moves the group there. Without a target that is this node.
+  mutating func forcedHandover(id request: UInt64, to target: Int?, _ context: Context, _ outbox: inout Outbox) {
+    let target: Int = target ?? context.here
+    if let refusal = busyRefusal ?? refusalToForce(target, context) {
+      return outbox.effects.append(.answer(request: request, .refused(refusal)))
+    }
+    if target == context.here { forcePrimary(context, &outbox) }
+    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
+    handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline, isForced: true))
+    peers[target].refusedUntil = nil
+    outbox.isDirty = true
+    // A master offers the group once it has heard of the new tenure.
+    guard !isMaster else { return }
+    var demand = Handover(.demand, with: target, cause: .operator, context)
+    demand.deadline = deadline
+    handovers.begin(demand, context, &alarms, &outbox)
+  }
+
   /// Who gets the group when the operator names nobody.
   private func defaultSuccessor(_ context: Context) -> Int? {
     equalSuccessor(context) ?? peers.bestManualSuccessor(context) ?? peers.bestSuccessor(context)
   }
 
+  /// Why no handover can be begun just now.
+  private var busyRefusal: String? {
+    let busy: String = "a handover of \(settings.name) is already in progress; try again when it has finished"
+    if handovers.request != nil { return busy }
+    if case .native = election, let handover, handover.phase != .request { return busy }
+    return isMaster && !isHolding && !settings.isAnycast ? "\(settings.name) is changing master; try again" : nil
+  }
+
   /// Why a handover cannot be begun; nil when it can.
   private func refusal(of target: Int?, _ context: Context) -> String? {
     let name: String = settings.name
-    let busy: String = "a handover of \(name) is already in progress; try again when it has finished"
-    if handovers.request != nil { return busy }
-    if case .native = election, let handover, handover.phase != .request { return busy }
-    if isMaster, !isHolding, !settings.isAnycast { return "\(name) is changing master; try again" }
+    if let busyRefusal { return busyRefusal }
     switch election {
     case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
     case .vrrp:
@@ -75,6 +98,7 @@ extension Group {
   /// A group without a master can be given only to a node that waits for that. Any other takes it by itself, or cannot.
   private func refusalWithoutMaster(of target: Int, _ context: Context) -> String? {
     let name: String = settings.name
+    if let refusal = refusalOfFormerPrimary(target, context) { return refusal }
     guard isManual(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
       guard let waiting = peers.bestManualSuccessor(context).map({ context.names[$0] }) else {
         return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
@@ -120,6 +144,7 @@ extension Group {
   /// Why a node could not hold the group even at the operator's request; nil when it could.
   private func obstacle(to node: Int, _ context: Context) -> String? {
     let name: String = context.names[node]
+    if let refusal = refusalOfFormerPrimary(node, context) { return refusal }
     guard node != context.here else {
       guard let ineligibility = ineligibility(context), ineligibility != .awaitsOperator else { return nil }
       return "\(name) is not eligible for \(settings.name): \(ineligibility)"
@@ -141,7 +166,15 @@ extension Group {
       let isDone: Bool =
         request.target == context.here
         ? isHolding : !isMaster && peers.report(of: request.target, context)?.state == .master
-      if isDone {
+      // A target that is master already has to hear of the request first.
+      let isHeard: Bool =
+        !request.isForced || request.target == context.here
+        || peers.hasReported(
+          request.target,
+          since: request.deadline - Handovers.requestTimeout - settings.hookTimeout,
+          context
+        )
+      if isDone, isHeard {
         handovers.answer(.done(master: target), &outbox)
       } else if !alarms.wait(for: .request, until: request.deadline, context) {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable

@@ -19,6 +19,8 @@ extension Group {
     settings = new
     peers.rearrange(formerPositions, at: context.now)
     probes.reconfigure(new, peers: names)
+    primary.configure(new)
+    if !primary.isActive || old.virtualAddresses != new.virtualAddresses { primary.refusal.end(&outbox) }
     survey(host, &outbox)
     movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
@@ -66,6 +68,7 @@ extension Group {
     // What the others say of a group with other addresses is about another group.
     if settings.virtualAddresses != new.virtualAddresses { peers.reset() }
     id = WireID(name: new.name)
+    primary.outdate()
     addresses.departing = [:]
     state.updateHolding { $0.repairs.underWay = [:] }
     terms.hear(term, ofMaster: true)
@@ -80,6 +83,7 @@ extension Group {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &outbox)
     abandonDrain(sparing: staying, at: context.now, &outbox)
     rideThrough.abandon(settings, &outbox)
+    primary.refusal.end(&outbox)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
     election.stop(settings, at: context.now, &outbox)
     (handovers.current, promotion.permits) = (nil, Permits())

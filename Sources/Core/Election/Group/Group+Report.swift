@@ -34,6 +34,8 @@ extension Group {
     if !isMaster { record.drainLoss = drainLoss?.report(toPeer: node != nil, at: context.now) }
     if isMaster { record.recheck = probes.recheck.question }
     if isMaster { record.displaced = rideThrough.standIn.displaced }
+    record.role = primary.record(to: node.map { context.names[$0] })
+    if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
     record.awaitsReturn = rideThrough.awaitsReturn
     record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
     // No closure: it would copy the whole group, for each of thousands.
@@ -99,6 +101,7 @@ extension Group {
       forwardsTo: forwarder.chain.map(\.node),
       announced: announcer.addresses,
       pendingMove: manualMoves.pending,
+      primaries: primary.isActive ? primary.conflict : nil,
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: peers.indices.map { node in

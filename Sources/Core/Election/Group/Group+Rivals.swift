@@ -61,6 +61,9 @@ extension Group {
       return alarms.wait(for: .deafRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
     }
     let name = context.names[rival]
+    if let prevails = primary.prevails(over: rival, peers, context) {
+      return prevails ? nil : .yieldedToPrimary(node: name)
+    }
     // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each other, ranks decide.
     let isDisplaced: Bool = peers[rival].record?.displaced?.node == context.ids[context.here]
     if isDisplaced != (rideThrough.standIn.displaced?.node == context.ids[rival]) {

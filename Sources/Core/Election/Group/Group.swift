@@ -23,6 +23,7 @@ package struct Group: Hashable, Codable, Sendable {
   package internal(set) var terms: Terms
   package internal(set) var peers: PeerTable
   var probes: GroupProbes
+  var primary: PrimaryWatch
   var addresses: AddressState = AddressState()
   var election: ElectionProtocol
   var voting: Voting = Voting()
@@ -47,6 +48,7 @@ package struct Group: Hashable, Codable, Sendable {
     _settings = Shared(wrappedValue: settings)
     terms = Terms(kept: term)
     probes = GroupProbes(settings, peers: peers)
+    primary = PrimaryWatch(settings)
     self.peers = PeerTable(count: nodes)
     election = ElectionProtocol(settings)
     state = .initial(until: now, cleaning: 0)
@@ -65,6 +67,9 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// The node that has had too many hiccups to take the group from this one.
   package var barred: WireID? { rideThrough.standIn.displaced.flatMap { $0.isBarred ? $0.node : nil } }
+
+  /// The node whose database was promoted after this node's.
+  package var supersededBy: String? { primary.supersededBy }
 
   /// The handover that this node takes part in.
   package var handover: Handover? { handovers.current }
@@ -123,7 +128,7 @@ package struct Group: Hashable, Codable, Sendable {
   package var sparedUntil: Instant? { [addresses.pause, promotion.permits.pause].compactMap(\.refusal?.until).max() }
 
   /// What forbids this node to hold the group; nil when nothing does.
-  package func ineligibility(_ context: Context) -> Ineligibility? {
+  package func ineligibility(_ context: Context, ignoringMark: Bool = false) -> Ineligibility? {
     if context.isLeaving { return .leaving }
     if settings.priorities[context.here] == nil { return .notParticipating }
     if context.isCutOff, settings.priorities.count(where: { $0 != nil }) > 1 { return .ownAddressLost }
@@ -131,6 +136,8 @@ package struct Group: Hashable, Codable, Sendable {
     if let fault = election.fault { return .vrrpUnavailable(fault) }
     if let refusal = addresses.pause.refusal { return .addressFailure(refusal.cause) }
     if let fault = probes.fault { return fault }
+    // A superseded master goes on serving: only `considerLaterPrimary` and a rival take the group from it.
+    if !isMaster, !ignoringMark, let node = primary.supersededBy { return .superseded(by: node) }
     if let holder = addresses.holder { return .heldElsewhere(node: holder) }
     if !isMaster, let interface = addresses.availability.fadingLink(settings, context) {
       return .linkFading(interface: interface)

@@ -23,6 +23,8 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case probePending(name: String)
   /// A probe fails.
   case probeFailing(name: String, outcome: ProbeOutcome)
+  /// The database on another node was promoted after this one.
+  case superseded(by: String)
   /// The kernel refused the addresses.
   case addressFailure(String)
   /// Another node answers for the addresses, which are in a group of another name there.
@@ -41,7 +43,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .addressBarred, .addressFailure: true
     case .leaving, .notParticipating, .linkFading, .probePending, .probeFailing, .heldElsewhere, .maintenance,
-      .selfDoubt, .promotionRefused, .awaitsOperator:
+      .selfDoubt, .promotionRefused, .awaitsOperator, .superseded:
       false
     }
   }
@@ -51,7 +53,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .probePending, .probeFailing: true
     case .leaving, .notParticipating, .ownAddressLost, .linkDown, .linkFading, .addressBarred, .addressFailure,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
+      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       false
     }
   }
@@ -66,7 +68,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .maintenance: .maintenance
     case .notParticipating: .operator
     case .ownAddressLost, .linkDown, .linkFading, .addressBarred, .probePending, .probeFailing, .addressFailure,
-      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
+      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       .probe
     }
   }
@@ -76,7 +78,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .linkFading, .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: false
     case .notParticipating, .leaving, .ownAddressLost, .linkDown, .addressBarred, .probePending, .probeFailing,
-      .addressFailure, .vrrpUnavailable:
+      .addressFailure, .vrrpUnavailable, .superseded:
       true
     }
   }
@@ -94,6 +96,7 @@ extension Ineligibility: CustomStringConvertible {
     case .addressBarred(let address, let bar): "\(address) \(bar)"
     case .probePending(let name): "probe \(name) has no result yet"
     case .probeFailing(let name, let outcome): "probe \(name) fails: \(outcome)"
+    case .superseded(let node): "its database is a former primary: the one on \(node) was promoted later"
     case .addressFailure(let cause): cause
     case .heldElsewhere(let node): "\(node) serves the VIPs in a differently named group"
     case .maintenance: "the node is in maintenance"
@@ -114,6 +117,7 @@ extension Ineligibility: CustomStringConvertible {
     case .addressBarred(let address, _): "\(address) is available again"
     case .probePending(let name): "probe \(name) is no longer pending"
     case .probeFailing(let name, _): "probe \(name) recovered"
+    case .superseded: "its database is no longer superseded"
     case .addressFailure(let cause): "retrying after an error: \(cause)"
     case .heldElsewhere(let node): "\(node) no longer serves the VIPs in a differently named group"
     case .maintenance: "maintenance ended"

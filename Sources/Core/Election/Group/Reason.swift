@@ -42,6 +42,8 @@ package enum Reason: Hashable, Codable, Sendable {
   case yieldedToIncumbent(node: String)
   /// Two masters met, and the other one took over while this one was not heard.
   case yieldedToSuccessor(node: String)
+  /// Two masters met, and the other one's database was promoted later.
+  case yieldedToPrimary(node: String)
   /// Two masters, and the other one cannot hear this node, so only this one can give way.
   case yieldedUnheard(node: String)
   /// This agent woke up later than its lease allows, or late in the middle of a takeover.
@@ -94,6 +96,7 @@ extension Reason: CustomStringConvertible {
     case .yielded(let node): "yielded to \(node), which is also master and ranks higher"
     case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
     case .yieldedToSuccessor(let node): "yielded to \(node), which took over while this node was not heard"
+    case .yieldedToPrimary(let node): "yielded to \(node), which is also master and has the newer primary"
     case .yieldedUnheard(let node):
       "yielded to \(node), which is also master and does not receive this node's heartbeats"
     case .late(let lateness): "the agent woke up \(lateness.readable) late, so a peer may have taken over"
@@ -137,6 +140,7 @@ extension Reason: CustomStringConvertible {
     case .givenUp: 34
     case .joined: 40
     case .yieldedToSuccessor: 41
+    case .yieldedToPrimary: 42
     case .ineligible(let ineligibility):
       switch ineligibility {
       case .notParticipating: 20
@@ -154,6 +158,7 @@ extension Reason: CustomStringConvertible {
       case .ownAddressLost: 36
       case .vrrpUnavailable: 37
       case .awaitsOperator: 38
+      case .superseded: 39
       }
     }
   }
@@ -182,7 +187,7 @@ extension Reason: CustomStringConvertible {
     case 8: "handed over to it"
     case 9: "handed over"
     case 10: "taken back"
-    case 11, 12, 18, 41: "yielded"
+    case 11, 12, 18, 41, 42: "yielded"
     case 13: "woke up late"
     case 14: "recovered"
     case 15: "master died"
@@ -208,6 +213,7 @@ extension Reason: CustomStringConvertible {
     case 36: "own address lost"
     case 37: "VRRP unavailable"
     case 38: "manual handover only"
+    case 39: "superseded primary"
     case 40: "joined"
     default: nil
     }

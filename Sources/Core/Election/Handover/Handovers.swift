@@ -12,6 +12,8 @@ struct OperatorRequest: Hashable, Codable, Sendable {
   fileprivate(set) var target: Int
   /// When the operator is told that it did not work.
   let deadline: Instant
+  /// Whether the target's database is declared the true primary.
+  var isForced = false
 }
 
 /// The handovers of one group on this node.
@@ -69,7 +71,9 @@ struct Handovers: Hashable, Codable, Sendable {
 
   /// Answers the operator, if one waits.
   mutating func answer(_ answer: HandoverAnswer, _ outbox: inout Outbox) {
-    if let request = request.take() { outbox.effects.append(.answer(request: request.id, answer)) }
+    guard let request = request.take() else { return }
+    outbox.effects.append(.answer(request: request.id, answer))
+    if request.isForced { outbox.isDirty = true }
   }
 
   /// Forgets the request, which the group answers of which this one is a copy.

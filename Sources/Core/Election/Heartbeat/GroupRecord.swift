@@ -84,6 +84,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var recheck: UInt32?
   /// The receiver's round in which the sender's weighted probes have passed.
   package var rechecked: UInt32?
+  /// The sender's database, in a group that follows a primary. Nil from a release that does not compare promotions.
+  package var role: RoleRecord?
 
   package init(
     id: WireID,
@@ -195,9 +197,10 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case coverage = 6
   case unrouted = 7
   case hiccup = 8
+  case superseded = 9
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
-  var isForced: Bool { self == .shutdown || self == .probe || self == .degraded }
+  var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
 
   package var description: String {
     switch self {
@@ -210,6 +213,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
     case .coverage: "the master could not serve all addresses"
     case .unrouted: "the master had no BGP session"
     case .hiccup: "the old master is back from a hiccup"
+    case .superseded: "the replica was promoted"
     }
   }
 }

@@ -70,6 +70,7 @@ extension GroupRecord {
     if awaitsReturn { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }
+    if role != nil { size += Self.blockSize + RoleRecord.size }
     if namesLastMaster { size += Self.blockSize }
     return size
   }

@@ -51,6 +51,8 @@ package enum Effect: Hashable, Sendable {
   /// Send neither resets nor tickles to clients whose connections to these addresses live on another host, for this long at most; nil
   /// ends that. It is in force before a later `addAddresses` is.
   case holdClients([VirtualAddress], for: Duration?)
+  /// Refuse new TCP connections to these addresses, which are not here, for this long at most; nil ends that.
+  case refuseClients([VirtualAddress], for: Duration?)
   /// Whether to keep this host's sockets of a group although another node serves it.
   case keepSockets(group: String, Bool)
   /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by `Input.arbiter`.
@@ -80,6 +82,8 @@ package enum Effect: Hashable, Sendable {
   case answer(request: UInt64, HandoverAnswer)
   /// Keep this for the next incarnation: the highest term known of a group.
   case keepTerm(group: WireID, UInt64)
+  /// Keep this for the next incarnation: the past of a group's database.
+  case keepRole(group: WireID, RoleMemory)
   /// Keep this for the next incarnation: whether the node is in maintenance, and until when.
   case keepMaintenance(on: Bool, until: Instant?)
   /// Keep this for the next incarnation: the longest interval by which a node of the cluster is known to live.
@@ -100,7 +104,7 @@ extension Effect {
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
-      .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh:
+      .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole:
       false
     }
   }

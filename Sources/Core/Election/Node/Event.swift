@@ -24,6 +24,8 @@ package enum Event: Hashable, Sendable {
   case rideThrough(group: String, node: String, RideThroughStep)
   /// A group stays here although something forbids it, since no live node may hold it.
   case kept(group: String, though: Ineligibility)
+  /// Something has happened to the role of a group's databases.
+  case primary(group: String, PrimaryNews)
   /// A move waits for the operator, or none does any more.
   case movePending(group: String, PendingMove?)
   /// Another node is seen to be the group's master.

@@ -61,6 +61,8 @@ package enum Input: Hashable, Codable, Sendable {
   case sendEmpty(to: Int)
   /// The operator asks for a handover; to the best successor when no node is named.
   case handover(request: UInt64, group: WireID, to: String?)
+  /// The same, and the node's database is declared the true primary; this node's when none is named.
+  case forcedHandover(request: UInt64, group: WireID, to: String?)
   /// The operator turns maintenance on, up to some time or without end, or off.
   case maintenance(on: Bool, until: Instant?)
   /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that

@@ -5,7 +5,8 @@ import Settings
 
 extension Node {
   /// Hands a group over because an operator asks for it.
-  mutating func hand(_ id: WireID, over target: String?, _ request: UInt64, _ turn: inout Turn) {
+  mutating func hand(_ id: WireID, over target: String?, _ request: UInt64, isForced: Bool = false, _ turn: inout Turn)
+  {
     guard index(of: id) != nil else {
       turn.outbox.effects.append(.answer(request: request, .refused("there is no such group")))
       return
@@ -17,6 +18,7 @@ extension Node {
       turn.outbox.effects.append(.answer(request: request, .refused(refusal)))
       return
     }
+    if isForced { return update(id, &turn) { $0.forcedHandover(id: request, to: node, $1, &$2) } }
     update(id, &turn) { $0.operatorHandover(id: request, to: node, $1, &$2) }
   }
 

@@ -8,6 +8,7 @@
 // due, so that an agent that was away reads its mail before it judges those who wrote it.
 
 import Base
+import Health
 import Settings
 
 /// The pure whole of an agent.
@@ -57,6 +58,9 @@ package struct Node: Hashable, Codable, Sendable {
       )
     }
     for index in groups.indices where memory.wasKilled { groups[index].rideThrough.noteRestart(settings.groups[index]) }
+    for index in groups.indices {
+      if let role = memory.roles[groups[index].id] { groups[index].primary.remember(role) }
+    }
     counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
     removed = Removed(terms: memory.terms)
@@ -187,20 +191,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .advertisement(let id, let advertisement, let source, let own):
       update(id, &turn) { $0.hear(advertisement, from: source, to: own, $1, &$2) }
     case .routerFaults(let faults): setRouterFaults(faults, &turn)
-    case .probe(let id, let name, let node, let result):
-      let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
-      guard let index = index(of: id),
-        groups[index].probes.record(
-          result,
-          ofProbe: name,
-          on: node,
-          despite: absences,
-          in: settings.groups[index].name,
-          at: turn.now,
-          &turn.outbox
-        )
-      else { break }
-      update([index], &turn)
+    case .probe(let id, let name, let node, let result): record(result, ofProbe: name, in: id, on: node, &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
     case .barred(let addressFaults):
@@ -223,6 +214,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
     case .sendEmpty(let node): sendEmpty(to: node, &turn)
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
+    case .forcedHandover(let request, let id, let target): hand(id, over: target, request, isForced: true, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news): if host.take(news), !schedule.isMute { repeatSoon(at: turn.now) }
@@ -238,6 +230,32 @@ package struct Node: Hashable, Codable, Sendable {
     case .forwardingLost(let id, let cause): update(id, &turn) { $0.forwardingFailed(cause, $1, &$2) }
     case .connectionsCounted(let id, let operation, let count):
       update(id, &turn) { group, context, _ in group.drain?.counted(count, operation: operation, at: context.now) }
+    }
+  }
+
+  private mutating func record(
+    _ result: ProbeResult,
+    ofProbe name: String,
+    in id: WireID,
+    on node: String?,
+    _ turn: inout Turn
+  ) {
+    guard let index = index(of: id) else { return }
+    let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
+    let group: String = settings.groups[index].name
+    let isNews: Bool = groups[index].probes.record(
+      result,
+      ofProbe: name,
+      on: node,
+      despite: absences,
+      in: group,
+      at: turn.now,
+      &turn.outbox
+    )
+    if node == nil, groups[index].primary.probes.first == name {
+      update([index], &turn) { $0.primary.observe(result, in: group, $0.peers, $1, &$2) }
+    } else if isNews {
+      update([index], &turn)
     }
   }
 

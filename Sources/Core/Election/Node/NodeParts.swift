@@ -48,6 +48,8 @@ extension Node {
     package var voters: Set<String>?
     /// Whether it was killed on this running kernel, so that the connections that it served may still be open.
     package var wasKilled = false
+    /// The past of each group's database.
+    package var roles: [WireID: RoleMemory] = [:]
 
     package init(
       terms: [WireID: UInt64] = [:],

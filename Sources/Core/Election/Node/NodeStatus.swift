@@ -78,6 +78,8 @@ package struct GroupStatus: Sendable {
   package let announced: [VirtualAddress]
   /// The move that waits for the operator; nil when none does.
   package let pendingMove: PendingMove?
+  /// Whose databases are primary; nil unless the group follows one.
+  package let primaries: PrimaryConflict?
   /// The probes and their verdicts.
   package let health: GroupHealth
   /// How the voters stand; nil where no master needs them.

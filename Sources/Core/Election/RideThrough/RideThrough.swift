@@ -79,7 +79,7 @@ extension Ineligibility {
     switch self {
     case .selfDoubt, .probePending, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
     case .notParticipating, .leaving, .vrrpUnavailable, .addressBarred, .probeFailing, .addressFailure, .heldElsewhere,
-      .maintenance, .promotionRefused:
+      .maintenance, .promotionRefused, .superseded:
       false
     }
   }

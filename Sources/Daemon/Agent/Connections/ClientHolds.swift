@@ -1,4 +1,5 @@
-// Keeps the kernel from resetting the old master's clients while a takeover is provisional.
+// Keeps the kernel from resetting the old master's clients while a takeover is provisional, and has it refuse new ones while a database
+// has no primary.
 
 import Base
 import Journal
@@ -6,42 +7,49 @@ import LinuxNetwork
 import Settings
 import System
 
-/// Works the `ResetFilter` on the kernel's thread, so that it is in place before the VIPs are added. Used on the heartbeat loop only.
+/// Works a `ResetFilter` on the kernel's thread, so that it changes before the VIPs are added. Used on the heartbeat loop only.
 final class ClientHolds {
+  private let purpose: ResetFilter.Purpose
   private let kernel: Kernel
   private let journal: JournalService
-  /// Nil until a group rides through hiccups.
+  /// Nil until a group needs it.
   private var filter: ResetFilter?
 
-  init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
+  init(_ purpose: ResetFilter.Purpose, _ kernel: Kernel, _ journal: JournalService) {
+    (self.purpose, self.kernel, self.journal) = (purpose, kernel, journal)
+  }
 
   /// Opens the filter once a group needs it, and removes what an earlier agent has left.
   func configure(_ settings: ClusterSettings) {
-    guard settings.isGated, filter == nil, settings.ownGroups.contains(where: { $0.rideThrough > .zero }) else {
-      return
-    }
+    guard settings.isGated, filter == nil,
+      settings.ownGroups.contains(where: { purpose == .holding ? $0.rideThrough > .zero : $0.followsPrimary })
+    else { return }
     do throws(SystemError) {
-      filter = try ResetFilter(cluster: settings.cluster)
+      filter = try ResetFilter(cluster: settings.cluster, purpose)
       hold([], for: nil)
     } catch {
-      Self.warn(of: error, journal)
+      Self.warn(of: error, purpose, journal)
     }
   }
 
   /// - Parameter time: Nil ends the hold.
   func hold(_ addresses: [VirtualAddress], for time: Duration?) {
     guard let filter else { return }
-    kernel.perform { [journal] in
+    kernel.perform { [purpose, journal] in
       let plain: [IPAddress] = addresses.map(\.address)
       do throws(SystemError) {
         if let time { try filter.hold(plain, for: time) } else { try filter.release(plain) }
       } catch {
-        Self.warn(of: error, journal)
+        Self.warn(of: error, purpose, journal)
       }
     }
   }
 
-  private static func warn(of error: SystemError, _ journal: JournalService) {
-    journal.warn("\(error): clients that write during another node's hiccup are reset")
+  private static func warn(of error: SystemError, _ purpose: ResetFilter.Purpose, _ journal: JournalService) {
+    let consequence: String =
+      purpose == .holding
+      ? "clients that write during another node's hiccup are reset"
+      : "clients that connect while there is no primary wait for TCP's retransmission"
+    journal.warn("\(error): \(consequence)")
   }
 }

@@ -21,6 +21,7 @@ final class HostEffects {
   let guardian: GuardianLink
   let connections: ConnectionService = ConnectionService()
   private let holds: ClientHolds
+  private let refusals: ClientHolds
   let drains: HostDrains
   let healthPorts: HealthPorts
   let providers: HostProviders
@@ -51,7 +52,8 @@ final class HostEffects {
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
-    holds = ClientHolds(kernel, services.journal)
+    holds = ClientHolds(.holding, kernel, services.journal)
+    refusals = ClientHolds(.refusing, kernel, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
@@ -64,20 +66,10 @@ final class HostEffects {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break
     // `NodeEffects` does these, for a witness too.
-    case .send, .keepTerm, .keepInterval, .keepVoters, .keepMaintenance: break
+    case .send, .keepTerm, .keepRole, .keepInterval, .keepVoters, .keepMaintenance: break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
-    case .beat(let until, let isHolding):
-      speaker.renew(until: until, for: driver)
-      // By then the kernel has closed the gate, too.
-      guardian.beat(
-        holds: isHolding,
-        due: until + Timing.kernelTick,
-        obituaries: obituaries.all + routers.obituaries(of: driver)
-      )
-      // The first with a new end follows a heartbeat.
-      defer { beatUntil = until }
-      return until == beatUntil ? nil : lease.look(due: until)
+    case .beat(let until, let isHolding): return beat(until: until, isHolding: isHolding, for: driver)
     case .beginLease(let kind, let until): return lease.begin(kind, until: until)
     case .renewLease(let kind, let until): return lease.renew(kind, until: until)
     case .openGate(let addresses, let until): return lease.open(addresses, until: until)
@@ -92,6 +84,7 @@ final class HostEffects {
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
+    case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       let datagram: [UInt8] = transport.encode(heartbeat, among: driver.sessions)
@@ -136,7 +129,7 @@ final class HostEffects {
   /// Begins to track connections, and to receive the peers' lists of theirs.
   func trackConnections(for driver: NodeDriver) {
     transport.connections = connections
-    holds.configure(driver.settings)
+    for filter in [holds, refusals] { filter.configure(driver.settings) }
     connections.start(NodeView(driver, transport), kernel, services.journal)
   }
 
@@ -147,6 +140,19 @@ final class HostEffects {
     services.hooks.watchFailures { group, hooks in
       bound.execute { $0.handle(.host(.failedHooks(group: group, hooks))) }
     }
+  }
+
+  private func beat(until: Instant, isHolding: Bool, for driver: NodeDriver) -> LeaseLoss? {
+    speaker.renew(until: until, for: driver)
+    // By then the kernel has closed the gate, too.
+    guardian.beat(
+      holds: isHolding,
+      due: until + Timing.kernelTick,
+      obituaries: obituaries.all + routers.obituaries(of: driver)
+    )
+    // The first with a new end follows a heartbeat.
+    defer { beatUntil = until }
+    return until == beatUntil ? nil : lease.look(due: until)
   }
 
   private func probeAfresh(_ names: [String], of id: WireID, for driver: NodeDriver) {
@@ -172,7 +178,7 @@ final class HostEffects {
     neighbours.configure(settings)
     pinger.configure(settings)
     routers.configure(settings)
-    holds.configure(settings)
+    for filter in [holds, refusals] { filter.configure(settings) }
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()
   }

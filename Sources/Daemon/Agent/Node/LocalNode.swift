@@ -205,8 +205,8 @@ struct NodeHandle: NodeAccess {
     node.execute { $0.driver.capture(completion) }
   }
 
-  func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
-    node.execute { $0.driver.handover(of: group, to: target, answer: answer) }
+  func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void) {
+    node.execute { $0.driver.handover(of: group, to: target, isForced: isForced, answer: answer) }
   }
 
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void) {

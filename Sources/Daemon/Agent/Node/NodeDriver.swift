@@ -216,14 +216,18 @@ final class NodeDriver: HeartbeatReceiver {
   // MARK: Operators
 
   /// Begins a handover; the answer comes when it is done, or refused.
-  func handover(of group: String, to target: String?, answer: @escaping @Sendable (Response) -> Void) {
+  func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void) {
     let status = status
     let groups = status.groups.map(\.settings.name)
     guard groups.contains(group) else { return answer(.failure(.unknownGroup(group, known: groups))) }
     let nodes = status.settings.nodes.map(\.name)
     if let target, !nodes.contains(target) { return answer(.failure(.unknownNode(target, known: nodes))) }
     let number = requests.begin(group: group, status, answer)
-    handle(.handover(request: number, group: WireID(name: group), to: target))
+    let id = WireID(name: group)
+    handle(
+      isForced
+        ? .forcedHandover(request: number, group: id, to: target) : .handover(request: number, group: id, to: target)
+    )
   }
 
   /// Switches maintenance; the answer comes when every group has settled.

@@ -56,6 +56,9 @@ extension Snapshot {
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
     report.rideThrough = rideThrough(of: group)
+    report.primaries = group.primaries?.primaries.map { settings.nodes[$0].name }
+    report.primaryConflict = group.primaries?.isCritical
+    report.warnings += accounts.compactMap { $0.promotionWarning(in: group) }
     return report
   }
 

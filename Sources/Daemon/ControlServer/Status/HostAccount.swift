@@ -54,6 +54,9 @@ struct HostAccount {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }
     }
     report.otherRole = otherRole(in: group)?.rawValue
+    let superseder: WireID? = group.records[index]?.role?.supersededBy
+    report.supersededBy = superseder.flatMap { id in snapshot.settings.nodes.first { WireID(name: $0.name) == id }?.name
+    }
     report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
     report.unrouted = group.settings.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
     report.awaitsHandover = group.records[index]?.awaitsOperator
@@ -63,6 +66,17 @@ struct HostAccount {
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
     report.providerFails = group.settings.provider == nil ? nil : failures(in: group)?.hasProvider
     return report
+  }
+
+  /// That the node takes no part in comparing promotions.
+  func promotionWarning(in group: GroupStatus) -> String? {
+    guard group.primaries != nil, group.settings.vrrp == nil, let record = group.records[index], record.priority > 0,
+      record.role == nil,
+      group.records[snapshot.settings.here]?.role?.role != .writer
+    else { return nil }
+    return
+      "\(snapshot.settings.nodes[index].name) does not compare promotions, so after a partition the VIPs may return to a "
+      + "former primary; run the same release and configuration on all nodes"
   }
 
   /// A sentence for each hook of a group whose last run has failed on the node.
@@ -90,6 +104,8 @@ struct HostAccount {
     let failing = zip(probes, GroupHealth.unpackVerdicts(record.verdicts, count: probes.count))
       .filter { $1 != .passed && $0.consequence != .ignore }
     guard failing.allSatisfy({ $1 == .wrongRole }), let wanted = failing.first?.0.kind.role else { return nil }
+    // A server that its cluster keeps from serving is no replica.
+    if record.role?.role == .unknown { return nil }
     return wanted == .primary ? .replica : .primary
   }
 

@@ -29,7 +29,8 @@ package struct ActionEvent: Sendable {
   private static func describe(_ command: Command) -> (group: String?, text: String) {
     let span: (Int?) -> String = { $0.map { " for \($0) s" } ?? "" }
     switch command {
-    case .handover(let group, let target): return (group, "handover of \(group)" + (target.map { " to \($0)" } ?? ""))
+    case .handover(let group, let target, let isForced):
+      return (group, "\(isForced ? "forced " : "")handover of \(group)" + (target.map { " to \($0)" } ?? ""))
     case .maintenance(let isOn, let seconds): return (nil, "maintenance \(isOn ? "on" : "off")\(span(seconds))")
     case .drain(let drain):
       let verb: String = drain.isOn ? "drain" : "end of the drain"

@@ -38,6 +38,7 @@ extension Event {
     case .probeWeighs: .info
     case .movePending(_, let move): move == nil ? .info : .warning
     case .rideThrough(_, _, let step): step == .final(.barred) ? .warning : .notice
+    case .primary(_, let news): news.level
     case .drainBegan: .info
     case .drainEnded(_, let end, _, _, _): end.isFailure ? .warning : .info
     case .drainSkipped, .forwardingFailed: .warning
@@ -63,6 +64,7 @@ extension Event {
       group
     case .configurationsDisagree(let disagreement, _): disagreement.group
     case .addressesDropped(let group, _, _), .movePending(let group, _), .rideThrough(let group, _, _): group
+    case .primary(let group, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
       .stoodStill, .leaseLost, .damped, .reconfigured, .defect:
@@ -78,6 +80,7 @@ extension Event {
     case .kept: "kept"
     case .rideThrough: "ride-through"
     case .movePending: "pending"
+    case .primary: "primary"
     case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "draining"
     case .masterSeen, .vacant, .rivalSeen: "master"
     case .termRefused: "term"
@@ -115,6 +118,7 @@ extension Event {
     case .movePending(let group, let move):
       "\(group): \(move?.advice(for: group) ?? "no move waits for the operator any more")"
     case .rideThrough(let group, let node, let step): "\(group): \(step.sentence(about: node))"
+    case .primary(let group, let news): "\(group): \(news.sentence(in: group))"
     case .vacant(let group, _): "\(group): no master"
     case .rivalSeen(let group, let node): "\(group): split brain: \(node) is also master"
     case .heartbeatsBlocked(let group, let node): "\(group): \(GroupReport.blockedHeartbeats(of: node))"
@@ -186,6 +190,7 @@ extension Event {
     case .vacant(_, let span): ["vacantMicroseconds": "\(span.nanoseconds / 1000)"]
     case .movePending(_, let move): move.map { ["node": $0.node, "cause": $0.cause.rawValue] } ?? [:]
     case .rideThrough(_, let node, let step): step.fields(about: node)
+    case .primary(_, let news): news.fields
     case .rivalSeen(_, let node): ["node": node]
     case .heartbeatsBlocked(_, let node): ["node": node]
     case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]

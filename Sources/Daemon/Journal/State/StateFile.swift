@@ -31,6 +31,8 @@ package struct StateFile: Codable, Equatable {
   package var drains: [DrainMemory] = []
   /// The nodes on which all had last agreed.
   var voters: [String]?
+  /// The past of the databases that groups follow, by group name.
+  var roles: [String: StoredRole]?
 
   package struct Address: Codable, Hashable {
     package var address: String

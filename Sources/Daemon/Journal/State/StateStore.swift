@@ -61,6 +61,16 @@ package final class StateStore: Sendable {
     }
   }
 
+  /// Keeps the past of a group's database. A promotion that a crash of the host would lose must not wait.
+  package func keepRole(_ memory: RoleMemory, of group: WireID) {
+    change(at: .now) { state in
+      guard let name = state.groups[group] else { return false }
+      var roles: [String: StoredRole] = state.file.roles ?? [:]
+      roles[name] = memory == RoleMemory() ? nil : StoredRole(memory)
+      return exchange(&state.file.roles, with: roles) != roles
+    }
+  }
+
   /// Keeps the longest interval by which a node is known to live.
   package func keepInterval(_ interval: Duration) {
     change(at: .soon) { state in
@@ -147,12 +157,14 @@ extension StateFile {
   ///
   /// - Parameter now: The present moment by the node's clock, which does not outlive the host's boot.
   package func memory(at now: Instant) -> Node.Memory {
-    Node.Memory(
+    var memory = Node.Memory(
       terms: Dictionary(terms.map { (WireID(name: $0.key), $0.value) }, uniquingKeysWith: max),
       maintenance: Maintenance(isOn: isInMaintenance, until: maintenanceLeft.map { now + $0 }),
       interval: longestIntervalMicroseconds.map { .microseconds($0) },
       voters: voters.map(Set.init)
     )
+    for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
+    return memory
   }
 
   /// How much is left of maintenance, by the wall clock, and never more than when this was written; nil when it has no end.

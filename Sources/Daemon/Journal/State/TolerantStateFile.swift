@@ -12,7 +12,7 @@ struct TolerantStateFile: Decodable {
 
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
-      routing, drains, agent, voters
+      routing, drains, agent, voters, roles
   }
 
   init(from decoder: any Decoder) throws {
@@ -38,6 +38,9 @@ struct TolerantStateFile: Decodable {
     let drains = take([Tolerant<DrainMemory>].self, .drains, from: fields) ?? []
     file.drains = drains.compactMap(\.value)
     if file.drains.count < drains.count { damaged.append(Field.drains.rawValue) }
+    let roles = take([String: Tolerant<StoredRole>].self, .roles, from: fields)
+    file.roles = roles?.compactMapValues(\.value)
+    if file.roles?.count != roles?.count { damaged.append(Field.roles.rawValue) }
     damaged.sort()
   }
 

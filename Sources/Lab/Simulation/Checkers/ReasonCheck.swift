@@ -162,7 +162,7 @@ final class ReasonCheck {
         return "that one was never ready"
       }
       return nil
-    case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedUnheard:
+    case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedUnheard:
       guard let other, words.heardMaster.contains(WireLog.Ear(host: host, group: group, other: other)) else {
         return "it has never heard that it is"
       }
@@ -212,6 +212,7 @@ final class ReasonCheck {
       guard let service = service(probe, name, host, world) else { return nil }
       return service.state == .well && service.seen.isEmpty ? "the service is well, and has been" : nil
     case .probePending: return world.plan.hasProbes ? nil : "there is no probe"
+    case .superseded: return world.plan.followsPrimary ? nil : "the group follows no database"
     case .notParticipating, .addressBarred, .heldElsewhere, .vrrpUnavailable: return nil
     case .linkFading, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: return "that does not make a fault"
     }
@@ -230,7 +231,7 @@ final class ReasonCheck {
       return service.state == .ill && service.seen.isEmpty ? "the service is ill, and has been" : nil
     case .leaving: return "who leaves does not come back"
     case .notParticipating, .ownAddressLost, .linkFading, .addressBarred, .addressFailure, .probePending,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator:
+      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       return nil
     }
   }
@@ -271,7 +272,8 @@ extension Reason {
     switch self {
     case .masterDead(let node, _, _), .masterDied(let node), .masterReleased(let node), .masterRestarted(let node),
       .handedOverBy(let node, _), .handedOverTo(let node, _), .successorFailed(let node), .yielded(let node),
-      .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedUnheard(let node),
+      .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToPrimary(let node),
+      .yieldedUnheard(let node),
       .masterSilent(let node, _), .tookPrecedence(let node):
       node
     case .givenUp, .joined, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,

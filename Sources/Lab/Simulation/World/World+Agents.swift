@@ -23,6 +23,7 @@ extension World {
       interval: hosts[host].longestInterval,
       voters: hosts[host].voters
     )
+    memory.roles = hosts[host].roles
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(
       settings: settings,

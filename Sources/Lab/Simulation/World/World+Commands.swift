@@ -51,6 +51,7 @@ extension World {
     case .crashGuardian(let host): crashGuardian(host)
     case .pauseGuardian(let host, let span): pauseGuardian(host, for: span)
     case .handover(let host, let group, let target): handover(host, group, target)
+    case .force(let host, let group, let target): handover(host, group, target, isForced: true)
     case .maintenance(let host, let on, let span):
       let until = span.map { hosts[host].clock.time(at: now) + $0 }
       give(.input(.maintenance(on: on, until: until)), to: host)
@@ -90,6 +91,13 @@ extension World {
         hosts[host].services[group][probe] = LocalService(state: service)
       }
       checks.sickness.serviceChanged(self)
+    case .database(let host, let group, let step):
+      databases.apply(step, at: Place(host: host, group: group))
+      // The checks know of services that are well or ill.
+      let service: Command.Service = databases.isPrimary(Place(host: host, group: group)) == true ? .well : .ill
+      let change = Command.probe(host, group: group, name: "http", service, by: nil)
+      checks.willApply(change, self)
+      applyToHost(change)
     default: break
     }
   }
@@ -155,12 +163,19 @@ extension World {
     }
   }
 
-  private func handover(_ host: Int, _ group: Int, _ target: Int?) {
+  private func handover(_ host: Int, _ group: Int, _ target: Int?, isForced: Bool = false) {
     requests += 1
     checks.promises.asked(requests, host, self)
     let first = WireID(name: Plan.groupName(group))
     let id = hosts[host].agent?.node.groups.map(\.id).first { Plan.id(of: $0) == first } ?? first
-    give(.input(.handover(request: requests, group: id, to: target.map { Plan.names[$0] })), to: host)
+    let name: String? = target.map { Plan.names[$0] }
+    give(
+      .input(
+        isForced
+          ? .forcedHandover(request: requests, group: id, to: name) : .handover(request: requests, group: id, to: name)
+      ),
+      to: host
+    )
   }
 
   // MARK: The configuration
@@ -210,6 +225,9 @@ extension World {
       routers.speakers[host].isAccepted = true
       hosts[host].hooks = .quick(.milliseconds(5))
       hosts[host].services = hosts[host].services.map { $0.map { _ in LocalService() } }
+      for group in hosts[host].services.indices where databases.isPrimary(Place(host: host, group: group)) == false {
+        hosts[host].services[group][0].state = .ill
+      }
       hosts[host].kernel.delay = .microseconds(100)...(.microseconds(300))
       (hosts[host].kernel.refusedAdditions, hosts[host].kernel.refusedRemovals) = (0, 0)
       (hosts[host].kernel.refusedGates, hosts[host].kernel.lostAnswers) = (0, 0)

@@ -93,6 +93,9 @@ extension World {
     case .stopForwarding(let group): stopForwarding(group, host)
     // `HiccupCheck` follows them.
     case .holdClients, .keepSockets: break
+    // No client connects while there is no master.
+    case .refuseClients: break
+    case .keepRole(let group, let memory): hosts[host].roles[group] = memory
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
@@ -142,6 +145,11 @@ extension World {
   private func journal(_ event: Event, _ host: Int) {
     note(text(of: event), of: host)
     if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
+    if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
+      !databases.wasEverPromoted(Place(host: host, group: group))
+    {
+      violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
+    }
     guard case .transition(let group, let from, let to, let term, _) = event else { return }
     transcript.noteTransition(of: group, from: from, to: to, term: term, on: host, now)
     if to == .master { promotions += 1 }
@@ -358,7 +366,7 @@ extension Command.EffectKind {
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets:
+        .holdClients, .keepSockets, .refuseClients, .keepRole:
         .keep
       case .answer: .answer
       }

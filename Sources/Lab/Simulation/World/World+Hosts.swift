@@ -172,8 +172,7 @@ extension World {
     for (index, group) in agent.node.settings.groups.enumerated() {
       for (position, probe) in group.probes.enumerated() {
         let id = WireID(name: group.name)
-        let found = ask(hosts[host].services[index][position].state, of: host, index, position, for: host)
-        let result = ProbeResult(outcome: found)
+        let result: ProbeResult = ownResult(of: host, index, position)
         give(.input(.probe(group: id, name: probe.name, result: result)), to: host)
         guard probe.peers != nil else { continue }
         for other in hosts.indices where other != host {
@@ -191,16 +190,21 @@ extension World {
   /// Some probes of a host come to a result outside their schedule.
   func probeAfresh(_ names: [String], of id: WireID, _ host: Int) {
     guard let agent = hosts[host].agent, let index = agent.node.index(of: id) else { return }
-    note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host)
+    // Those come 25 times a second.
+    if !plan.followsPrimary { note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host) }
     for (position, probe) in agent.node.settings.groups[index].probes.enumerated() where names.contains(probe.name) {
-      let found: ProbeOutcome = ask(hosts[host].services[index][position].state, of: host, index, position, for: host)
-      let input: Input = .probe(group: id, name: probe.name, result: ProbeResult(outcome: found))
+      let input: Input = .probe(group: id, name: probe.name, result: ownResult(of: host, index, position))
       schedule(.input(input, host: host, incarnation: agent.incarnation), in: Self.freshProbeTime)
     }
   }
 
   /// A little longer than the millisecond that a success reports, whatever the host's clock does.
   static let freshProbeTime: Duration = .microseconds(1100)
+
+  private func ownResult(of host: Int, _ group: Int, _ probe: Int) -> ProbeResult {
+    databases.result(at: Place(host: host, group: group), with: plan.evidence)
+      ?? ProbeResult(outcome: ask(hosts[host].services[group][probe].state, of: host, group, probe, for: host))
+  }
 
   /// What a host finds when it asks a service that is so.
   private func ask(

@@ -38,6 +38,7 @@ package final class World {
   var hosts: [Host]
   var network: Network
   var clients: Clients = Clients()
+  var databases = Databases()
   var routers: Routers
   var queue = EventQueue()
   var dice: Dice

@@ -41,6 +41,12 @@ extension Metrics {
       labels: ["group"]
     ) { $0.elected { Double($0.replicas.count) } },
     Definition(
+      "baton_group_primary_conflict",
+      .gauge,
+      "Whether several of the group's databases have been primary for longer than a switchover takes.",
+      labels: ["group"]
+    ) { $0.groups { $0.primaryConflict == true ? 1 : 0 } },
+    Definition(
       "baton_group_changed_timestamp_seconds",
       .gauge,
       "Time of the group's last state change on this node.",

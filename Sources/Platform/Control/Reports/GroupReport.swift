@@ -77,6 +77,10 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var provider: ProviderReport? = nil
   /// Nil where ride-through is off.
   @Nullable package var rideThrough: RideThroughReport? = nil
+  /// The nodes whose database is primary; nil unless the group follows one, and empty in a cluster with several writers.
+  @Nullable package var primaries: [String]? = nil
+  /// Whether several have been for longer than a switchover takes.
+  @Nullable package var primaryConflict: Bool? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -201,6 +205,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var awaitsHandover: Bool? = nil
   /// The role of its database, `primary` or `replica`, where only that keeps it from the group; else nil.
   @Nullable package var otherRole: String? = nil
+  /// The node whose database was promoted after this node's; nil when none is known to.
+  @Nullable package var supersededBy: String? = nil
 
   package init(
     node: String,

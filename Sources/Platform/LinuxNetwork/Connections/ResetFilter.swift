@@ -11,6 +11,12 @@
 //
 // The chain comes after source NAT, where a container's reset has the VIP as its source too. The table exists only while it holds
 // something, and its elements expire should the agent die.
+//
+// A second table of the same make, `inet baton.CLUSTER/refusals`, does the opposite for VIPs that this host has released. It comes before
+// conntrack, and so before a firewall and DNAT (Linux 5.11):
+//
+//         type filter hook prerouting priority -440; policy accept;
+//         tcp flags & (syn | ack) == syn ip daddr @held4 reject with tcp reset
 
 import Base
 import CLinux
@@ -19,8 +25,16 @@ import Glibc
 import Synchronization
 import System
 
-/// Drops the resets with which this host would answer another host's connections. Each change is one transaction.
+/// Changes which resets this host sends for some addresses. Each change is one transaction.
 package final class ResetFilter: Sendable {
+  package enum Purpose: Sendable {
+    /// Drops the resets with which this host would answer another host's connections.
+    case holding
+    /// Answers each SYN with a reset, though the address is not here.
+    case refusing
+  }
+
+  private let purpose: Purpose
   private let table: NetfilterTable
   private let state: Mutex<State>
 
@@ -29,13 +43,15 @@ package final class ResetFilter: Sendable {
     var deadlines: [IPAddress: Instant] = [:]
   }
 
-  private static let chain: String = "leaving"
-  private static let priority: Int32 = 200
   private static let families: [IPAddress.Family] = [.v4, .v6]
 
   /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
-  package init(cluster: String) throws(SystemError) {
-    table = NetfilterTable(name: "baton.\(cluster)", family: UInt8(NFPROTO_INET))
+  package init(cluster: String, _ purpose: Purpose) throws(SystemError) {
+    self.purpose = purpose
+    table = NetfilterTable(
+      name: "baton.\(cluster)\(purpose == .holding ? "" : "/refusals")",
+      family: UInt8(NFPROTO_INET)
+    )
     do throws(NetfilterRefusal) {
       state = Mutex(State(socket: try NetfilterSocket()))
     } catch {
@@ -43,12 +59,12 @@ package final class ResetFilter: Sendable {
     }
   }
 
-  /// Drops the resets from these addresses for this long from now.
+  /// Applies to these addresses for this long from now.
   package func hold(_ addresses: [IPAddress], for time: Duration) throws(SystemError) {
     try change(addresses, until: BootClock.now + time)
   }
 
-  /// Lets them pass again. With the last address the table goes, also one that an earlier agent has left.
+  /// Ends that. With the last address the table goes, also one that an earlier agent has left.
   package func release(_ addresses: [IPAddress]) throws(SystemError) { try change(addresses, until: nil) }
 
   private func change(_ addresses: [IPAddress], until deadline: Instant?) throws(SystemError) {
@@ -83,7 +99,9 @@ package final class ResetFilter: Sendable {
     table.delete(&batch)
     guard !deadlines.isEmpty else { return }
     table.create(&batch)
-    table.create(chain: Self.chain, hook: UInt32(NF_INET_POST_ROUTING.rawValue), priority: Self.priority, &batch)
+    let (chain, hook, priority): (String, nf_inet_hooks, Int32) =
+      purpose == .holding ? ("leaving", NF_INET_POST_ROUTING, 200) : ("arriving", NF_INET_PRE_ROUTING, -440)
+    table.create(chain: chain, hook: UInt32(hook.rawValue), priority: priority, &batch)
     for (number, family) in Self.families.enumerated() {
       table.create(
         set: Self.set(of: family),
@@ -93,7 +111,7 @@ package final class ResetFilter: Sendable {
         number: UInt32(number + 1),
         &batch
       )
-      table.append([Self.rule(for: family)], to: Self.chain, &batch)
+      table.append([rule(for: family)], to: chain, &batch)
     }
     for (deadline, entries) in Dictionary(grouping: deadlines, by: \.value) {
       add(Set(entries.map(\.key)), until: deadline, &batch)
@@ -113,12 +131,18 @@ package final class ResetFilter: Sendable {
     addresses.filter { $0.family == family }.map(\.bytes)
   }
 
-  private static func rule(for family: IPAddress.Family) -> [NetfilterExpression] {
-    let (rst, ack): (UInt8, UInt8) = (0x04, 0x10)
+  private func rule(for family: IPAddress.Family) -> [NetfilterExpression] {
+    let (syn, rst, ack): (UInt8, UInt8, UInt8) = (0x02, 0x04, 0x10)
+    let flag: UInt8 = purpose == .holding ? rst : syn
+    // The destination follows the source.
+    let (source, width): (UInt32, UInt32) = family == .v4 ? (12, 4) : (8, 16)
     var rule: [NetfilterExpression] = .isTCP
-    rule += [.transport(13, count: 1), .mask([rst | ack]), .compare(NFT_CMP_EQ, [rst])]
+    rule += [.transport(13, count: 1), .mask([flag | ack]), .compare(NFT_CMP_EQ, [flag])]
     rule += .meta(NFT_META_NFPROTO, NFT_CMP_EQ, UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6))
-    rule += [family == .v4 ? .network(12, count: 4) : .network(8, count: 16), .lookup(set(of: family), isMember: true)]
-    return rule + [.counter, .drop]
+    rule += [
+      .network(purpose == .holding ? source : source + width, count: width),
+      .lookup(Self.set(of: family), isMember: true),
+    ]
+    return rule + [.counter, purpose == .holding ? .drop : .reset]
   }
 }

@@ -52,6 +52,8 @@ enum NetfilterExpression {
   case accept
   /// Drops the packet.
   case drop
+  /// Drops a TCP segment, and answers it with a reset.
+  case reset
 
   /// Adds this as an element of a rule's list of expressions.
   func put(into message: inout NetfilterMessage) {
@@ -74,6 +76,7 @@ enum NetfilterExpression {
     case .counter: "counter"
     case .notrack: "notrack"
     case .update, .add: "dynset"
+    case .reset: "reject"
     case .forward: "fwd"
     case .duplicate: "dup"
     case .namedCounter: "objref"
@@ -133,6 +136,7 @@ enum NetfilterExpression {
       message.put(NFTA_OBJREF_IMM_NAME, name)
     case .goTo(let chain): Self.put(verdict: NFT_GOTO.rawValue, chain: chain, into: &message)
     case .counter, .notrack: break
+    case .reset: message.put(NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST.rawValue)
     case .forward: message.put(NFTA_FWD_SREG_DEV, NFT_REG_1.rawValue)
     case .duplicate: message.put(NFTA_DUP_SREG_DEV, NFT_REG_1.rawValue)
     case .accept: Self.put(verdict: NF_ACCEPT, into: &message)

@@ -38,7 +38,9 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
-  lines += ([group.pendingFinding].compactMap(\.self) + group.routeFindings).map { canvas.paint($0.text, $0.style) }
+  lines += (group.primaryFindings + [group.pendingFinding].compactMap(\.self) + group.routeFindings).map {
+    canvas.paint($0.text, $0.style)
+  }
   lines += group.moveNotes
   lines += group.providerFindings(on: report.node).map { canvas.paint($0.text, $0.style) }
   if let note = group.providerNote(on: report.node) { lines.append(note) }

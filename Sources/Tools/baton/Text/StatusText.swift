@@ -12,7 +12,7 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
   // The command or cause at the end must not be cut off, as a table's note may be.
   let moves: [String] = report.groups.flatMap { group in
-    ([group.pendingFinding].compactMap(\.self) + group.providerFindings(on: report.node))
+    (group.primaryFindings + [group.pendingFinding].compactMap(\.self) + group.providerFindings(on: report.node))
       .map { canvas.paint("\(group.name): \($0.text)", $0.style) }
   }
   if !moves.isEmpty { blocks.append(moves) }

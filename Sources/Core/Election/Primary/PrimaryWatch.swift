@@ -1,0 +1,197 @@
+// Follows the role of this node's database and of the others': notices promotions, and marks a primary that another has superseded.
+// Docs/Design/Primaries.md has the rules.
+
+import Base
+import Health
+import Settings
+
+/// What a journal notes of a group's databases.
+package enum PrimaryNews: Hashable, Sendable {
+  case promoted
+  /// An operator has declared this node's server the true primary.
+  case forced
+  case superseded(by: String)
+  case reinstated
+  /// These nodes' servers have all been primary for longer than a switchover takes.
+  case conflict([String])
+  case conflictEnded
+}
+
+/// The databases of one group, as this node knows them. Idle unless the group follows a primary.
+struct PrimaryWatch: Hashable, Codable, Sendable {
+  /// The probes that ask for the primary. The evidence is that of the first.
+  private(set) var probes: [String] = []
+  private(set) var memory = RoleMemory()
+  /// What the state file was last given, and what the peers were last told.
+  private var kept = RoleMemory()
+  private var told: RoleRecord?
+  private(set) var role = RoleRecord.Role.unknown
+  /// Whether the latest result was an answer of the server. Before the first result, `memory` may be outdated.
+  private(set) var isAnswering: Bool?
+  /// VRRP elects by priority alone, and has no handover that could be forced.
+  private var marks = false
+  var conflict = PrimaryConflict()
+  var polling = RolePolling()
+  var refusal = VacancyRefusal()
+
+  init(_ settings: GroupSettings) { configure(settings) }
+
+  var isActive: Bool { !probes.isEmpty }
+
+  /// The node whose server has superseded this one's.
+  var supersededBy: String? { marks ? memory.supersededBy : nil }
+
+  mutating func configure(_ settings: GroupSettings) {
+    let follows: Bool = settings.followsPrimary && !settings.isAnycast
+    probes = follows ? settings.probes.filter { $0.kind.role == .primary }.map(\.name) : []
+    marks = follows && settings.vrrp == nil
+    if !follows { (memory, role, isAnswering) = (RoleMemory(), .unknown, nil) }
+  }
+
+  /// Takes what an earlier incarnation knew.
+  mutating func remember(_ former: RoleMemory) {
+    kept = former
+    if isActive { memory = former }
+  }
+
+  /// Has the memory kept anew, for a group that has another name now.
+  mutating func outdate() { kept = RoleMemory() }
+
+  /// What this node tells another one; nil for what concerns all.
+  func record(to node: String?) -> RoleRecord? {
+    guard isActive else { return nil }
+    var record = RoleRecord(role: role)
+    record.supersededBy = supersededBy.map { WireID(name: $0) }
+    guard isAnswering != nil else { return record }
+    (record.tenure, record.isForced) = (memory.tenure, memory.isForced)
+    (record.history, record.isReplicating) = (memory.last?.history, memory.last?.isReplicating ?? false)
+    record.supersedes = node.flatMap { memory.superseded[$0] }
+    return record
+  }
+
+  /// Takes a result of the first probe.
+  mutating func observe(
+    _ result: ProbeResult,
+    in group: String,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    guard result.outcome.isEvidence else { return }
+    isAnswering = result.evidence != nil || result.outcome.isSuccess
+    guard isAnswering == true else { return }
+    let wasSuperseded: Bool = supersededBy != nil
+    if memory.observe(result.evidence, fresh: freshTenure(context)) {
+      outbox.journal(.primary(group: group, .promoted))
+    }
+    if wasSuperseded, supersededBy == nil { outbox.journal(.primary(group: group, .reinstated)) }
+    hear(peers, context)
+  }
+
+  /// Makes this node's server the true primary, whatever the evidence says.
+  mutating func force(in group: String, _ peers: PeerTable, _ context: Context, _ outbox: inout Outbox) {
+    hear(peers, context)
+    memory.begin(freshTenure(context), isForced: true)
+    outbox.journal(.primary(group: group, .forced))
+  }
+
+  /// Whether a primary that is heard or remembered could supersede this one, or has not given way yet.
+  func isContested(_ peers: PeerTable, _ context: Context) -> Bool {
+    supersededBy != nil
+      || peers.indices.contains { node in
+        guard let theirs = peers.report(of: node, context)?.role, theirs.tenure != nil else { return false }
+        return record(to: context.names[node])?.proof(over: theirs) != .forced
+      }
+  }
+
+  /// Draws the conclusions from the probes' verdicts and the peers' reports.
+  mutating func review(
+    _ id: WireID,
+    in group: String,
+    _ health: GroupHealth,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    if isActive {
+      role = presentRole(health)
+      if marks, isAnswering != nil { reviewMark(in: group, peers, context, &outbox) }
+    }
+    if memory != kept { outbox.effects.append(.keepRole(group: id, memory)) }
+    let record: RoleRecord? = record(to: nil)
+    if record != told { outbox.isDirty = true }
+    (kept, told) = (memory, record)
+  }
+
+  // MARK: Comparing
+
+  /// Whether this node's server keeps the VIPs against another node's; nil when nothing tells them apart.
+  func prevails(over node: Int, _ peers: PeerTable, _ context: Context) -> Bool? {
+    guard marks, let theirs = peers.report(of: node, context)?.role else { return nil }
+    return record(to: context.names[node])?.prevails(over: theirs)
+  }
+
+  /// Why another node's server was promoted after this one's.
+  func proof(of node: Int, _ peers: PeerTable, _ context: Context) -> RoleRecord.Proof? {
+    guard marks, let own = record(to: context.names[node]) else { return nil }
+    return peers.report(of: node, context)?.role?.proof(over: own)
+  }
+
+  /// The role of each node's server. An eligible node of an earlier release has a primary.
+  func roles(_ peers: PeerTable, _ context: Context) -> [RoleRecord.Role] {
+    peers.indices.map { node in
+      guard let record = peers.report(of: node, context) else { return node == context.here ? role : .unknown }
+      return record.role?.role ?? (record.isEligible ? .primary : .unknown)
+    }
+  }
+
+  private func presentRole(_ health: GroupHealth) -> RoleRecord.Role {
+    if memory.last?.role == .writer { return .writer }
+    if isAnswering == true, memory.tenure == nil { return .replica }
+    let passes: Bool = health.probes.contains {
+      probes.contains($0.specification.name) && $0.judgement.verdict == .passed
+    }
+    return passes ? .primary : .unknown
+  }
+
+  private mutating func reviewMark(in group: String, _ peers: PeerTable, _ context: Context, _ outbox: inout Outbox) {
+    let former: String? = memory.supersededBy
+    if let former, context.names.firstIndex(of: former).map({ isReinstated(by: $0, peers, context) }) ?? true {
+      memory.supersededBy = nil
+    }
+    if memory.supersededBy == nil, let node = peers.indices.first(where: { proof(of: $0, peers, context) != nil }) {
+      memory.supersededBy = context.names[node]
+      // An operator may overrule that tenure when its node is no longer heard.
+      if let theirs = peers[node].record?.role { memory.hear(theirs, from: context.names[node]) }
+    }
+    guard memory.supersededBy != former else { return }
+    outbox.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
+  }
+
+  /// Whether the server that superseded this one is the earlier one after all, or replicates from this one.
+  private func isReinstated(by node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard let theirs = peers.report(of: node, context)?.role, let own = record(to: context.names[node]) else {
+      return false
+    }
+    if own.proof(over: theirs) != nil { return true }
+    guard role == .primary, theirs.role == .replica, theirs.isReplicating else { return false }
+    if let branch = theirs.history, let history = own.history { return branch.isSameBranch(as: history) }
+    // The replica does not name its source, so this server must be the only one that could be it.
+    return peers.indices.allSatisfy { other in
+      guard other != context.here, other != node else { return true }
+      guard let record = peers.report(of: other, context) else { return memory.known[context.names[other]] == nil }
+      return record.role?.tenure == nil && !record.isEligible
+    }
+  }
+
+  private mutating func hear(_ peers: PeerTable, _ context: Context) {
+    for node in peers.indices {
+      if let record = peers.report(of: node, context)?.role { memory.hear(record, from: context.names[node]) }
+    }
+  }
+
+  /// Differs from this node's earlier ones, and is never 0.
+  private func freshTenure(_ context: Context) -> UInt32 {
+    WireID(name: "\(context.now.nanoseconds) \(memory.tenure ?? 0)").rawValue
+  }
+}

@@ -1,0 +1,49 @@
+// What a node remembers of its database's promotions, also across restarts of the agent and the host.
+
+import Base
+import Health
+
+/// The past of one group's database server on this node. The state file keeps it.
+package struct RoleMemory: Hashable, Codable, Sendable {
+  /// The server's latest answer.
+  package var last: RoleEvidence?
+  /// See `RoleRecord.tenure`.
+  package var tenure: UInt32?
+  package var isForced = false
+  /// The other nodes' tenures, by node name, as they were known at the latest answer. A promotion that the next answer shows came after them.
+  package var known: [String: UInt32] = [:]
+  /// Those that preceded the present tenure.
+  package var superseded: [String: UInt32] = [:]
+  /// The node whose server was promoted later.
+  package var supersededBy: String?
+
+  package init() {}
+
+  /// Takes an answer of the server. Whether it shows a promotion.
+  ///
+  /// - Parameters:
+  ///   - evidence: Nil for a server that is primary and says no more.
+  ///   - fresh: A number for a new tenure.
+  mutating func observe(_ evidence: RoleEvidence?, fresh: UInt32) -> Bool {
+    let isPromotion: Bool = last.map { evidence?.isPromotion(after: $0) ?? false } ?? false
+    last = evidence ?? last
+    if let role = evidence?.role, role != .primary {
+      (tenure, isForced, superseded, supersededBy) = (nil, false, [:], nil)
+    } else if isPromotion {
+      begin(fresh, isForced: false)
+    } else if tenure == nil {
+      tenure = fresh
+    }
+    return isPromotion
+  }
+
+  /// Takes what another node says. Only a replica ends a tenure: a node that has just started does not name it yet.
+  mutating func hear(_ record: RoleRecord, from node: String) {
+    if record.tenure != nil || record.role == .replica { known[node] = record.tenure }
+  }
+
+  /// Begins a tenure after all that are known.
+  mutating func begin(_ fresh: UInt32, isForced: Bool) {
+    (tenure, self.isForced, superseded, supersededBy) = (fresh, isForced, known, nil)
+  }
+}
