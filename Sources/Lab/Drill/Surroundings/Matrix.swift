@@ -56,16 +56,19 @@ package struct Matrix {
     return rows
   }
 
-  /// Adds a run to some rows. A batch mixes the incidents, since agents that start side by side would starve each other. Load is for the
-  /// whole machine, so the busy rows keep to themselves.
+  /// Adds a run to some rows. A batch mixes incidents and surroundings, since agents that start side by side, or the many clients of
+  /// several gateway labs, would starve the others. Load is for the whole machine, so the busy rows keep to themselves.
   private func run(
     _ indices: [Int],
     of rows: inout [Comparison],
     _ workspace: Workspace,
     _ narrate: (String) -> Void
   ) throws(DrillError) {
+    let count: Int = incidents.count
+    let diagonal: (Int) -> Int = { ($0 % count + $0 / count) % count }
+    let mixed: [Int] = indices.sorted { (diagonal($0), $0) < (diagonal($1), $1) }
     for isBusy in [false, true] {
-      let part: [Int] = indices.filter { (rows[$0].surroundings == .busy) == isBusy }
+      let part: [Int] = mixed.filter { (rows[$0].surroundings == .busy) == isBusy }
       for start in stride(from: 0, to: part.count, by: Self.width) {
         let batch = Array(part[start...].prefix(Self.width))
         let results = try observe(batch.flatMap { runs(of: rows[$0]) }, underLoad: isBusy, workspace)

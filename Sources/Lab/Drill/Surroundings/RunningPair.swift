@@ -18,6 +18,7 @@ final class RunningPair {
   private var agents: [Host: ChildProcess] = [:]
   /// The drill's own child processes.
   private var children: [pid_t] = []
+  private var agentsHavePrecedence = false
 
   init(_ site: SurroundedLab, _ agent: any DefaultAgent, _ incident: Incident) {
     self.site = site
@@ -51,9 +52,14 @@ final class RunningPair {
   /// Gives the running processes the priority of the lab's hosts. Had they started with it, their start would have stalled
   /// the agents of other labs.
   func takePrecedence(withAgents: Bool) {
+    agentsHavePrecedence = withAgents
+    Self.givePrecedence(to: services.flatMap(\.processes) + (withAgents ? agents.values.flatMap(\.family) : []))
+  }
+
+  private static func givePrecedence(to processes: [ProcessIdentity]) {
     var parameters = sched_param()
     parameters.sched_priority = Precedence.hosts
-    for process in services.flatMap(\.processes) + (withAgents ? agents.values.flatMap(\.family) : []) {
+    for process in processes {
       for thread in Files.names(in: "/proc/\(process.pid)/task").compactMap({ pid_t($0) }) {
         sched_setscheduler(thread, SCHED_RR, &parameters)
       }
@@ -75,7 +81,11 @@ final class RunningPair {
   func inflict(on victims: [ProcessIdentity]) throws(DrillError) {
     switch incident {
     case .stop: agents[master]?.signal(SIGTERM)
-    case .preemptiveReturn: try startAgent(on: standby)
+    case .preemptiveReturn:
+      try startAgent(on: standby)
+      // It is about to serve, and would be the only agent that the clients of all labs outrank.
+      MonotonicClock.sleep(for: .milliseconds(100))
+      if agentsHavePrecedence { Self.givePrecedence(to: agents[standby]?.family ?? []) }
     case .standbyRestart:
       agents[standby]?.signal(SIGTERM)
       guard
