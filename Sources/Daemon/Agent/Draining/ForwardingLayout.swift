@@ -8,10 +8,13 @@ struct ForwardingLayout: Sendable {
   /// By the interface of the group that passes their packets on.
   private var inlets: [String: [ForwardingPlan.Inlet]] = [:]
   private var sideLinks: [ForwardingPlan.Link] = []
+  /// The networks with VIPs on which the old master has not answered.
+  private(set) var unanswered: [String] = []
 
   init() {}
 
-  init(_ plan: ForwardingPlan, _ links: EthernetLinks, answers: TransitCheck.Answers) {
+  /// - Parameter shared: The interfaces with VIPs of any group, where clients are whatever the interface's kind.
+  init(_ plan: ForwardingPlan, _ links: EthernetLinks, shared: Set<String>, answers: TransitCheck.Answers) {
     guard let first = plan.links.first else { return }
     let known: [HardwareAddress] = plan.links.flatMap(\.hops)
     // Only the newest drain has answered, and a frame that skipped a chain's order could loop.
@@ -24,6 +27,7 @@ struct ForwardingLayout: Sendable {
       let heard: [HardwareAddress] = (answers[interface.index] ?? []).sorted {
         $0.bytes.lexicographicallyPrecedes($1.bytes)
       }
+      let isShared: Bool = !shared.isDisjoint(with: interface.names)
       if let link = plan.links.first(where: { interface.names.contains($0.interface) }) {
         inlets[link.interface, default: []] += ports
       } else if hasOneHop, let hop = heard.first(where: known.contains) ?? heard.first {
@@ -31,7 +35,8 @@ struct ForwardingLayout: Sendable {
         var link = ForwardingPlan.Link(interface: name, addresses: [], hops: [hop])
         link.inlets = ports
         sideLinks.append(link)
-      } else if !heard.isEmpty || !interface.isContainerLink {
+      } else if !heard.isEmpty || isShared || !interface.isContainerLink {
+        if isShared, heard.isEmpty, !answers.isEmpty { unanswered.append(name) }
         // A container is a client on this host, whose address means nothing to the old master.
         let own = ForwardingPlan.Inlet(interface: name, hardwareAddress: interface.hardwareAddress, isBridgePort: false)
         inlets[first.interface, default: []] += [own] + ports

@@ -16,6 +16,8 @@ struct ForwardingOrder: Sendable {
   /// What has to be answered first.
   let checks: [HopCheck]
   let transits: [TransitCheck]
+  /// The interfaces with VIPs of any group.
+  let shared: Set<String>
   /// The nodes that the packets of each VIP go to.
   let nodes: [IPAddress: Set<WireID>]
 
@@ -67,6 +69,7 @@ struct ForwardingOrder: Sendable {
     }
     plan = ForwardingPlan(group: group?.name ?? "\(id)", links: links, exempt: exempt, lifetime: Self.lifetime)
     self.transits = transits
+    shared = forwarding.isFresh ? Set(settings.groups.flatMap(\.virtualAddresses).map(\.interface)) : []
     (self.group, cluster, isFresh) = (id, settings.cluster, forwarding.isFresh)
     (self.checks, self.nodes, kept) = (checks, nodes, hasConnections ? Set(nodes.keys) : [])
   }

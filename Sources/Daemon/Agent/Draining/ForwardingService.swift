@@ -150,7 +150,18 @@ final class ForwardingService: Sendable {
       throw Refusal(description: "\(check.node) does not answer at \(check.hardwareAddress) on \(check.interface)")
     }
     let links = try EthernetLinks()
-    let layout = ForwardingLayout(order.plan, links, answers: try checkTransit(order, links, &state))
+    let layout = ForwardingLayout(
+      order.plan,
+      links,
+      shared: order.shared,
+      answers: try checkTransit(order, links, &state)
+    )
+    for interface in layout.unanswered {
+      journal.warn(
+        "\(order.plan.group): packets with a client's source address do not reach the old master on \(interface): clients on that "
+          + "network drain by the VIP's link, and hang until the drain ends if the old master has a strict rp_filter"
+      )
+    }
     try tables.install(layout.complete(order.plan), keeping: try Self.connections(of: order.kept))
     return layout
   }
