@@ -80,7 +80,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
   package private(set) var lastOutcome: ProbeOutcome?
   /// What the latest failed attempt found; nil when none failed yet.
   package private(set) var lastFailure: ProbeOutcome?
-  /// What the latest successful attempt warned of; nil when it warned of nothing.
+  /// What the latest attempt warned of that succeeded or found a role; nil when it warned of nothing.
   package private(set) var warning: String?
 
   /// A probe without results. Counts below 1 are taken as 1.
@@ -111,7 +111,8 @@ package struct RiseFall: Hashable, Codable, Sendable {
     lastOutcome = result.outcome
     guard result.outcome.isEvidence else { return nil }
     let succeeded = result.outcome.isSuccess
-    if succeeded { warning = result.warning } else { lastFailure = result.outcome }
+    if succeeded || result.evidence != nil { warning = result.warning }
+    if !succeeded { lastFailure = result.outcome }
     holdDown.note(isSuccess: succeeded, at: now)
 
     let isDecisive: Bool = result.isDecisive || asksRole && result.outcome.deniesRole

@@ -7,7 +7,7 @@ import Health
 extension ByteWriter {
   mutating func write(_ record: RoleRecord) {
     write(record.role.rawValue)
-    write(UInt8((record.isReplicating ? 1 : 0) | (record.isForced ? 2 : 0)))
+    write(UInt8((record.isReplicating ? 1 : 0) | (record.isForced ? 2 : 0) | (record.hasServed ? 4 : 0)))
     for number in [record.tenure, record.supersedes, record.supersededBy?.rawValue, record.forces?.rawValue] {
       write(number ?? 0)
     }
@@ -31,7 +31,7 @@ extension ByteReader {
       let kind = read(UInt8.self), let first = read(UInt64.self), let second = read(UInt64.self)
     else { return nil }
     var record = RoleRecord(role: RoleRecord.Role(rawValue: role) ?? .unknown)
-    (record.isReplicating, record.isForced) = (flags & 1 != 0, flags & 2 != 0)
+    (record.isReplicating, record.isForced, record.hasServed) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
     (record.tenure, record.supersedes) = (tenure == 0 ? nil : tenure, supersedes == 0 ? nil : supersedes)
     record.supersededBy = supersededBy == 0 ? nil : WireID(rawValue: supersededBy)
     record.forces = forces == 0 ? nil : WireID(rawValue: forces)

@@ -18,8 +18,9 @@ extension GroupReport {
     // A server that is down may come back as a replica, which ends the matter.
     let former: [GroupNodeReport] = nodes.filter { $0.supersededBy != nil && primaries?.contains($0.node) == true }
     let notes: [String] = former.map { node in
-      "the database on \(node.node) is a former primary, superseded by the one on \(node.supersededBy ?? ""), and "
-        + (node.node == master ? "will not get the VIPs back once it loses them" : "does not get the VIPs")
+      "the database on \(node.node) is superseded by the primary on \(node.supersededBy ?? ""), and "
+        + (node.node == master
+          ? "still has the VIPs, which `baton handover \(name)` moves for good" : "does not get the VIPs")
         + "; make it a replica, make the other replicate from it, or run `baton handover \(name) --to \(node.node) --force`"
     }
     guard primaryConflict == true, let primaries else { return notes.map { Finding(gravity: .warning, text: $0) } }

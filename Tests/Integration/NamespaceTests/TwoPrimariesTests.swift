@@ -52,7 +52,7 @@ struct TwoPrimariesTests {
       try pair.end(beta, by: SIGTERM)
       try pair.end(alpha, by: SIGTERM)
       try pair.start(on: alpha)
-      try pair.wait(for: "the mark") { pair.group(on: alpha)?.reason.contains("former primary") == true }
+      try pair.wait(for: "the mark") { pair.group(on: alpha)?.reason.contains("superseded") == true }
       try pair.expectToLast("nobody serves") { !pair.has(vip, alpha) }
       #expect(try pair.baton(alpha, "status").output.contains("--force"))
       #expect(try pair.baton(alpha, "handover", "web").output.contains("--force"))
@@ -61,7 +61,9 @@ struct TwoPrimariesTests {
     }
   }
 
-  @Test("Two primaries without evidence are critical on both nodes, and diagnose notices where the server listens")
+  @Test(
+    "A replica that restarts as primary is superseded and critical on both nodes, and diagnose notices where the server listens"
+  )
   func conflict() throws {
     try DaemonPair.inLab { pair in
       _ = try serve(on: pair.alpha, pair, ["--bind", "127.0.0.1", "\(pair.alpha.addresses[0])"])
@@ -72,7 +74,7 @@ struct TwoPrimariesTests {
       for host in pair.lab.hosts {
         try pair.wait(for: "the alarm") { pair.group(on: host)?.primaryConflict == true }
         let (status, output) = try pair.diagnose(on: host)
-        #expect(status != 0 && output.contains("two primaries") && output.contains("nothing shows"), "\(output)")
+        #expect(status != 0 && output.contains("two primaries") && output.contains("beta is superseded"), "\(output)")
         #expect(output.contains("but not at \(Lab.virtualAddress)") == (host == pair.alpha), "\(output)")
         #expect(try pair.baton(host, "status").output.contains("two primaries"))
         #expect(pair.events(of: host).contains { $0.kind == "primary" && $0.level == .error })

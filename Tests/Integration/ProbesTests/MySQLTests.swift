@@ -54,7 +54,12 @@ extension ProbeTests {
         try await results.wait(for: .passed(.zero))
       }
       try server.execute("SET GLOBAL read_only = ON")
-      let replica = try #require(try await result(of: .mysql(login)).evidence)
+      // Another session knows the server only by its start, once that is some seconds ago.
+      var replica = try #require(try await result(of: changed { $0.isHeld = false }).evidence)
+      for _ in 0..<100 where replica.instance == nil {
+        try await Task.sleep(for: .milliseconds(100))
+        replica = try #require(try await result(of: changed { $0.isHeld = false }).evidence)
+      }
       try server.execute("SET GLOBAL read_only = OFF")
       #expect(try await result(of: .mysql(login)).evidence?.isPromotion(after: replica) == true)
       try await withProbes([probe(.mysql(login))]) { _, results in

@@ -30,7 +30,7 @@ import Testing
     #expect(evidence?.history == nil)
   }
 
-  @Test func `a higher timeline is a promotion, and a restart is none`() throws {
+  @Test func `only the same postmaster is seen to be promoted`() throws {
     func evidence(_ role: String, _ timeline: Int, _ start: String) throws -> RoleEvidence {
       let body =
         #"{"state": "running", "role": "\#(role)", "timeline": \#(timeline), "postmaster_start_time": "\#(start)"}"#
@@ -39,7 +39,7 @@ import Testing
       )
     }
     let replica = try evidence("replica", 1, "Monday")
-    #expect(try evidence("primary", 2, "Tuesday").isPromotion(after: replica))
-    #expect(try !evidence("primary", 1, "Tuesday").isPromotion(after: replica))
+    #expect(try evidence("primary", 2, "Monday").isPromotion(after: replica))
+    #expect(try !evidence("primary", 2, "Tuesday").isPromotion(after: replica))
   }
 }

@@ -41,6 +41,16 @@ private func primary(_ tenure: UInt32, _ history: RoleEvidence.History? = nil, a
     #expect(primary(1, .timeline(9, system: 2)).prevails(over: other) == nil)
   }
 
+  @Test(arguments: [(100, false), (160, true)] as [(UInt64, Bool)])
+  func `a primary that restarts as a replica has not been demoted`(instance: UInt64, isByRestart: Bool) {
+    var memory = RoleMemory()
+    _ = memory.observe(RoleEvidence(role: .primary, instance: 100), fresh: 1)
+    var replica = RoleEvidence(role: .replica, instance: instance, isReplicating: true)
+    replica.keepsOwnWrites = true
+    for _ in 0..<2 { _ = memory.observe(replica, fresh: 2) }
+    #expect(memory.isRoleByRestart == isByRestart)
+  }
+
   @Test func `only the same running server is promoted`() {
     var memory = RoleMemory()
     _ = memory.observe(RoleEvidence(role: .replica, instance: 100), fresh: 1)

@@ -27,7 +27,7 @@ extension Group {
   /// Why this node cannot drain, or go on with that; nil when it can.
   private func obstacleToDrain(_ context: Context) -> String? {
     if settings.drain == nil || !allowsTwoHosts { return "the configuration has no drain for the group" }
-    if primary.supersededBy != nil { return "its database is a former primary" }
+    if primary.supersededBy != nil { return "its database is superseded" }
     if !context.isGated { return "this host has no gate" }
     if context.isHurried { return "the agent was asked to stop a second time" }
     if settings.isRouted, context.routedFamilies.isEmpty { return "this host has no BGP session" }

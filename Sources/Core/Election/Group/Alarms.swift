@@ -26,7 +26,7 @@ package enum Alarm: Hashable, Codable, Sendable {
   // After a provisional takeover.
   case rideThrough
   // In a group that follows a primary.
-  case primaries, rolePolling
+  case primaries, rolePolling, refusal
   // For an operator.
   case request, pendingMove
   // As a voter.

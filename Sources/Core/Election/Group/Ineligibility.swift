@@ -96,7 +96,7 @@ extension Ineligibility: CustomStringConvertible {
     case .addressBarred(let address, let bar): "\(address) \(bar)"
     case .probePending(let name): "probe \(name) has no result yet"
     case .probeFailing(let name, let outcome): "probe \(name) fails: \(outcome)"
-    case .superseded(let node): "its database is a former primary: the one on \(node) was promoted later"
+    case .superseded(let node): "its database is superseded by the primary on \(node)"
     case .addressFailure(let cause): cause
     case .heldElsewhere(let node): "\(node) serves the VIPs in a differently named group"
     case .maintenance: "the node is in maintenance"

@@ -213,7 +213,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
     case .coverage: "the master could not serve all addresses"
     case .unrouted: "the master had no BGP session"
     case .hiccup: "the old master is back from a hiccup"
-    case .superseded: "the replica was promoted"
+    case .superseded: "the other database was promoted later"
     }
   }
 }

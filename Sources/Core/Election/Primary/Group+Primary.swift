@@ -6,7 +6,7 @@ import Health
 extension Group {
   /// Brings the role and the mark up to date, before anything is concluded from them.
   mutating func reviewPrimary(_ context: Context, _ outbox: inout Outbox) {
-    primary.review(id, in: settings.name, health, peers, context, &outbox)
+    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, context, &outbox)
     guard primary.isActive else { return }
     let here: WireID = context.ids[context.here]
     if peers.indices.contains(where: { peers.report(of: $0, context)?.role?.forces == here }) {
@@ -30,9 +30,17 @@ extension Group {
       outbox.effects.append(.probeAfresh(group: id, primary.probes))
     }
     let isHolder: Bool = isMaster
-    let hasMaster: Bool = !peers.masters(context).isEmpty || election.ping?.isBlocked == true || context.isLeaving
+    let hasMaster: Bool = !peers.masters(context).isEmpty || election.ping?.isBlocked == true
     let (isSick, settings) = (probes.fault != nil, settings)
-    primary.refusal.review(isMaster: isHolder, isSick: isSick, hasMaster: hasMaster, settings, &outbox)
+    primary.refusal.review(
+      isMaster: isHolder,
+      isSick: isSick,
+      hasMaster: hasMaster,
+      settings,
+      context,
+      &alarms,
+      &outbox
+    )
   }
 
   /// Whether this master's server has said that it is a replica, so that no handover is waited for.
@@ -40,14 +48,14 @@ extension Group {
 
   /// Offers the group to a primary that may take it from a serving one. Whether it did.
   ///
-  /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it demotes.
+  /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it demotes. A primary that
+  /// has had the VIPs takes them too: this node got them only because it had not heard of it.
   mutating func considerLaterPrimary(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard primary.supersededBy != nil else { return false }
-    for node in peers.indices where peers.report(of: node, context)?.role?.role == .primary {
-      let proof: RoleRecord.Proof? = primary.proof(of: node, peers, context)
-      guard proof == .forced || proof == .replicationID, peers.canSucceed(node, byOperator: proof == .forced, context)
-      else { continue }
-      return offer(to: node, cause: proof == .forced ? .operator : .superseded, context, &outbox)
+    for node in peers.indices where primary.yields(to: node, peers, context) {
+      let isForced: Bool = primary.proof(of: node, peers, context) == .forced
+      guard peers.canSucceed(node, byOperator: isForced, context) else { continue }
+      return offer(to: node, cause: isForced ? .operator : .superseded, context, &outbox)
     }
     return false
   }
@@ -59,7 +67,7 @@ extension Group {
     let role: RoleRecord? = node == context.here ? primary.record(to: nil) : peers.report(of: node, context)?.role
     guard role?.supersededBy != nil else { return nil }
     let name: String = context.names[node]
-    return "the database on \(name) is a former primary, and may lack committed data; "
+    return "the database on \(name) is superseded, and may lack committed data; "
       + "`baton handover \(settings.name) --to \(name) --force` moves the VIPs there all the same"
   }
 
@@ -90,7 +98,7 @@ extension Group {
       return
     }
     primary.force(in: settings.name, peers, context, &outbox)
-    primary.review(id, in: settings.name, health, peers, context, &outbox)
+    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, context, &outbox)
   }
 
   private func obstacleBesidesMark(_ context: Context) -> Ineligibility? {

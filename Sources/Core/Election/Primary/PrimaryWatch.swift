@@ -63,8 +63,10 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     var record = RoleRecord(role: role)
     record.supersededBy = supersededBy.map { WireID(name: $0) }
     guard isAnswering != nil else { return record }
-    (record.tenure, record.isForced) = (memory.tenure, memory.isForced)
-    (record.history, record.isReplicating) = (memory.last?.history, memory.last?.isReplicating ?? false)
+    (record.tenure, record.isForced, record.hasServed) = (memory.tenure, memory.isForced, memory.hasServed)
+    record.history = memory.last?.history
+    // Replication that a restart has resumed reverts no promotion.
+    record.isReplicating = memory.last?.isReplicating == true && !memory.isRoleByRestart
     record.supersedes = node.flatMap { memory.superseded[$0] }
     return record
   }
@@ -108,6 +110,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   mutating func review(
     _ id: WireID,
     in group: String,
+    isHolding: Bool,
     _ health: GroupHealth,
     _ peers: PeerTable,
     _ context: Context,
@@ -115,7 +118,8 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   ) {
     if isActive {
       role = presentRole(health)
-      if marks, isAnswering != nil { reviewMark(in: group, peers, context, &outbox) }
+      if isHolding, role == .primary, memory.tenure != nil { memory.hasServed = true }
+      if marks, isAnswering != nil { reviewMark(in: group, isHolding: isHolding, peers, context, &outbox) }
     }
     if memory != kept { outbox.effects.append(.keepRole(group: id, memory)) }
     let record: RoleRecord? = record(to: nil)
@@ -137,6 +141,16 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return peers.report(of: node, context)?.role?.proof(over: own)
   }
 
+  /// Whether another node's primary may take the VIPs from this one while it serves.
+  func yields(to node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard let proof = proof(of: node, peers, context), let theirs = peers.report(of: node, context)?.role,
+      theirs.role == .primary
+    else { return false }
+    if proof == .forced || proof == .replicationID || theirs.hasServed { return true }
+    guard case .replicationID? = memory.formerHistory, let former = memory.formerHistory else { return false }
+    return theirs.history?.isLater(than: former) == true
+  }
+
   /// The role of each node's server. An eligible node of an earlier release has a primary.
   func roles(_ peers: PeerTable, _ context: Context) -> [RoleRecord.Role] {
     peers.indices.map { node in
@@ -154,18 +168,35 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return passes ? .primary : .unknown
   }
 
-  private mutating func reviewMark(in group: String, _ peers: PeerTable, _ context: Context, _ outbox: inout Outbox) {
+  private mutating func reviewMark(
+    in group: String,
+    isHolding: Bool,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
     let former: String? = memory.supersededBy
     if let former, context.names.firstIndex(of: former).map({ isReinstated(by: $0, peers, context) }) ?? true {
       memory.supersededBy = nil
     }
-    if memory.supersededBy == nil, let node = peers.indices.first(where: { proof(of: $0, peers, context) != nil }) {
+    let superseder: Int? = peers.indices.first { node in
+      proof(of: node, peers, context) != nil || !isHolding && isImpostor(beside: node, peers, context)
+    }
+    if memory.supersededBy == nil, let node = superseder {
       memory.supersededBy = context.names[node]
       // An operator may overrule that tenure when its node is no longer heard.
       if let theirs = peers[node].record?.role { memory.hear(theirs, from: context.names[node]) }
     }
     guard memory.supersededBy != former else { return }
     outbox.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
+  }
+
+  /// Whether this server was a replica, and has restarted as primary beside one that serves.
+  private func isImpostor(beside node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard memory.isRoleByRestart, memory.tenure != nil, let report = peers.report(of: node, context),
+      report.state == .master, let theirs = report.role, theirs.role == .primary, theirs.supersededBy == nil
+    else { return false }
+    return record(to: context.names[node])?.proof(over: theirs) == nil
   }
 
   /// Whether the server that superseded this one is the earlier one after all, or replicates from this one.
@@ -180,7 +211,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return peers.indices.allSatisfy { other in
       guard other != context.here, other != node else { return true }
       guard let record = peers.report(of: other, context) else { return memory.known[context.names[other]] == nil }
-      return record.role?.tenure == nil && !record.isEligible
+      return record.role?.role != .primary && !record.isEligible
     }
   }
 

@@ -16,6 +16,13 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   package var superseded: [String: UInt32] = [:]
   /// The node whose server was promoted later.
   package var supersededBy: String?
+  /// Whether this node has been master in the present tenure.
+  package var hasServed = false
+  /// Whether a restart, and no decision, gave the server its present role: a replica's as primary, or that of a primary with writes of its
+  /// own as replica.
+  package var isRoleByRestart = false
+  /// Redis' history before the last restart in the present tenure.
+  var formerHistory: RoleEvidence.History?
 
   package init() {}
 
@@ -25,14 +32,21 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   ///   - evidence: Nil for a server that is primary and says no more.
   ///   - fresh: A number for a new tenure.
   mutating func observe(_ evidence: RoleEvidence?, fresh: UInt32) -> Bool {
-    let isPromotion: Bool = last.map { evidence?.isPromotion(after: $0) ?? false } ?? false
+    let earlier: RoleEvidence? = last
+    let isPromotion: Bool = earlier.map { evidence?.isPromotion(after: $0) ?? false } ?? false
     last = evidence ?? last
-    if let role = evidence?.role, role != .primary {
+    if let evidence, evidence.role != .primary {
+      if let earlier, earlier.role == .primary {
+        isRoleByRestart = evidence.keepsOwnWrites && !evidence.isSameInstance(as: earlier)
+      }
       (tenure, isForced, superseded, supersededBy) = (nil, false, [:], nil)
+      (hasServed, formerHistory) = (false, nil)
     } else if isPromotion {
       begin(fresh, isForced: false)
     } else if tenure == nil {
-      tenure = fresh
+      (tenure, isRoleByRestart) = (fresh, earlier?.role == .replica)
+    } else if let history = earlier?.history, history != last?.history {
+      formerHistory = history
     }
     return isPromotion
   }
@@ -45,5 +59,6 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   /// Begins a tenure after all that are known.
   mutating func begin(_ fresh: UInt32, isForced: Bool) {
     (tenure, self.isForced, superseded, supersededBy) = (fresh, isForced, known, nil)
+    (hasServed, isRoleByRestart, formerHistory) = (false, false, nil)
   }
 }

@@ -35,6 +35,8 @@ package struct RoleRecord: Hashable, Codable, Sendable {
   package var supersedes: UInt32?
   /// Whether an operator began this tenure.
   package var isForced = false
+  /// Whether the sender has been master in this tenure.
+  package var hasServed = false
   /// The node whose server is known to have been promoted later.
   package var supersededBy: WireID?
   /// The node whose server an operator, who waits at the sender, declares the true primary.

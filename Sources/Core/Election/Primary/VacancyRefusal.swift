@@ -8,23 +8,34 @@ import Settings
 struct VacancyRefusal: Hashable, Codable, Sendable {
   private var wasMaster = false
   private var refused: [VirtualAddress] = []
+  private var endsAt: Instant?
 
   /// ARP caches have forgotten this host by then.
   private static let limit: Duration = .seconds(60)
+  /// A new master is heard before its announcement has reached the clients.
+  private static let announcement: Duration = .milliseconds(250)
 
-  mutating func review(isMaster: Bool, isSick: Bool, hasMaster: Bool, _ settings: GroupSettings, _ outbox: inout Outbox)
-  {
+  mutating func review(
+    isMaster: Bool,
+    isSick: Bool,
+    hasMaster: Bool,
+    _ settings: GroupSettings,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
     defer { wasMaster = isMaster }
-    if isMaster || hasMaster {
-      end(&outbox)
-    } else if wasMaster, isSick, !settings.isRouted, settings.vrrp == nil {
-      refused = settings.virtualAddresses
+    if isMaster || context.isLeaving { return end(&outbox) }
+    if wasMaster, isSick, !settings.isRouted, settings.vrrp == nil {
+      (refused, endsAt) = (settings.virtualAddresses, nil)
       outbox.effects.append(.refuseClients(refused, for: Self.limit))
     }
+    if hasMaster, !refused.isEmpty { endsAt = endsAt ?? context.now + Self.announcement }
+    if let endsAt, !alarms.wait(for: .refusal, until: endsAt, context) { end(&outbox) }
   }
 
   mutating func end(_ outbox: inout Outbox) {
     if !refused.isEmpty { outbox.effects.append(.refuseClients(refused, for: nil)) }
-    refused = []
+    (refused, endsAt) = ([], nil)
   }
 }

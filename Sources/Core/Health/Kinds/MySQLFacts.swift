@@ -14,7 +14,7 @@ struct MySQLFacts {
           + "'group_replication_group_name', 'group_replication_single_primary_mode')"
       case .status:
         "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_status', 'wsrep_local_state', "
-          + "'wsrep_local_state_comment', 'wsrep_ready', 'Uptime', 'Slave_running')"
+          + "'wsrep_local_state_comment', 'wsrep_ready', 'Uptime', 'Slave_running', 'Slaves_running')"
       case .readOnly: "SELECT @@global.read_only, UNIX_TIMESTAMP()"
       case .members: "SELECT member_state FROM performance_schema.replication_group_members"
       case .channels: "SELECT service_state FROM performance_schema.replication_connection_status LIMIT 16"
@@ -90,12 +90,17 @@ struct MySQLFacts {
   var evidence: RoleEvidence? {
     guard probe.role != nil, let role, clusterFault == nil else { return nil }
     let hasManyWriters: Bool = isGalera || isInGroup && values["group_replication_single_primary_mode"] == "OFF"
-    let uptime: UInt64? = values["uptime"].flatMap { UInt64($0) }
-    return RoleEvidence(
+    // A restart must move the start by more than its tolerance.
+    let uptime: UInt64? = values["uptime"].flatMap { UInt64($0) }.flatMap { $0 > RoleEvidence.tolerance * 2 ? $0 : nil }
+    // MariaDB's `Slave_running` is that of the unnamed connection.
+    let connections: Int = values["slaves_running"].flatMap { Int($0) } ?? 0
+    var evidence = RoleEvidence(
       role: hasManyWriters ? .writer : role == .primary ? .primary : .replica,
       instance: time.flatMap { time in uptime.map { time &- $0 } },
-      isReplicating: values["slave_running"] == "ON" || channels.contains("ON")
+      isReplicating: values["slave_running"] == "ON" || connections > 0 || channels.contains("ON")
     )
+    evidence.keepsOwnWrites = true
+    return evidence
   }
 
   /// Why the server's cluster keeps it from serving.

@@ -1,5 +1,6 @@
 // A login to MySQL or MariaDB, and then the queries of `MySQLFacts` in each attempt. Those that need a privilege are optional.
 
+import Base
 import Protocols
 
 /// The conversation with a MySQL or MariaDB server.
@@ -20,12 +21,15 @@ package struct MySQLSession: Dialogue {
   private var state: State
   private var facts: MySQLFacts
   private var optional: [Query: OptionalQuestion] = [:]
-  /// The first that this session has found: it may vary, and the server does not.
-  private var instance: UInt64?
+  /// Stands in for the time of the server's start while that is too recent to tell it from a restart.
+  private let session: UInt64?
+  /// The previous answer's role and instance.
+  private var previous: RoleEvidence?
   package private(set) var evidence: RoleEvidence?
 
   package init(_ probe: MySQLProbe, _ credentials: Credentials) {
     (self.probe, facts) = (probe, MySQLFacts(probe))
+    session = probe.isHeld ? fnv1a(credentials.random) : nil
     state = .loggingIn(MySQLLogin(probe, credentials))
   }
 
@@ -81,8 +85,11 @@ package struct MySQLSession: Dialogue {
   private mutating func goOn(after query: Query) -> DialogueProgress {
     if let next = nextQuery(after: query) { return .reply(ask(next)) }
     (state, evidence) = (.idle, facts.evidence)
-    instance = instance ?? evidence?.instance
+    // One session has one server. The stand-in gives way to the start time, but not in the answer that shows a promotion.
+    let keepsInstance: Bool = previous.map { $0.instance != session || $0.role != evidence?.role } ?? false
+    let instance: UInt64? = keepsInstance ? previous?.instance : evidence?.instance ?? session
     evidence?.instance = instance
+    previous = evidence ?? previous
     return facts.verdict
   }
 

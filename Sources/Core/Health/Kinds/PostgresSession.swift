@@ -25,13 +25,13 @@ package struct PostgresSession: Dialogue {
   private var reader: PostgresReader = PostgresReader()
   private var state: State
   private var history = OptionalQuestion()
-  /// Stands in for the time of the server's start: one session has one server.
-  private let session: UInt64?
+  /// The time of the server's start, or a stand-in until that is known: one session has one server.
+  private var instance: UInt64?
   package private(set) var evidence: RoleEvidence?
 
   package init(_ probe: PostgresProbe, _ credentials: Credentials) {
     self.probe = probe
-    session = probe.isHeld ? fnv1a(credentials.random) : nil
+    instance = probe.isHeld ? fnv1a(credentials.random) : nil
     state = .loggingIn(PostgresLogin(probe, credentials))
   }
 
@@ -108,7 +108,8 @@ package struct PostgresSession: Dialogue {
     state = .idle
     let words: [Substring] = String(decoding: row ?? [], as: UTF8.self).split(separator: " ")
     var new = RoleEvidence(role: found == .primary ? .primary : .replica)
-    new.instance = words.first.map(RoleEvidence.hash) ?? session
+    instance = words.first.map(RoleEvidence.hash) ?? instance
+    new.instance = instance
     if found == .replica {
       new.isReplicating = words.count == 2 && words[1] != "0"
     } else if words.count == 3, let timeline = UInt32(words[2], radix: 16) {

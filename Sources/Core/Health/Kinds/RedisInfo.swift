@@ -54,9 +54,11 @@ struct RedisInfo {
   func evidence(with details: RedisInfo?) -> RoleEvidence? {
     guard let role else { return nil }
     let origin: String? = role == .master && details?.hasReplicated == true ? formerID : nil
+    // To give the role to a replica without data is no promotion.
+    let isEmpty: Bool = hasNeverConnected && details?.hasReplicatedData != true
     return RoleEvidence(
       role: role == .master ? .primary : .replica,
-      instance: details?.fields["run_id"].map(RoleEvidence.hash),
+      instance: isEmpty ? nil : details?.fields["run_id"].map(RoleEvidence.hash),
       history: replicationID.map { .replicationID(RoleEvidence.hash($0), promotedFrom: origin.map(RoleEvidence.hash)) },
       isReplicating: isLinkUp
     )

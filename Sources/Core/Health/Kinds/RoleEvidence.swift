@@ -43,28 +43,31 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
   package var history: History?
   /// Whether a replica is connected to its source.
   package var isReplicating: Bool
+  /// Whether it replicates on top of writes of its own, as MySQL does. The others discard theirs.
+  package var keepsOwnWrites = false
 
   package init(role: Role, instance: UInt64? = nil, history: History? = nil, isReplicating: Bool = false) {
     (self.role, self.instance, self.history, self.isReplicating) = (role, instance, history, isReplicating)
   }
 
-  /// Whether the server has been promoted since an earlier answer. A restart is no promotion.
+  /// Whether the server has been promoted since an earlier answer. A restart is no promotion, even with a higher timeline: a fresh copy of
+  /// the true primary has that too.
   package func isPromotion(after earlier: RoleEvidence) -> Bool {
     guard role == .primary else { return false }
     if earlier.role == .replica, isSameInstance(as: earlier) { return true }
-    switch (history, earlier.history) {
-    // An answer without `instance` had no word on the origin either.
-    case (.replicationID(_, let origin?)?, .replicationID(_, let former)?):
-      return origin != former && (earlier.role == .replica || earlier.instance != nil)
-    case (let history?, let former?): return history.isLater(than: former)
-    default: return false
+    guard case (.replicationID(_, let origin?)?, .replicationID(_, let former)?) = (history, earlier.history) else {
+      return false
     }
+    // An answer without `instance` had no word on the origin either.
+    return origin != former && (earlier.role == .replica || earlier.instance != nil)
   }
 
-  /// MySQL's start is the difference of two answers in whole seconds, and so may vary a little.
-  private func isSameInstance(as other: RoleEvidence) -> Bool {
+  /// MySQL's start is the difference of two answers in whole seconds, and so may vary by this much.
+  static let tolerance: UInt64 = 2
+
+  package func isSameInstance(as other: RoleEvidence) -> Bool {
     guard let instance, let former = other.instance else { return false }
-    return max(instance, former) - min(instance, former) <= 2
+    return max(instance, former) - min(instance, former) <= Self.tolerance
   }
 
   /// A server's text as a number for `instance` and `history`.

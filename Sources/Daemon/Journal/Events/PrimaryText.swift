@@ -16,7 +16,7 @@ extension PrimaryNews {
     switch self {
     case .promoted: "the database on this node was promoted"
     case .forced: "the operator has declared the database on this node the true primary"
-    case .superseded(let node): "the database on this node is a former primary: the one on \(node) was promoted later"
+    case .superseded(let node): "the database on this node is superseded by the primary on \(node)"
     case .reinstated: "the database on this node is no longer superseded"
     case .conflict(let nodes): "\(GroupReport.conflictNote(nodes)); `baton status \(group)` names the ways out"
     case .conflictEnded: "there are no longer two primaries"

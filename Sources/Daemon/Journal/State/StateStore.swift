@@ -47,6 +47,9 @@ package final class StateStore: Sendable {
       let former = state.file
       for group in settings.groups { state.groups[WireID(name: group.name)] = group.name }
       state.file.addresses = settings.groups.flatMap(\.virtualAddresses).map { StateFile.Address($0) }
+      // A name that comes back may be another database's.
+      let names = Set(settings.groups.map(\.name))
+      state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
       return state.file != former
     }

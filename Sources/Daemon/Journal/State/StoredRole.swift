@@ -16,6 +16,8 @@ struct StoredRole: Codable, Equatable {
   private var known: [String: UInt32]?
   private var supersedes: [String: UInt32]?
   private var supersededBy: String?
+  private var served: Bool?
+  private var byRestart: Bool?
 
   init(_ memory: RoleMemory) {
     (role, instance) = (memory.last?.role.rawValue, memory.last?.instance)
@@ -26,6 +28,7 @@ struct StoredRole: Codable, Equatable {
     }
     (tenure, forced, supersededBy) = (memory.tenure, memory.isForced, memory.supersededBy)
     (known, supersedes) = (memory.known, memory.superseded)
+    (served, byRestart) = (memory.hasServed, memory.isRoleByRestart)
   }
 
   var memory: RoleMemory {
@@ -38,6 +41,7 @@ struct StoredRole: Codable, Equatable {
     }
     (memory.tenure, memory.isForced, memory.supersededBy) = (tenure, forced ?? false, supersededBy)
     (memory.known, memory.superseded) = (known ?? [:], supersedes ?? [:])
+    (memory.hasServed, memory.isRoleByRestart) = (served ?? false, byRestart ?? false)
     return memory
   }
 }

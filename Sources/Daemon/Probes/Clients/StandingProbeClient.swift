@@ -195,7 +195,8 @@ extension StandingProbeClient: ProbeConnectionOwner {
     dismissPredecessor()
     state = isStanding ? .standing(connection) : .disconnected
     if let fault {
-      report(ProbeResult(outcome: fault, evidence: connection.evidence))
+      let warning: String? = connection.evidence == nil ? nil : connection.warning
+      report(ProbeResult(outcome: fault, warning: warning, evidence: connection.evidence))
     } else if !attempt.isExtra || connection.evidence != nil {
       // Sentinel ends a server's connections when it promotes it, so a role counts also when it was asked off schedule.
       let span = Duration.nanoseconds((NIODeadline.now() - attempt.started).nanoseconds)
