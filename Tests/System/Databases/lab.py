@@ -8,7 +8,9 @@ from dataclasses import dataclass
 
 from guide import Setup
 from hosts import ROOT, Failure, Host, Stay, comes_true, kill, wait_for
-from servers import ETCD, LEADER_KEY, Galera, Pair, Patroni
+from mysql_servers import Galera
+from postgres_servers import Patroni
+from servers import ETCD, LEADER_KEY, Pair
 
 RIVAL_ADDRESS = "192.0.2.99"
 # A client that has heard nothing this long after the promotion hangs. A lost SYN costs 1 s, and `connect` may take 2 s.

@@ -7,7 +7,7 @@ import yaml
 from guide import init_arguments
 from hosts import comes_true, send
 from lab import Lab
-from servers import MariaDB
+from mysql_servers import MariaDB
 
 
 def init_and_status(lab: Lab) -> list[str]:
