@@ -1,4 +1,4 @@
-"""Takes Baton's configuration and its account from the guide, so that the suite runs what users read."""
+"""Takes configurations, statements and commands from the guide, so that the suite runs what users read."""
 
 import re
 from dataclasses import dataclass
@@ -11,15 +11,19 @@ GUIDE = ROOT / "Docs/Guide/Databases.md"
 
 
 def blocks(language: str, heading: str) -> list[str]:
-    """The fenced blocks of the first section whose heading contains a word."""
+    """The fenced blocks of a section."""
     for section in re.split(r"^## ", GUIDE.read_text(), flags=re.MULTILINE)[1:]:
-        if heading.lower() in section.splitlines()[0].lower():
-            return re.findall(rf"^ *```{language}\n(.*?)^ *```", section, re.MULTILINE | re.DOTALL)
-    raise Failure(f'{GUIDE} has no heading with "{heading}"')
+        if section.splitlines()[0] == heading:
+            return re.findall(rf"^```{language}\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
+    raise Failure(f'{GUIDE} has no heading "{heading}"')
 
 
-def init_arguments() -> list[str]:
-    return re.findall(r"^    baton (init .*)", GUIDE.read_text(), re.MULTILINE)[0].split()
+def baton_arguments(command: str) -> list[str]:
+    """The arguments in the first example of one of baton's commands."""
+    example = re.search(rf"^    +baton ({command} .*)", GUIDE.read_text(), re.MULTILINE)
+    if not example:
+        raise Failure(f"{GUIDE} has no example of baton {command}")
+    return example[1].split()
 
 
 @dataclass
@@ -29,34 +33,32 @@ class Group:
 
     @staticmethod
     def read(settings: dict[str, Any]) -> "Group":
-        intervals = [probe.get("interval", "1s") for probe in settings["probes"].values()]
-        seconds = [float(each[:-2]) / 1000 if each.endswith("ms") else float(each[:-1]) for each in intervals]
-        return Group(settings["virtual-addresses"][0].split("/")[0], max(seconds))
+        interval = next(probe for probe in settings["probes"].values() if "role" in probe).get("interval", "1s")
+        seconds = float(interval[:-2]) / 1000 if interval.endswith("ms") else float(interval[:-1])
+        return Group(settings["virtual-addresses"][0].split("/")[0], seconds)
 
 
-class Setup:
-    """What the guide says for one database. A section with only probes builds on the first whole file."""
+class Recipe:
+    """What some sections of the guide say. Each builds on the one before, and the first on Patroni's whole file."""
 
-    def __init__(self, heading: str, with_replicas: bool, with_galera: bool) -> None:
-        whole = re.search(r"^ *```yaml\n( *cluster:.*?)^ *```", GUIDE.read_text(), re.MULTILINE | re.DOTALL)
-        if not whole:
-            raise Failure(f"{GUIDE} has no whole configuration")
-        self.file: dict[str, Any] = yaml.safe_load(whole[1])
-        primary = next(iter(self.file["groups"].values()))
-        own = yaml.safe_load(blocks("yaml", heading)[0])
-        primary.update(next(iter(own["groups"].values())) if "groups" in own else own)
-        if with_galera:
-            for probe in primary["probes"].values():
-                probe.update(yaml.safe_load(re.findall(r"`(galera: .*?)`", GUIDE.read_text())[0]))
+    def __init__(self, headings: tuple[str, ...], with_replicas: bool) -> None:
+        self.headings = headings
+        self.file: dict[str, Any] = yaml.safe_load(blocks("yaml", "Patroni")[0])
+        name, primary = next(iter(self.file["groups"].items()))
+        for part in (yaml.safe_load(block) for heading in headings for block in blocks("yaml", heading)):
+            self.file["nodes"] = part.get("nodes", self.file["nodes"])
+            primary.update(part["groups"][name] if "groups" in part else part)
         self.primary = Group.read(primary)
         self.replicas: Group | None = None
         if with_replicas:
-            more = yaml.safe_load(blocks("yaml", "replica")[0])
-            name, settings = list(more.get("groups", more).items())[-1]
-            self.file["groups"][name] = settings
-            self.replicas = Group.read(settings)
-        self.account = "".join(blocks("sql", heading)[:1])
+            more = yaml.safe_load(blocks("yaml", "A second address for replicas")[0])["groups"]
+            self.file["groups"].update(more)
+            self.replicas = Group.read(next(iter(more.values())))
+
+    def text(self, language: str) -> str:
+        """All blocks of one language."""
+        return "".join(block for heading in self.headings for block in blocks(language, heading))
 
     @property
-    def text(self) -> str:
+    def configuration(self) -> str:
         return yaml.safe_dump(self.file, sort_keys=False, default_flow_style=None)

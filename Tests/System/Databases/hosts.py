@@ -113,6 +113,16 @@ class Host:
                 stays.append(Stay(self.name, at))
         return [Stay(self.name, each.began, min(each.ended, self.lost_power)) for each in stays]
 
+    def copy_from(self, other: "Host", folder: str) -> None:
+        subprocess.run(["cp", "-aT", other.file(folder), self.file(folder)], check=True)
+
+    def cut_off(self) -> None:
+        """A partition behind the switch: the carrier stays."""
+        namespaces.ip(None, f"link set {self.name} nomaster")
+
+    def reconnect(self) -> None:
+        namespaces.ip(None, f"link set {self.name} master switch")
+
     @property
     def is_on(self) -> bool:
         return self._holder.poll() is None

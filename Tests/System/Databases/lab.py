@@ -1,15 +1,16 @@
 """A pair of servers with two VIPs that follow its primary, one by Baton and one by vip-manager, and clients on both."""
 
-import itertools
 import pathlib
-import subprocess
+import random
 import time
-from dataclasses import dataclass
+from collections.abc import Iterator
 
-from guide import Setup
-from hosts import ROOT, Failure, Host, Stay, comes_true, kill, wait_for
-from mysql_servers import Galera
+from agents import Agent
+from followers import Follower, Result, SentinelFollower
+from guide import Recipe
+from hosts import Failure, Host, comes_true, wait_for
 from postgres_servers import Patroni
+from redis_servers import Sentinel
 from servers import ETCD, LEADER_KEY, Pair
 
 RIVAL_ADDRESS = "192.0.2.99"
@@ -19,121 +20,66 @@ HANG_SECONDS = 4
 SETTLE_SECONDS = 1.3
 
 
-@dataclass
-class Result:
-    """What one fault did to one VIP. Times are seconds after the promotion, and None is never."""
-
-    address: float | None
-    overlap: float
-    wrote: float | None
-    woke: float | None
-    refused: int
-
-
-class Follower:
-    """A VIP and its clients."""
-
-    def __init__(self, name: str, address: str, pair: Pair) -> None:
-        self.name, self.address, self.pair = name, address, pair
-
-    def stays(self) -> list[Stay]:
-        return self.pair.primary.stays(self.address) + self.pair.replica.stays(self.address)
-
-    def holders(self) -> list[str]:
-        return [stay.host for stay in self.stays() if stay.ended > time.time()]
-
-    def overlap(self, since: float) -> float:
-        now = time.time()
-        pairs = itertools.combinations(self.stays(), 2)
-        return sum(
-            max(0, min(one.ended, other.ended, now) - max(one.began, other.began, since)) for one, other in pairs
-        )
-
-    def events(self, event: str, since: float) -> list[float]:
-        lines = (line.split() for line in self.pair.client.log(self.name).splitlines() if line.endswith(f" {event}"))
-        return [float(at) for at, _ in lines if float(at) > since]
-
-    def result(self, began: float, promoted: float) -> Result:
-        def first(times: list[float]) -> float | None:
-            return times[0] - promoted if times else None
-
-        # The last stay, so that a VIP that comes and goes is late.
-        arrival = [stay.began for stay in self.pair.primary.stays(self.address) if stay.ended > time.time()]
-        wrote = self.events("wrote", max(promoted, *arrival)) if arrival else []
-        woke, refused = self.events("woke", began), self.events("refused", began)
-        return Result(first(arrival), self.overlap(began), first(wrote), first(woke), len(refused))
-
-
 class Lab:
-    def __init__(self, kind: type[Pair], programs: pathlib.Path, logs: pathlib.Path) -> None:
+    def __init__(self, kind: type[Pair], programs: pathlib.Path, previous: pathlib.Path | None, logs: pathlib.Path):
         logs.mkdir(parents=True)
-        self.kind, self.programs, self.logs = kind, programs, logs
-        self.setup = Setup(kind.heading, with_replicas=kind is Patroni, with_galera=kind is Galera)
+        self.kind, self.programs, self.previous, self.logs = kind, programs, previous, logs
+        self.recipe = Recipe(kind.headings, with_replicas=kind is Patroni)
         self.hosts: dict[str, Host] = {}
+        # What a check has measured besides its verdict.
+        self.notes: list[str] = []
 
     def open(self) -> None:
-        for name in [*self.setup.file["nodes"], "client"]:
+        nodes = self.recipe.file["nodes"]
+        for name in [*nodes, "client"]:
             self.hosts[name] = Host(name, self.logs)
-        client = self.hosts["client"]
-        # Debian 12's vip-manager speaks only version 2 of etcd's API.
-        urls = [f"--listen-client-urls={ETCD}", f"--advertise-client-urls={ETCD}"]
-        client.start(
-            "etcd", "etcd", "--data-dir=/var/lib/etcd", "--enable-v2", "--initial-election-tick-advance", *urls
-        )
-        wait_for("etcd", lambda: not client.attempt("curl", "-fs", f"{ETCD}/v2/keys").returncode)
-        self.pair = self.kind(self.hosts["alpha"], self.hosts["beta"], client)
-        self.pair.set_up(self.setup.account)
-        self.start_baton()
-        for host in (self.pair.primary, self.pair.replica):
-            self.start_rival(host)
-        self.baton = Follower("Baton", self.setup.primary.address, self.pair)
-        self.rival = Follower("vip-manager", RIVAL_ADDRESS, self.pair)
-        wait_for("Baton's VIP on the primary", lambda: self.baton.holders() == [self.pair.primary.name], 20)
-        if complaints := self.check_replicas():
+        self.start_etcd(self.hosts["client"])
+        self.pair = self.kind(self.hosts, self.recipe)
+        self.pair.set_up()
+        self.agents = {name: Agent(self.hosts[name], self.programs) for name in nodes}
+        for agent in self.agents.values():
+            agent.install(self.recipe, self.pair.primary)
+            agent.start()
+        self.baton = Follower("Baton", self.recipe.primary.address, self.pair)
+        self.rival = SentinelFollower(self.pair) if self.kind is Sentinel else self.start_vip_manager()
+        wait_for("Baton's VIP on the primary", self.baton.is_on_primary, 20)
+        wait_for("all nodes to know the master", self.has_one_master, 5)
+        if complaints := list(self.check_replicas()):
             raise Failure("; ".join(complaints))
+
+    def has_one_master(self) -> bool:
+        return all(agent.group()["master"] == self.pair.primary.name for agent in self.agents.values())
 
     def close(self) -> None:
         for host in self.hosts.values():
             host.power_off()
 
-    def start_baton(self) -> None:
-        baton, key = str(self.programs / "baton"), ""
-        for name, node in self.setup.file["nodes"].items():
-            host = self.hosts[name]
-            host.run("systemd-sysusers", str(ROOT / "etc/systemd/baton.sysusers.conf"))
-            host.write("/etc/baton/baton.yaml", self.setup.text)
-            if key:
-                host.write("/etc/baton/key", key, 0o600)
-            else:
-                host.run(baton, "keygen", "/etc/baton/key")
-                key = host.file("/etc/baton/key").read_text()
-            check = host.attempt(baton, "check")
-            if check.returncode or "warning" in check.stdout + check.stderr:
-                raise Failure(f"baton check objects to the guide's file on {name}:\n{check.stdout}{check.stderr}")
-            role = "--witness" if node.get("role") == "witness" else "--config"
-            host.start("batond", str(self.programs / "batond"), role, "/etc/baton/baton.yaml")
+    def start_etcd(self, host: Host) -> None:
+        # Debian 12's vip-manager speaks only version 2 of etcd's API.
+        urls = [f"--listen-client-urls={ETCD}", f"--advertise-client-urls={ETCD}"]
+        host.start("etcd", "etcd", "--data-dir=/var/lib/etcd", "--enable-v2", "--initial-election-tick-advance", *urls)
+        wait_for("etcd", lambda: not host.attempt("curl", "-fs", f"{ETCD}/v2/keys").returncode)
 
-    def start_rival(self, host: Host) -> None:
+    def start_vip_manager(self) -> Follower:
         address = [f"--ip={RIVAL_ADDRESS}", "--netmask=24", "--interface=eth0"]
-        trigger = [f"--trigger-key={LEADER_KEY}", f"--trigger-value={host.name}", f"--dcs-endpoints={ETCD}"]
-        host.start(
-            "vip-manager", "vip-manager", *address, *trigger, f"--interval={self.setup.primary.interval * 1000:.0f}"
-        )
+        interval = f"--interval={self.recipe.primary.interval * 1000:.0f}"
+        for name in self.agents:
+            trigger = [f"--trigger-key={LEADER_KEY}", f"--trigger-value={name}", f"--dcs-endpoints={ETCD}"]
+            self.hosts[name].start("vip-manager", "vip-manager", *address, *trigger, interval)
+        return Follower("vip-manager", RIVAL_ADDRESS, self.pair)
 
-    def connect(self, follower: Follower) -> None:
-        """Gives a VIP new clients, since the last ones may hang."""
-        client, began = self.pair.client, time.time()
-        wait_for(f"{follower.name}'s VIP on the primary", lambda: follower.holders() == [self.pair.primary.name], 20)
-        program = str(pathlib.Path(__file__).with_name("client"))
-        self.clients.append(client.start(follower.name, program, self.pair.driver, follower.address))
-        wait_for(f"{follower.name}'s clients", lambda: all(follower.events(e, began) for e in ("wrote", "waits")), 20)
+    def settle(self) -> None:
+        """Lets the next fault come out of the blue: at the usual pace of probes, and anywhere in their interval."""
+        interval = self.recipe.primary.interval
+        agents = self.agents.values()
+        wait_for("the usual pace of probes", lambda: not any(each.is_hurried(interval) for each in agents), 90, 2)
+        time.sleep(SETTLE_SECONDS + random.uniform(0, interval))
 
     def suffer(self, fault: str) -> dict[str, Result]:
         followers = (self.baton, self.rival)
-        self.clients: list[subprocess.Popen[bytes]] = []
         for follower in followers:
-            self.connect(follower)
-        time.sleep(SETTLE_SECONDS)
+            follower.connect()
+        self.settle()
         began = time.time()
         promoted = getattr(self.pair, fault)()
         # Nothing is looked at meanwhile, which would take the processor from what is measured.
@@ -145,30 +91,36 @@ class Lab:
 
         comes_true(is_over, promoted + HANG_SECONDS - time.time(), 0.2)
         results = {follower.name: follower.result(began, promoted) for follower in followers}
-        for process in self.clients:
-            kill(process)
+        for follower in followers:
+            follower.disconnect()
+            lost = follower.lost(follower.connected, self.pair.primary.address)
+            results[follower.name].lost = [at - promoted for at in lost]
+        if not self.pair.replica.is_on:
+            lease_end = self.agents[self.pair.primary.name].declared_dead(self.pair.replica)
+            results[self.baton.name].released = lease_end - promoted
         with (self.logs / "faults.log").open("a") as log:
-            print(f"{fault}: began {began:.3f}, promoted {promoted:.3f}", file=log)
+            print(f"{fault}: began {began:.3f}, promoted {promoted:.3f}", *results.items(), sep="\n  ", file=log)
         return results
 
-    def recover(self) -> list[str]:
+    def recover(self) -> Iterator[str]:
         """Brings the former primary back, and says what went wrong meanwhile."""
         began, primary, replica = time.time(), self.pair.primary, self.pair.replica
         self.pair.rejoin()
         # Long enough for Baton to hear of the returned server, and to do something wrong.
-        time.sleep(2 * self.setup.primary.interval)
-        complaints = []
-        if [stay.host for stay in self.baton.stays() if stay.ended > began] != [primary.name]:
-            complaints.append(f"the VIP did not stay on {primary.name} alone while {replica.name} came back")
-        return complaints + self.check_replicas()
+        time.sleep(2 * self.recipe.primary.interval)
+        if self.baton.holders(began) != [primary.name]:
+            yield f"the VIP did not stay on {primary.name} alone while {replica.name} came back"
+        yield from self.check_replicas()
 
-    def check_replicas(self) -> list[str]:
-        if not self.setup.replicas:
-            return []
-        readers, replica = Follower("readers", self.setup.replicas.address, self.pair), self.pair.replica.name
+    def check_replicas(self) -> Iterator[str]:
+        if not self.recipe.replicas:
+            return
+        readers, replica = Follower("readers", self.recipe.replicas.address, self.pair), self.pair.replica.name
         if not comes_true(lambda: readers.holders() == [replica], 10):
-            return [f"the replicas' VIP is on {readers.holders() or 'no host'}, not on {replica}"]
+            yield f"the replicas' VIP is on {readers.holders() or 'no host'}, not on {replica}"
+            return
         question = ["psql", "-XAt", f"host={readers.address} user=shop dbname=postgres connect_timeout=5"]
-        answer = self.pair.client.run(*question, "-c", "SELECT pg_is_in_recovery()")
-        complaints = [] if answer == "t" else ["the replicas' VIP leads to a primary"]
-        return complaints + (["two hosts had the replicas' VIP"] if readers.overlap(0) else [])
+        if self.pair.client.run(*question, "-c", "SELECT pg_is_in_recovery()") != "t":
+            yield "the replicas' VIP leads to a primary"
+        if readers.overlap(0):
+            yield "two hosts had the replicas' VIP"

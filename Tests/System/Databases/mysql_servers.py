@@ -1,86 +1,129 @@
-"""MariaDB and Galera."""
+"""MySQL, with asynchronous replication and with Group Replication."""
 
-from hosts import Failure, Host, wait_for
-from servers import Pair
+import pathlib
+import re
+from datetime import datetime
+
+from hosts import ROOT, Failure, Host, wait_for
+from mariadb_servers import MariaDB
+
+# The server's user may not be allowed into the folder in which it is installed, and loads its plugins from there.
+PREFIX = "/run/mysql-prefix"
+COPIER = "CREATE USER copier IDENTIFIED BY 'copier'; GRANT REPLICATION SLAVE, CONNECTION_ADMIN ON *.* TO copier;"
 
 
-class MariaDB(Pair):
-    driver, heading = "mysql", "MariaDB"
-    SHOP = "CREATE DATABASE shop; CREATE TABLE shop.orders (n int); CREATE USER shop; GRANT ALL ON shop.* TO shop;"
-    OPTIONS = ("--no-defaults", "--user=mysql", "--datadir=/var/lib/mysql", "--innodb-log-file-size=8M")
+class MySQL(MariaDB):
+    headings = ("MySQL",)
+    mysqld: pathlib.Path = ROOT / ".build/mysql/bin/mysqld"
+    OPTIONS = ("--user=mysql", "--datadir=/var/lib/mysql", "--innodb-redo-log-capacity=8M", "--mysqlx=OFF")
+    CLIENT = (*MariaDB.CLIENT, "--user=root")
 
-    def sql(self, host: Host, statements: str) -> str:
-        return host.run("mariadb", "--no-defaults", "-N", text=statements)
+    def program(self) -> str:
+        return f"{PREFIX}/{self.mysqld.parent.name}/{self.mysqld.name}"
 
     def install(self, host: Host) -> None:
-        host.run("install", "-d", "-o", "mysql", "/var/lib/mysql", "/run/mysqld")
-        host.run("mariadb-install-db", *self.OPTIONS, "--skip-test-db")
+        self.prepare(host)
+        host.run("mount", "--mkdir", "--bind", str(self.mysqld.parents[1]), PREFIX)
+        if host is self.primary:
+            host.run(self.program(), "--no-defaults", *self.OPTIONS, "--initialize-insecure")
+            host.run("rm", "/var/lib/mysql/auto.cnf")
+        else:
+            # A copy is faster.
+            host.copy_from(self.primary, "/var/lib/mysql")
 
-    def serve(self, host: Host, *options: str) -> None:
-        options = options or ("--read-only", "--log-bin=binary", "--log-slave-updates", "--skip-slave-start")
-        number = host.address.split(".")[-1]
-        command = ["mariadbd", *self.OPTIONS, "--skip-name-resolve", f"--server-id={number}", *options]
-        self.servers[host.name] = host.start("db", *command)
-        wait_for(f"MariaDB on {host.name}", lambda: not host.attempt("mariadb", "--no-defaults", "-eDO 1").returncode)
+    def command(self, host: Host) -> list[str]:
+        replication = ["--gtid-mode=ON", "--enforce-gtid-consistency=ON", f"--report-host={host.address}"]
+        place = [f"--basedir={PREFIX}", "--socket=/run/mysqld/mysqld.sock", "--innodb-buffer-pool-size=32M"]
+        return [self.program(), "--defaults-file=/etc/lab.cnf", *self.OPTIONS, *replication, *place]
 
-    def set_up(self, account: str) -> None:
+    def set_up(self) -> None:
         self.install(self.primary)
         self.install(self.replica)
         self.serve(self.primary)
-        copier = "CREATE USER copier; GRANT REPLICATION SLAVE ON *.* TO copier;"
-        self.sql(self.primary, f"SET GLOBAL read_only = 0; {self.SHOP} {copier} {account}")
+        self.serve(self.replica)
+        self.sql(self.primary, f"SET GLOBAL read_only = 0; {self.SHOP} {COPIER} {self.recipe.text('sql')}")
         self.rejoin()
         self.publish(self.primary)
 
     def promote(self) -> float:
-        promotion = "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only = 0; SELECT UNIX_TIMESTAMP(NOW(6))"
+        promotion = "STOP REPLICA; RESET REPLICA ALL; SET GLOBAL read_only = 0; SELECT UNIX_TIMESTAMP(NOW(6))"
         return float(self.sql(self.replica, promotion))
 
     def catch_up(self) -> None:
-        position = self.sql(self.primary, "SELECT @@gtid_binlog_pos")
-        if self.sql(self.replica, f"SELECT MASTER_GTID_WAIT('{position}', 20)") != "0":
-            raise Failure(f"{self.replica.name} does not replicate: {self.sql(self.replica, 'SHOW SLAVE STATUS')}")
+        position = self.sql(self.primary, "SELECT replace(@@gtid_executed, '\\n', '')")
+        if self.sql(self.replica, f"SELECT WAIT_FOR_EXECUTED_GTID_SET('{position}', 20)") != "0":
+            raise Failure(f"{self.replica.name} does not replicate: {self.sql(self.replica, 'SHOW REPLICA STATUS')}")
 
     def rejoin(self) -> None:
-        is_new = not self.replica.file("/var/lib/mysql/shop").exists()
-        if self.replica.name not in self.servers:
-            self.serve(self.replica)
-        # Which rows survive a crash is not the subject here, so a former primary goes on from the present.
-        position = "" if is_new else self.sql(self.primary, "SELECT @@gtid_binlog_pos")
-        source = f"MASTER_HOST = '{self.primary.address}', MASTER_USER = 'copier', MASTER_USE_GTID = slave_pos"
-        follow = f"RESET MASTER; SET GLOBAL gtid_slave_pos = '{position}'; CHANGE MASTER TO {source}; START SLAVE"
-        self.sql(self.replica, follow)
+        source = f"SOURCE_HOST = '{self.primary.address}', SOURCE_AUTO_POSITION = 1, SOURCE_SSL = 1"
+        self.sql(self.replica, f"CHANGE REPLICATION SOURCE TO {source}; START REPLICA USER='copier' PASSWORD='copier'")
         self.catch_up()
 
-    def switchover(self) -> float:
-        """The old primary keeps its clients' connections, and only refuses their writes."""
-        self.sql(self.primary, "SET GLOBAL read_only = 1")
-        self.catch_up()
-        return self.fail_over()
 
+class GroupReplication(MySQL):
+    """Three members. gamma weighs least, so the role goes back and forth between the other two."""
 
-class Galera(MariaDB):
-    """Both nodes accept writes. The one with the VIP counts as primary, and its desync as the promotion."""
+    headings = ("MySQL", "Group Replication")
+    PORT = 33061
+    JOIN = "START GROUP_REPLICATION USER = 'copier', PASSWORD = 'copier';"
 
-    def join(self, host: Host, members: str) -> None:
-        provider = ["--wsrep-on", "--wsrep-provider=/usr/lib/galera/libgalera_smm.so", "--binlog-format=row"]
-        place = [f"--wsrep-cluster-address=gcomm://{members}", f"--wsrep-node-address={host.address}"]
-        self.serve(host, *provider, *place, "--wsrep-provider-options=gcache.size=8M")
+    def members(self) -> list[Host]:
+        return [self.hosts[name] for name in self.recipe.file["nodes"]]
 
-    def set_up(self, account: str) -> None:
-        self.install(self.primary)
-        self.join(self.primary, "")
-        self.sql(self.primary, self.SHOP + account)
-        self.replica.run("install", "-d", "-o", "mysql", "/var/lib/mysql", "/run/mysqld")
-        self.join(self.replica, self.primary.address)
+    def command(self, host: Host) -> list[str]:
+        settings = {
+            "group-name": "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa",
+            "start-on-boot": "OFF",
+            "local-address": f"{host.address}:{self.PORT}",
+            "group-seeds": ",".join(f"{each.address}:{self.PORT}" for each in self.members()),
+            "ip-allowlist": "192.0.2.0/24",
+            "recovery-use-ssl": "ON",
+            "member-weight": "10" if host.name == "gamma" else "50",
+        }
+        options = [f"--loose-group-replication-{name}={value}" for name, value in settings.items()]
+        return [*super().command(host), "--plugin-load-add=group_replication.so", *options]
+
+    def set_up(self) -> None:
+        for host in self.members():
+            self.install(host)
+        for host in self.members():
+            self.serve(host)
+            self.sql(host, f"SET sql_log_bin = 0; {COPIER}")
+        bootstrap = "SET GLOBAL group_replication_bootstrap_group"
+        self.sql(self.primary, f"{bootstrap} = ON; {self.JOIN} {bootstrap} = OFF")
+        wait_for("the group's first primary", lambda: self.sql(self.primary, "SELECT @@read_only") == "0")
+        self.sql(self.primary, self.SHOP + self.recipe.text("sql"))
+        for host in self.members()[1:]:
+            self.sql(host, self.JOIN)
+        self.rejoin()
         self.publish(self.primary)
 
+    def promotions(self) -> list[float]:
+        stamps = re.findall(r"^(\S+) .*Setting super_read_only=OFF", self.replica.log("db"), re.MULTILINE)
+        return [datetime.fromisoformat(each).timestamp() for each in stamps]
+
     def promote(self) -> float:
-        return float(self.sql(self.primary, "SET GLOBAL wsrep_desync = ON; SELECT UNIX_TIMESTAMP(NOW(6))"))
+        wait_for("the election", lambda: self.promotions()[self.known :], pause=0.02)
+        return self.promotions()[self.known]
 
     def rejoin(self) -> None:
-        self.sql(self.replica, "SET GLOBAL wsrep_desync = OFF")
-        wait_for("Galera", lambda: "Synced" in self.sql(self.replica, "SHOW STATUS LIKE 'wsrep_local_state_comment'"))
+        if not self.replica.attempt("nft", "list table inet minority").returncode:
+            self.crash(self.replica)
+            self.replica.run("nft", "delete table inet minority")
+            self.serve(self.replica)
+            self.sql(self.replica, self.JOIN)
+        online = "SELECT count(*) FROM performance_schema.replication_group_members WHERE member_state = 'ONLINE'"
+        wait_for("three members", lambda: self.sql(self.primary, online) == "3", pause=0.3)
+        self.known = len(self.promotions())
 
-    def desynced(self) -> float:
+    def switchover(self) -> float:
+        wish = f"SELECT group_replication_set_as_primary('{self.sql(self.replica, 'SELECT @@server_uuid')}')"
+        self.primary.start("switchover", *self.CLIENT, "-e", wish)
+        return self.fail_over()
+
+    def minority(self) -> float:
+        """The primary loses the other members, while Baton's heartbeats still pass."""
+        rules = "; ".join(f"tcp {end} {self.PORT} iif eth0 drop" for end in ("sport", "dport"))
+        chain = f"chain input {{ type filter hook input priority 0; {rules}; }}"
+        self.primary.run("nft", "-f-", text=f"table inet minority {{\n{chain}\n}}\n")
         return self.fail_over()

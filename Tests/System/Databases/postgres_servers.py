@@ -1,8 +1,10 @@
-"""PostgreSQL, alone and under Patroni."""
+"""PostgreSQL, alone, behind PgBouncer and under Patroni."""
 
 import json
 import re
+import subprocess
 
+from guide import Recipe
 from hosts import Host, kill, wait_for
 from servers import ETCD, Pair
 
@@ -20,21 +22,22 @@ POSTGRES_SETTINGS = {
 POSTGRES_ACCESS = [
     "local all all peer",
     "local replication all peer",
+    "host all shop 127.0.0.1/32 trust",
     "host all all 127.0.0.1/32 scram-sha-256",
     "host all shop,postgres 192.0.2.0/24 trust",
     "host replication all 192.0.2.0/24 trust",
     "host replication all 127.0.0.1/32 trust",
 ]
-POSTGRES_SHOP = "CREATE ROLE shop LOGIN; CREATE TABLE orders (n int); GRANT ALL ON orders TO shop;"
+POSTGRES_SHOP = "CREATE ROLE shop LOGIN; CREATE TABLE orders (n bigint); GRANT ALL ON orders TO shop;"
 
 
 class PostgreSQL(Pair):
-    driver, heading = "postgres", "PostgreSQL"
+    driver, headings = "postgres", ("PostgreSQL without Patroni",)
 
-    def __init__(self, primary: Host, replica: Host, client: Host) -> None:
-        super().__init__(primary, replica, client)
-        self.programs = primary.run("sh", "-c", "ls -dv /usr/lib/postgresql/*/bin | tail -1")
-        for host in (primary, replica):
+    def __init__(self, hosts: dict[str, Host], recipe: Recipe) -> None:
+        super().__init__(hosts, recipe)
+        self.programs = self.primary.run("sh", "-c", "ls -dv /usr/lib/postgresql/*/bin | tail -1")
+        for host in (self.primary, self.replica):
             host.run("install", "-d", "-o", "postgres", "/var/lib/postgresql", "/run/postgresql")
 
     def sql(self, host: Host, statements: str) -> str:
@@ -55,11 +58,11 @@ class PostgreSQL(Pair):
         self.servers[host.name] = host.start("db", *command, user="postgres")
         wait_for(f"PostgreSQL on {host.name}", lambda: self.is_up(host))
 
-    def set_up(self, account: str) -> None:
+    def set_up(self) -> None:
         self.primary.run(f"{self.programs}/initdb", "--no-sync", POSTGRES_DATA, user="postgres")
         self.primary.write(f"{POSTGRES_DATA}/pg_hba.conf", "\n".join(POSTGRES_ACCESS))
         self.serve(self.primary)
-        self.sql(self.primary, POSTGRES_SHOP + account)
+        self.sql(self.primary, POSTGRES_SHOP + self.recipe.text("sql"))
         self.rejoin()
         self.publish(self.primary)
 
@@ -70,25 +73,54 @@ class PostgreSQL(Pair):
         return self.promotions()[known]
 
     def rejoin(self) -> None:
+        self.crash(self.replica)
         self.replica.run("rm", "-rf", POSTGRES_DATA, "/run/postgresql/.s.PGSQL.5432.lock")
         copy = [f"{self.programs}/pg_basebackup", "-h", self.primary.address, "-D", POSTGRES_DATA, "-R", "-cfast"]
         self.replica.run(*copy, user="postgres")
         self.serve(self.replica)
 
+    def restart_as_primary(self) -> None:
+        self.crash(self.replica)
+        self.replica.run("rm", "-f", f"{POSTGRES_DATA}/standby.signal")
+        self.serve(self.replica)
+
+    def orders(self, address: str) -> set[int]:
+        server = f"host={address} user=shop dbname=postgres connect_timeout=5"
+        return {int(each) for each in self.client.run("psql", "-XAt", server, "-c", "SELECT n FROM orders").split()}
+
+
+class PgBouncer(PostgreSQL):
+    driver, headings = "pgbouncer", ("PostgreSQL without Patroni", "PgBouncer")
+    PORT, POOL_SIZE = 6432, 20
+
+    def set_up(self) -> None:
+        super().set_up()
+        self.poolers: dict[str, subprocess.Popen[bytes]] = {}
+        own = ["auth_type = trust", "auth_file = /etc/pgbouncer/users", "unix_socket_dir = /run/postgresql"]
+        settings = "\n".join([self.recipe.text("ini"), *own, f"default_pool_size = {self.POOL_SIZE}", ""])
+        for host in (self.primary, self.replica):
+            host.write("/etc/pgbouncer/users", '"shop" ""\n')
+            host.write("/etc/pgbouncer/lab.ini", settings)
+            self.poolers[host.name] = host.start("pgbouncer", "pgbouncer", "/etc/pgbouncer/lab.ini", user="postgres")
+            wait_for("PgBouncer", lambda host=host: "process up" in host.log("pgbouncer"), 10)
+
 
 class Patroni(PostgreSQL):
-    heading = "Patroni"
+    headings = ("Patroni",)
+    LEADER = "/primary"
     # Patroni's default of 30 s only makes the suite wait longer for a promotion.
     TTL = 6
 
+    def shared_settings(self) -> dict[str, object]:
+        return {"ttl": self.TTL, "loop_wait": 1, "retry_timeout": 2, "postgresql": {"use_pg_rewind": True}}
+
     def configuration(self, host: Host) -> dict[str, object]:
-        shared = {"ttl": self.TTL, "loop_wait": 1, "retry_timeout": 2, "postgresql": {"use_pg_rewind": True}}
         return {
             "scope": "shop",
             "name": host.name,
             "etcd": {"url": ETCD},
             "restapi": {"listen": "0.0.0.0:8008", "connect_address": f"{host.address}:8008"},
-            "bootstrap": {"dcs": shared, "initdb": ["no-sync", "data-checksums"]},
+            "bootstrap": {"dcs": self.shared_settings(), "initdb": ["no-sync", "data-checksums"]},
             "watchdog": {"mode": "off"},
             "postgresql": {
                 "listen": "0.0.0.0:5432",
@@ -111,10 +143,10 @@ class Patroni(PostgreSQL):
     def ask(self, host: Host, path: str, *options: str) -> str:
         return self.client.attempt("curl", "-fs", f"http://{host.address}:8008{path}", *options).stdout
 
-    def set_up(self, account: str) -> None:
+    def set_up(self) -> None:
         self.serve(self.primary)
         wait_for("Patroni's first primary", lambda: self.ask(self.primary, "/primary"), pause=0.3)
-        self.sql(self.primary, POSTGRES_SHOP + account)
+        self.sql(self.primary, POSTGRES_SHOP + self.recipe.text("sql"))
         self.rejoin()
 
     def publish(self, leader: Host) -> None:
@@ -131,14 +163,17 @@ class Patroni(PostgreSQL):
         def replicates() -> bool:
             members = json.loads(self.ask(self.primary, "/cluster") or "{}").get("members", [])
             is_running = [each["state"] in ("running", "streaming") for each in members] == [True, True]
-            return is_running and "streaming" in self.ask(self.primary, "/primary")
+            return is_running and "streaming" in self.ask(self.primary, self.LEADER)
 
         wait_for(f"{self.replica.name} to replicate", replicates, pause=0.3)
         self.known = len(self.promotions())
 
-    def switchover(self) -> float:
+    def request_switchover(self) -> None:
         wish = json.dumps({"leader": self.primary.name, "candidate": self.replica.name})
         self.client.start("switchover", "curl", "-sS", f"http://{self.primary.address}:8008/switchover", "-d", wish)
+
+    def switchover(self) -> float:
+        self.request_switchover()
         return self.fail_over()
 
     def manager_killed(self) -> float:
@@ -152,3 +187,33 @@ class Patroni(PostgreSQL):
         postmaster = self.primary.file(f"{POSTGRES_DATA}/postmaster.pid").read_text().split()[0]
         self.primary.attempt("sh", "-c", f"kill -KILL {postmaster} $(ps -o pid= --ppid {postmaster})")
         return self.fail_over()
+
+
+class StandbyCluster(Patroni):
+    """Both servers are in recovery. The leader counts as primary, and replicates from a server on the client's host."""
+
+    headings = ("A Patroni standby cluster",)
+    LEADER = "/standby-leader"
+
+    def shared_settings(self) -> dict[str, object]:
+        return {**super().shared_settings(), "standby_cluster": {"host": self.client.address, "port": 5432}}
+
+    def set_up(self) -> None:
+        self.client.run("install", "-d", "-o", "postgres", "/var/lib/postgresql", "/run/postgresql")
+        self.client.run(f"{self.programs}/initdb", "--no-sync", POSTGRES_DATA, user="postgres")
+        self.client.write(f"{POSTGRES_DATA}/pg_hba.conf", "\n".join(POSTGRES_ACCESS))
+        PostgreSQL.serve(self, self.client)
+        self.sql(self.client, "CREATE ROLE replicator LOGIN REPLICATION")
+        self.serve(self.primary)
+        wait_for("the first leader", lambda: self.ask(self.primary, self.LEADER), pause=0.3)
+        self.rejoin()
+
+    def change_leader(self) -> None:
+        self.request_switchover()
+        self.primary, self.replica = self.replica, self.primary
+        wait_for("the new leader", lambda: self.ask(self.primary, self.LEADER), pause=0.3)
+        self.rejoin()
+
+    def promote_cluster(self) -> None:
+        self.ask(self.primary, "/config", "-XPATCH", "-d", json.dumps({"standby_cluster": None}))
+        wait_for("the cluster's promotion", lambda: self.ask(self.primary, "/primary"), pause=0.3)

@@ -1,4 +1,4 @@
-"""Replicated pairs of real servers, and what can happen to their primary.
+"""What the replicated pairs of all databases have in common.
 
 A fault is a method that returns once the other host is primary, with the time of the promotion as that server gives it.
 """
@@ -6,6 +6,7 @@ A fault is a method that returns once the other host is primary, with the time o
 import subprocess
 from abc import ABC, abstractmethod
 
+from guide import Recipe
 from hosts import ADDRESSES, Host, kill
 
 ETCD = f"http://{ADDRESSES['client']}:2379"
@@ -13,17 +14,18 @@ LEADER_KEY = "/service/shop/leader"
 
 
 class Pair(ABC):
-    # The driver that clients use, and a word of the guide's heading.
+    # The driver that clients use, and the sections of the guide that apply.
     driver: str
-    heading: str
+    headings: tuple[str, ...]
 
-    def __init__(self, primary: Host, replica: Host, client: Host) -> None:
-        self.primary, self.replica, self.client = primary, replica, client
+    def __init__(self, hosts: dict[str, Host], recipe: Recipe) -> None:
+        self.hosts, self.recipe = hosts, recipe
+        self.primary, self.replica, self.client = hosts["alpha"], hosts["beta"], hosts["client"]
         self.servers: dict[str, subprocess.Popen[bytes]] = {}
 
     @abstractmethod
-    def set_up(self, account: str) -> None:
-        """Starts both servers, and runs the guide's statements for Baton's account."""
+    def set_up(self) -> None:
+        """Starts the servers, and runs the guide's statements for Baton's account."""
 
     @abstractmethod
     def promote(self) -> float:
@@ -31,11 +33,23 @@ class Pair(ABC):
 
     @abstractmethod
     def rejoin(self) -> None:
-        """Returns when the former primary replicates from the new one."""
+        """Returns when the former primary, running or not, replicates from the new one."""
+
+    @abstractmethod
+    def restart_as_primary(self) -> None:
+        """Restarts the replica or former primary as a wrong configuration would: it claims the role, unpromoted."""
+
+    @abstractmethod
+    def orders(self, address: str) -> set[int]:
+        """The writes that a client finds at an address."""
 
     def publish(self, leader: Host) -> None:
         """vip-manager cannot ask a database. Without Patroni, this writes the key for it, as a manager would."""
         self.client.run("curl", "-fsS", "-XPUT", f"{ETCD}/v2/keys{LEADER_KEY}", "-d", f"value={leader.name}")
+
+    def crash(self, host: Host) -> None:
+        if host.name in self.servers:
+            kill(self.servers.pop(host.name))
 
     def fail_over(self) -> float:
         promoted = self.promote()
@@ -44,7 +58,7 @@ class Pair(ABC):
         return promoted
 
     def killed(self) -> float:
-        kill(self.servers.pop(self.primary.name))
+        self.crash(self.primary)
         return self.fail_over()
 
     def power_failure(self) -> float:
