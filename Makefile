@@ -74,11 +74,13 @@ test-page: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies page
 	Tests/System/Page/run $(PROGRAMS) "$(CASES)"
 
-# Follows the primaries of Patroni, PostgreSQL, MariaDB, Galera and Redis beside vip-manager, and prints a table. PROGRAMS and CASES
-# are as above; RUNS=N repeats each fault.
+# Follows the primaries of real databases with the guide's recipes, beside vip-manager, and prints a table. PROGRAMS and CASES are as
+# above; RUNS=N repeats each fault, and MYSQLD=PATH names MySQL's server. One case needs the last release that prefers the older of two
+# primaries: PREVIOUS=DIRECTORY has its programs. Otherwise a full run builds them, and one with CASES skips that case.
 test-databases: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies databases
-	Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1)
+	previous=$(or $(PREVIOUS),$(if $(CASES),,$$(Tests/System/Upgrade/build-release 0.2.0))) && \
+	  Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1) $${previous:+--previous "$$previous"} $(MYSQLD:%=--mysqld %)
 
 # Tries the providers for AWS and Hetzner with a pair of hosts, against moto and a stand-in, and prints a table. PROGRAMS is as above.
 test-clouds: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
