@@ -194,7 +194,11 @@ extension World {
     if !plan.followsPrimary { note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host) }
     for (position, probe) in agent.node.settings.groups[index].probes.enumerated() where names.contains(probe.name) {
       let input: Input = .probe(group: id, name: probe.name, result: ownResult(of: host, index, position))
-      schedule(.input(input, host: host, incarnation: agent.incarnation), in: Self.freshProbeTime)
+      // A scheduled result must not overtake it: a real probe makes one attempt at a time, and the order of roles matters.
+      schedule(
+        .input(input, host: host, incarnation: agent.incarnation),
+        in: plan.followsPrimary ? .zero : Self.freshProbeTime
+      )
     }
   }
 
