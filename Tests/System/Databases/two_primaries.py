@@ -93,8 +93,10 @@ def stays_through(lab: Lab, restart: Callable[[], None], is_cut_off: bool = Fals
         wait_for("the VIP on both sides", lambda: len(lab.baton.holders()) == 2, 10)
         heal(lab, other)
     yield from alarm(lab)
-    if not is_cut_off and other.name in lab.baton.holders(began):
-        yield f"{other.name} got the VIP by a restart"
+    if not is_cut_off:
+        yield from marked(lab, {other.name: lab.pair.primary.name})
+        if other.name in lab.baton.holders(began):
+            yield f"{other.name} got the VIP by a restart"
     yield from keeps_writes(lab, began)
     if lab.pair.primary.name in lab.agents[other.name].marks():
         yield f"a restart of {other.name} has superseded the primary"
