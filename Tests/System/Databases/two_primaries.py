@@ -88,6 +88,8 @@ def stays_through(lab: Lab, restart: Callable[[], None], is_cut_off: bool = Fals
     began, other = time.time(), lab.pair.replica
     if is_cut_off:
         other.cut_off()
+        # A node that still counts on the serving master would mark its server, and never get the VIP.
+        wait_for("the partition to be noticed", lambda: lab.agents[other.name].group()["master"] is None, 5)
     restart()
     if is_cut_off:
         wait_for("the VIP on both sides", lambda: len(lab.baton.holders()) == 2, 10)
