@@ -99,7 +99,7 @@ import Testing
   @Test(arguments: [
     ("{ http: \"http://127.0.0.1/\", ca-file: /ca }", "only a probe with TLS has it"),
     ("{ grpc: 127.0.0.1:50051, verify: false }", "only a probe with TLS has it"),
-    ("{ tcp: 127.0.0.1:1, server-name: a }", "only a probe with `http`, `grpc`, `postgres` or `mysql` has it"),
+    ("{ tcp: 127.0.0.1:1, server-name: a }", "only a probe with `http`, `grpc`, `redis`, `postgres` or `mysql` has it"),
     ("{ http: \"https://127.0.0.1/\", client-key: /k }", "`client-key` without `client-certificate`"),
     ("{ http: \"https://127.0.0.1/\", verify: false, ca-file: /ca }", "`ca-file` has no effect"),
     ("{ http: \"https://127.0.0.1/\", ca-file: ca.pem }", "beginning with `/`"),
