@@ -103,11 +103,12 @@ test-all: check deb
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
 	$(MAKE) measure-balancing PACKAGE=".build/baton_*.deb"
 	$(MAKE) drill DRILL=--all
-	$(MAKE) drill DRILL="--surroundings all"
 	$(MAKE) test-upgrade test-page test-databases test-clouds
 	$(MAKE) test-kubernetes
 	etc/mutate
 	$(MAKE) soak sanitize fuzz
+# Last, because its known misses (Docs/Reference/Performance.md) would end the run.
+	$(MAKE) drill DRILL="--surroundings all"
 
 # Breaks a pair of hosts on this machine and measures what clients see, in about a minute once it is built. DRILL passes
 # options on: make drill DRILL=--all adds what lasts and takes five, make drill DRILL="--interval 1s" has slower heartbeats,
