@@ -14,7 +14,7 @@ struct RolePolling: Hashable, Codable, Sendable {
   /// Covers Patroni's and Sentinel's default of 30 s before they promote.
   private static let whileUnsettled: Duration = .seconds(60)
   private static let afterChange: Duration = .seconds(2)
-  /// A server may refuse a few questions during its promotion. One that goes on refusing logs each, and is left to the schedule.
+  /// A server may refuse queries during its promotion. It logs each refusal, so fast polling stops after this time.
   private static let patience: Duration = .seconds(1)
 
   /// Whether to ask now.

@@ -38,7 +38,7 @@ struct RedisInfo {
 
   // MARK: All sections
 
-  /// Whether it has keys from an earlier run as a replica: a dump restores the offset, and an append-only file does not.
+  /// Whether the server holds keys that it got as a replica: a dump restores the offset, and an append-only file does not.
   var hasReplicatedData: Bool {
     let hasKeys: Bool = fields.contains { $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") }
     return hasKeys && (number("slave_repl_offset") ?? 0 > 1 || fields["aof_enabled"] == "1")
