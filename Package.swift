@@ -71,13 +71,13 @@ struct Layer {
   }
 }
 
-let core: Layer = Layer(path: "Sources/Core")
-let platform: Layer = Layer(path: "Sources/Platform")
-let daemon: Layer = Layer(path: "Sources/Daemon")
-let tools: Layer = Layer(path: "Sources/Tools")
-let lab: Layer = Layer(path: "Sources/Lab")
-let unit: Layer = Layer(path: "Tests/Unit")
-let integration: Layer = Layer(path: "Tests/Integration")
+let core = Layer(path: "Sources/Core")
+let platform = Layer(path: "Sources/Platform")
+let daemon = Layer(path: "Sources/Daemon")
+let tools = Layer(path: "Sources/Tools")
+let lab = Layer(path: "Sources/Lab")
+let unit = Layer(path: "Tests/Unit")
+let integration = Layer(path: "Tests/Integration")
 
 let package = Package(
   name: "baton",

@@ -19,7 +19,7 @@ struct BGPConnection: Sendable {
   private let local: BGPLocalEnd
   private let open: BGPOpen
   private var phase: Phase = .openSent
-  private var stream: BGPStream = BGPStream()
+  private var stream = BGPStream()
   private var output: [UInt8]
   private var heardAt: Instant
   private var isSilent = false
@@ -30,9 +30,9 @@ struct BGPConnection: Sendable {
   private(set) var failure: BGPFailure?
 
   init(to peer: BGPPeer, from local: BGPLocalEnd, as ownAS: UInt32, identifier: UInt32, at now: Instant) {
-    let seconds: UInt16 = UInt16(clamping: max(peer.holdTime, BGPPeer.holdTimes.lowerBound).components.seconds)
+    let seconds = UInt16(clamping: max(peer.holdTime, BGPPeer.holdTimes.lowerBound).components.seconds)
     // Both families are offered whatever is wanted now, so that a new group needs no new session.
-    var open: BGPOpen = BGPOpen(autonomousSystem: ownAS, holdSeconds: seconds, identifier: identifier)
+    var open = BGPOpen(autonomousSystem: ownAS, holdSeconds: seconds, identifier: identifier)
     open.hasExtendedNextHop = local.address.family == .v6
     (self.peer, self.local, self.open) = (peer, local, open)
     (output, heardAt, refresh) = (BGPMessage.open(open).bytes, now, ([], now))
@@ -109,12 +109,12 @@ struct BGPConnection: Sendable {
     switch (message, phase) {
     case (.notification(let notification), _): failure = diagnosis.received(notification, after: open)
     case (.open(let theirs), .openSent):
-      let negotiation: BGPNegotiation = BGPNegotiation(peer: peer, local: local, ours: open, theirs: theirs)
+      let negotiation = BGPNegotiation(peer: peer, local: local, ours: open, theirs: theirs)
       if let objection = negotiation.objection { return end(objection.notification, objection.failure) }
       phase = .openConfirm(negotiation)
       sendKeepalive(at: now)
     case (.keepalive, .openConfirm(let negotiation)):
-      var announcer: BGPAnnouncer = BGPAnnouncer(negotiation)
+      var announcer = BGPAnnouncer(negotiation)
       output += announcer.reconcile(with: wanted)
       output += announcer.end
       phase = .established(holdTime: negotiation.holdTime, announcer)

@@ -76,7 +76,7 @@ package struct BGPSession: Sendable {
   }
 
   package var status: BGPSessionStatus {
-    var status: BGPSessionStatus = BGPSessionStatus(peer: peer.id)
+    var status = BGPSessionStatus(peer: peer.id)
     (status.since, status.lastError, status.establishments) = (since, lastError?.failure, establishments)
     switch state {
     case .stopped, .waiting: break
@@ -96,7 +96,7 @@ package struct BGPSession: Sendable {
       wanted = Dictionary(routes.map { ($0.network, $0.attributes) }) { _, last in last }
       return converse(at: now) { [wanted] in $0.announce(wanted) }
     case (.connected(let address, let others), .connecting):
-      let local: BGPLocalEnd = BGPLocalEnd(address: address.unmapped, others: others)
+      let local = BGPLocalEnd(address: address.unmapped, others: others)
       let identifier: UInt32 = local.identifier(configured: routerID, node: node)
       state = .connected(BGPConnection(to: peer, from: local, as: autonomousSystem, identifier: identifier, at: now))
       return converse(at: now) { _ in }

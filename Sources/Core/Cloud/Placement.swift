@@ -17,7 +17,7 @@ struct Placement: Sendable {
   private(set) var move: Move?
   private(set) var view: CloudView?
   private(set) var seenAt: Instant?
-  var retries: Retries = Retries()
+  var retries = Retries()
   /// The looks besides the regular ones, in order.
   private var looks: [Instant] = []
   /// When another master was last met, until a run that began afterwards has succeeded.
@@ -66,7 +66,7 @@ struct Placement: Sendable {
 
   /// Repairs that do not last are checked later each time: a request may be charged for, and the opponent may be a program.
   private func laterLooks(_ settings: ProviderSettings, from now: Instant) -> [Instant] {
-    let first: Duration = Duration.seconds(2).doubled(max(fruitlessRepairs - 1, 0), atMost: .seconds(8192))
+    let first = Duration.seconds(2).doubled(max(fruitlessRepairs - 1, 0), atMost: .seconds(8192))
     return ([first] + [.seconds(10), settings.timeout].filter { $0 > first }.sorted()).map { now + $0 }
   }
 }

@@ -26,8 +26,8 @@ package struct Reconciler: Sendable {
   private var placement: Placement?
   private var run: Run?
   private var checkedAt: Instant?
-  private var checks: Retries = Retries()
-  private var counts: ProviderStatus.Counts = ProviderStatus.Counts()
+  private var checks = Retries()
+  private var counts = ProviderStatus.Counts()
   private var lastMoveTook: Duration?
 
   /// How soon a master without a lease looks again whether it has one.

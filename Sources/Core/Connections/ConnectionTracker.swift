@@ -47,13 +47,13 @@ package struct ResetCount: Hashable, Sendable {
 
 /// The connections of one node's VIPs.
 package struct ConnectionTracker {
-  private var plan: ResetPlan = ResetPlan()
+  private var plan = ResetPlan()
   /// The VIPs that are here or about to be, whether in the plan or not: a reload may add them to it.
   private var held: Set<IPAddress> = []
   private var listAt: Instant?
-  private var exchange: ListExchange = ListExchange()
-  private var releases: Releases = Releases()
-  private var takeovers: Takeovers = Takeovers()
+  private var exchange = ListExchange()
+  private var releases = Releases()
+  private var takeovers = Takeovers()
   /// The resets that have not been reported, by group, and when they are.
   private var unreported: [String: ResetCount] = [:]
   private var reportAt: Instant?
@@ -71,7 +71,7 @@ package struct ConnectionTracker {
   // MARK: Inputs
 
   package mutating func configure(_ plan: ResetPlan) {
-    let dropped: Set<IPAddress> = Set(self.plan.targets.keys.filter { !plan.covers($0) })
+    let dropped = Set<IPAddress>(self.plan.targets.keys.filter { !plan.covers($0) })
     self.plan = plan
     exchange.publish([:], for: dropped)
     releases.keep(plan)
@@ -123,7 +123,7 @@ package struct ConnectionTracker {
     if !returned.isEmpty { exchange.publish([:], for: returned) }
     noteMasters(of: &mastered, at: now)
     guard !contested.isEmpty else { return }
-    let addresses: Set<IPAddress> = Set(plan.targets.lazy.filter { contested.contains($0.value.group) }.map(\.key))
+    let addresses = Set<IPAddress>(plan.targets.lazy.filter { contested.contains($0.value.group) }.map(\.key))
     takeovers.stop(addresses)
     takeovers.review(addresses, at: now)
   }
@@ -147,7 +147,7 @@ package struct ConnectionTracker {
   /// - Parameter master: The addresses of the node that serves the VIPs now. Its own clients cannot reach this host any more.
   package mutating func count(_ vips: [IPAddress], master: [IPAddress], _ host: some ConnectionHost) -> Int? {
     // Nothing is forwarded for a link-local VIP, and its list must stay as it is.
-    let addresses: Set<IPAddress> = Set(vips.filter { held.contains($0) && !$0.isLinkLocal })
+    let addresses = Set<IPAddress>(vips.filter { held.contains($0) && !$0.isLinkLocal })
     guard !addresses.isEmpty else { return 0 }
     guard let open = host.connections(of: addresses, .draining)?.served else { return nil }
     let listed: Set<IPAddress> = addresses.filter(plan.covers)

@@ -7,8 +7,8 @@ struct ListExchange {
   /// It lasts as long as both incarnations, also while the peer is silent or not configured: the numbers must never begin anew.
   private struct Link {
     let peer: ListPeer
-    var sender: ListSender = ListSender()
-    var replica: ListReplica = ListReplica()
+    var sender = ListSender()
+    var replica = ListReplica()
     var isRecipient: Bool = false
     var owesAcknowledgement: Bool = false
   }

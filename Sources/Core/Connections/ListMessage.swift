@@ -38,5 +38,5 @@ package struct ListPeer: Hashable, Sendable {
   package init(id: WireID, bootID: UInt64) { (self.id, self.bootID) = (id, bootID) }
 
   /// The first version that knows these datagrams. An older one would count them as foreign.
-  package static let leastVersion: Version = Version(0, 2, 0)
+  package static let leastVersion = Version(0, 2, 0)
 }

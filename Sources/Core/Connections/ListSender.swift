@@ -44,7 +44,7 @@ struct ListSender {
 
   mutating func acknowledge(_ sequence: UInt64) {
     guard sequence > acknowledged, sequence - acknowledged <= UInt64(sent) else { return }
-    let count: Int = Int(sequence - acknowledged)
+    let count = Int(sequence - acknowledged)
     updates = count == updates.count ? [] : updates.dropFirst(count)
     (acknowledged, sent, timeout, retryAt) = (sequence, sent - count, Self.shortestTimeout, nil)
   }
@@ -56,7 +56,7 @@ struct ListSender {
     for (list, other, isAddition) in [(old, new, false), (new, old, true)] {
       for (address, flows) in list where flows != other[address] {
         let known: Set<Flow> = other[address] ?? []
-        var rest: ArraySlice<Flow> = ArraySlice(flows.lazy.filter { !known.contains($0) })
+        var rest = ArraySlice<Flow>(flows.lazy.filter { !known.contains($0) })
         let size: (header: Int, flow: Int) = ListChange.sizes(address.family)
         while !rest.isEmpty {
           if room < size.header + size.flow {

@@ -86,7 +86,7 @@ struct Releases {
     if let listAt, listAt <= host.now { list(plan, &exchange, host) }
     if let askAt, askAt <= host.now { ask(plan, host) }
     let now: Instant = host.now
-    let expired: Set<IPAddress> = Set(taken.lazy.filter { $0.value <= now }.map(\.key))
+    let expired = Set<IPAddress>(taken.lazy.filter { $0.value <= now }.map(\.key))
     guard !expired.isEmpty else { return }
     for address in expired { taken[address] = nil }
     exchange.publish([:], for: expired)
@@ -112,7 +112,7 @@ struct Releases {
       releases[connection.address]?.leftovers.append(connection)
     }
     // Asked after the listing: while the address is here, a connection may be new and well.
-    let gone: Set<IPAddress> = Set(served.keys.filter { !host.has($0) })
+    let gone = Set<IPAddress>(served.keys.filter { !host.has($0) })
     // The last routine list is kept as well. A service that has closed a socket since the release has told nobody.
     let last: ConnectionList = exchange.own.filter { releases[$0.key] != nil }.merging(served) { $0.union($1) }
     exchange.publish(last, for: Set(releases.keys))

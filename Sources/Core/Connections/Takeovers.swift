@@ -28,7 +28,7 @@ struct Takeovers {
   private var provisional: Set<IPAddress> = []
   /// The VIPs that a cloud is known to send here.
   private var placed: Set<IPAddress> = []
-  var queue: TickleQueue = TickleQueue()
+  var queue = TickleQueue()
 
   /// How long a review leaves the processor to the move, and how long neighbours get to take in the announcement.
   static let delay: Duration = .milliseconds(5)

@@ -6,7 +6,7 @@ package struct MySQLPacket: Hashable {
   package let sequence: UInt8
   package let payload: [UInt8]
 
-  package static let quit: MySQLPacket = MySQLPacket(sequence: 0, payload: [1])
+  package static let quit = MySQLPacket(sequence: 0, payload: [1])
 
   package init(sequence: UInt8, payload: [UInt8]) {
     self.sequence = sequence
@@ -51,7 +51,7 @@ package struct MySQLReader {
   /// The next packet; nil until it is complete.
   package mutating func next() -> Progress? {
     guard bytes.count >= 4 else { return nil }
-    let length: Int = Int(bytes[0]) | Int(bytes[1]) << 8 | Int(bytes[2]) << 16
+    let length = Int(bytes[0]) | Int(bytes[1]) << 8 | Int(bytes[2]) << 16
     guard (1...Self.longestPayload).contains(length) else { return .malformed(bytes) }
     guard bytes.count >= 4 + length else { return nil }
     defer { bytes.removeFirst(4 + length) }
@@ -118,7 +118,7 @@ package struct MySQLGreeting {
     // Connection id (4), nonce (8), filler, capabilities (2), 16 more bytes, the rest of the nonce (12), a zero, the method.
     let rest: [UInt8] = Array(payload[(versionEnd + 1)...])
     guard rest.count >= 43 else { return nil }
-    let capabilities: Int = Int(rest[13]) | Int(rest[14]) << 8
+    let capabilities = Int(rest[13]) | Int(rest[14]) << 8
     guard capabilities & Self.protocol41 != 0 else { return nil }
     offersTLS = capabilities & Self.tls != 0
     let isSHA2: Bool = rest.dropFirst(44).starts(with: MySQLChallenge.cachingSHA2.utf8)

@@ -98,14 +98,14 @@ package struct PostgresReader {
     while let kind = bytes.first {
       guard (isLoggedIn ? "ENSKZTDC" : "REN").utf8.contains(kind) else { return .malformed(bytes) }
       guard bytes.count >= 5 else { return nil }
-      let length: Int = Int(Self.number(bytes[1..<5]))
+      let length = Int(Self.number(bytes[1..<5]))
       guard ((isLoggedIn ? 5 : 8)...Self.longestMessage).contains(length) else { return .malformed(bytes) }
       guard bytes.count > length else { return nil }
       let body: [UInt8] = Array(bytes[5...length])
       bytes.removeFirst(length + 1)
       switch kind {
       case UInt8(ascii: "R"):
-        let step: PostgresAuthentication = PostgresAuthentication(
+        let step = PostgresAuthentication(
           method: Self.number(body.prefix(4)),
           Array(body.dropFirst(4))
         )

@@ -53,7 +53,7 @@ extension ProbeSpecification.Kind: Canonical {
       let tls = OptionalField("tls", probe.tls, isUsed: probe.tls != nil)
       bytes.write(case: 4, probe.target, probe.user, probe.passwordFile, probe.role?.rawValue, tls)
     case .postgres(let probe):
-      let login: Fields = Fields(probe.passwordFile, probe.tls, probe.role?.rawValue, probe.isHeld)
+      let login = Fields(probe.passwordFile, probe.tls, probe.role?.rawValue, probe.isHeld)
       let isUsed: Bool = probe.logsIn || probe.tls != nil || !probe.isHeld
       bytes.write(case: 5, probe.target, probe.user, probe.database, OptionalField("login", login, isUsed: isUsed))
     case .mysql(let probe):

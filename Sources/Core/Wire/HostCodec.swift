@@ -36,7 +36,7 @@ extension ByteReader {
       guard let id = read(UInt8.self), let check = read(UInt32.self) else { return nil }
       keys.append(KeyTag(id: id, check: check))
     }
-    var host: HostRecord = HostRecord(keys: keys, hasRefusedFile: flags & fileRefused != 0)
+    var host = HostRecord(keys: keys, hasRefusedFile: flags & fileRefused != 0)
     if flags & maintenanceEnds != 0 {
       guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return nil }
       host.maintenanceEnd = Instant(nanoseconds: end)

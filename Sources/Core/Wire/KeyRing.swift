@@ -27,7 +27,7 @@ package struct KeyRing: Sendable {
   package init?(_ keys: [SharedKey]) {
     guard !keys.isEmpty, Set(keys.map(\.id)).count == keys.count else { return nil }
     entries = keys.map { (key: SharedKey) in
-      let hmac: HMAC = HMAC(key: key.secret)
+      let hmac = HMAC(key: key.secret)
       // No heartbeat begins like this, so no MAC on the wire is that key.
       let derived: Digest = Array("baton connection list 1".utf8).withUnsafeBytes(hmac.code(for:))
       return Entry(id: key.id, hmac: hmac, listCipher: AEAD(key: derived))

@@ -57,7 +57,7 @@ package struct ListCodec: Sendable {
     using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     let keys: KeyRing = chosen ?? self.keys
-    var writer: ByteWriter = ByteWriter(size: Self.headerSize)
+    var writer = ByteWriter(size: Self.headerSize)
     writer.write(Self.magic)
     writer.write(Self.version)
     writer.write(keys.signingID)
@@ -75,7 +75,7 @@ package struct ListCodec: Sendable {
 
   /// A message before it is encrypted.
   package static func plain(_ message: ListMessage) -> [UInt8] {
-    var writer: ByteWriter = ByteWriter(size: 9 + ListMessage.room)
+    var writer = ByteWriter(size: 9 + ListMessage.room)
     switch message {
     case .acknowledgement(let sequence):
       writer.write(Kind.acknowledgement.rawValue)
@@ -125,7 +125,7 @@ package struct ListCodec: Sendable {
   }
 
   private func sender(in header: UnsafeRawBufferPointer) -> ListPeer? {
-    var reader: ByteReader = ByteReader(header)
+    var reader = ByteReader(header)
     reader.skip(8)
     guard reader.read() == cluster, let id = reader.read(UInt32.self), reader.read() == here.id.rawValue,
       let bootID = reader.read(UInt64.self), reader.read() == here.bootID
@@ -136,7 +136,7 @@ package struct ListCodec: Sendable {
   /// The message in decrypted bytes; nil when they are not well-formed.
   package static func message(plain: [UInt8]) -> ListMessage? {
     plain.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> ListMessage? in
-      var reader: ByteReader = ByteReader(bytes)
+      var reader = ByteReader(bytes)
       guard let kind = reader.read(UInt8.self).flatMap(Kind.init), let sequence = reader.read(UInt64.self),
         reader.remaining <= ListMessage.room
       else { return nil }

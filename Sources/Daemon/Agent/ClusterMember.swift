@@ -46,10 +46,10 @@ final class ClusterMember {
       try BoundHealthPorts(settings)
     }
     self.ports = ports
-    let memory: StateFile = StateFile.remembered(in: state, process.logger)
+    let memory = StateFile.remembered(in: state, process.logger)
     // A witness's disk may be a memory card that fifty clusters share.
     let signOfLife: TimeAmount = options.isWitness ? .minutes(1) : JournalService.signOfLife
-    let services: Services = Services(
+    let services = Services(
       memory,
       stateDirectory: state,
       logger: process.logger,
@@ -63,9 +63,9 @@ final class ClusterMember {
     let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
     services.configure(settings)
     services.configure(actionToken: loaded.actionToken)
-    let bootID: UInt64 = UInt64.random(in: 1...UInt64.max)
+    let bootID = UInt64.random(in: 1...UInt64.max)
     let (node, isGated) = try process.heartbeats.submit { [loop = process.heartbeats, sockets = process.sockets] in
-      let transport: HeartbeatTransport = try HeartbeatTransport(
+      let transport = try HeartbeatTransport(
         settings,
         loaded.keys,
         on: loop,
@@ -115,7 +115,7 @@ final class ClusterMember {
   ) -> NodeEffects {
     let host: HostEffects? = opened.map { opened in
       // An earlier incarnation may have left its addresses, and an open gate.
-      let lease: HostLease = HostLease(settings, services.journal)
+      let lease = HostLease(settings, services.journal)
       return HostEffects(
         transport: transport,
         kernel: opened.kernel,

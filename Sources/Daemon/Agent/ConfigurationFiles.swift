@@ -22,7 +22,7 @@ final class ConfigurationFiles: Sendable {
   }
 
   private let options: AgentOptions
-  private let state: Mutex<State> = Mutex(State())
+  private let state = Mutex<State>(State())
 
   /// The longest that reading may take.
   private static let readTimeout: Duration = .seconds(10)
@@ -60,7 +60,7 @@ final class ConfigurationFiles: Sendable {
   /// - Parameter loop: Keeps the time; not the caller's thread.
   func readAgain(timedOn loop: any EventLoop) throws(ConfigurationErrors) -> ConfigurationSet {
     typealias Outcome = Result<ConfigurationSet, ConfigurationErrors>
-    let timeout: Diagnostic = Diagnostic(
+    let timeout = Diagnostic(
       file: options.configuration,
       position: .wholeFile,
       severity: .error,

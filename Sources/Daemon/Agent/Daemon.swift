@@ -34,9 +34,9 @@ struct ProcessContext {
 package final class Daemon {
   private let process: ProcessContext
   private let files: ConfigurationFiles
-  private let errands: Errands = Errands()
+  private let errands = Errands()
   private let membership: Membership
-  private var stops: StopOrders = StopOrders(own: getpid())
+  private var stops = StopOrders(own: getpid())
   private var isStopping: Bool = false
 
   private var members: [ClusterMember] { Array(membership.members.values) }
@@ -57,13 +57,13 @@ package final class Daemon {
       manager: manager,
       guardian: guardian
     )
-    let files: ConfigurationFiles = ConfigurationFiles(options)
+    let files = ConfigurationFiles(options)
     let found: ConfigurationSet? = try startup.load { (name: String) throws(ConfigurationErrors) in
       try files.read(hostName: name)
     }
     guard let found else { return }
     do {
-      let daemon: Daemon = try Daemon(options, files, logger, manager, guardian)
+      let daemon = try Daemon(options, files, logger, manager, guardian)
       try daemon.start(found)
       signals.obey(daemon.obey)
       for member in daemon.members { try member.close() }
@@ -160,7 +160,7 @@ package final class Daemon {
   /// Reads the files, and has the members judge them.
   @discardableResult
   private func review(only cluster: String?, applies: Bool) -> ReloadReport {
-    var found: ConfigurationSet = ConfigurationSet(clusters: [])
+    var found = ConfigurationSet(clusters: [])
     do throws(ConfigurationErrors) {
       found = try files.readAgain(timedOn: process.threads.control)
     } catch {

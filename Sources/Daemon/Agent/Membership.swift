@@ -10,14 +10,14 @@ import Synchronization
 final class Membership {
   /// Counts the members that have not left yet.
   private final class Remaining: Sendable {
-    let count: Atomic<Int> = Atomic(0)
+    let count = Atomic<Int>(0)
   }
 
   /// By the names of their clusters.
   private(set) var members: [String: ClusterMember] = [:]
   private let process: ProcessContext
   private let errands: Errands
-  private let remaining: Remaining = Remaining()
+  private let remaining = Remaining()
 
   init(_ process: ProcessContext, _ errands: Errands) { (self.process, self.errands) = (process, errands) }
 
@@ -40,8 +40,8 @@ final class Membership {
   ///   - applies: Whether the files of these are to be brought into force.
   /// - Returns: The verdict on them, without a fingerprint.
   func review(_ found: ConfigurationSet, only: String?, applies: Bool) -> ReloadReport {
-    var report: ReloadReport = ReloadReport(configuration: "")
-    let running: Set<String> = Set(members.keys)
+    var report = ReloadReport(configuration: "")
+    let running = Set<String>(members.keys)
     var claimed: Set<String> = []
     for (name, member) in members.sorted(by: { $0.key < $1.key }) {
       let successor: ConfigurationSet.Successor = found.successor(of: name, at: member.path, running: running)
@@ -115,7 +115,7 @@ final class Errands: Sendable {
     case reload(cluster: String, check: Bool, all: Bool, reply: @Sendable (Response) -> Void)
   }
 
-  private let waiting: BatchQueue<Errand> = BatchQueue()
+  private let waiting = BatchQueue<Errand>()
 
   func post(_ errand: Errand) {
     _ = waiting.add(errand)

@@ -18,7 +18,7 @@ struct LoadedConfiguration: Sendable {
   var secrets: [SharedKey] = []
   /// Nil where actions are off.
   var actionToken: ActionToken?
-  var passwords: BGPPasswords = BGPPasswords()
+  var passwords = BGPPasswords()
 
   var cluster: String { configuration.settings.cluster }
 

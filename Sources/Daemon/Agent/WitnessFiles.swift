@@ -39,7 +39,7 @@ struct WitnessFiles {
   ///
   /// - Throws: Every mistake in the files when none can be used, or that this host is a witness in none.
   func load(hostName: String) throws(ConfigurationErrors) -> ConfigurationSet {
-    let directory: WitnessDirectory = WitnessDirectory(path: path)
+    let directory = WitnessDirectory(path: path)
     let misnamed: [Diagnostic] = directory.entries.compactMap(misnaming)
     guard !directory.configurations.isEmpty else {
       guard misnamed.isEmpty else { throw ConfigurationErrors(misnamed) }

@@ -7,7 +7,7 @@ import Synchronization
 
 /// Verifies the action token, and notes each use in the journal. Any thread may use it.
 package final class ActionGuard: Sendable {
-  private let token: Mutex<ActionToken?> = Mutex(nil)
+  private let token = Mutex<ActionToken?>(nil)
   private let note: @Sendable (ActionEvent) -> Void
 
   package init(note: @escaping @Sendable (ActionEvent) -> Void) { self.note = note }

@@ -9,17 +9,17 @@ extension BufferedSocket {
   /// Begins to connect. The socket becomes writable when that has ended, and `pendingError` says how.
   static func connecting(to peer: BGPPeer, hopLimit: UInt8, password: [UInt8]?) throws(SystemError) -> BufferedSocket {
     let family: IPAddress.Family = peer.address.family
-    let type: Int32 = Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK
+    let type = Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK
     let number: Int32 = Glibc.socket(family == .v4 ? AF_INET : AF_INET6, type, 0)
     guard number >= 0 else { throw .last("open a TCP socket") }
-    let socket: BufferedSocket = BufferedSocket(owning: number)
+    let socket = BufferedSocket(owning: number)
     sendAsNetworkControl(number, family, hopLimit: hopLimit)
     setSocketOption(number, level: Int32(IPPROTO_TCP), TCP_NODELAY, to: 1)
     // A router that sends keepalives and reads nothing would never learn of a withdrawal (RFC 9687).
-    let patience: Int32 = Int32(clamping: max(peer.holdTime, BGPSession.connectTimeout * 2).nanoseconds / 1_000_000)
+    let patience = Int32(clamping: max(peer.holdTime, BGPSession.connectTimeout * 2).nanoseconds / 1_000_000)
     setSocketOption(number, level: Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, to: patience)
     let index: Int32 = try peer.interface.map(socket.bind(toInterface:)) ?? 0
-    let router: SocketName = SocketName(peer.address, port: peer.port, interface: index)
+    let router = SocketName(peer.address, port: peer.port, interface: index)
     if let password { try socket.sign(for: router, with: password) }
     if let source = peer.source, SocketName(source, interface: index).with({ Glibc.bind(number, $0, $1) }) != 0 {
       throw .last("bind \(source)")
@@ -32,7 +32,7 @@ extension BufferedSocket {
 
   /// Returns the interface's index.
   private func bind(toInterface name: String) throws(SystemError) -> Int32 {
-    let index: Int32 = Int32(bitPattern: if_nametoindex(name))
+    let index = Int32(bitPattern: if_nametoindex(name))
     guard index != 0, setSocketOption(descriptor, level: SOL_SOCKET, SO_BINDTOIFINDEX, to: index) else {
       throw .last("bind to interface \(name)")
     }

@@ -33,7 +33,7 @@ package final class MessageStream {
     incoming += bytes
     var (messages, start): ([[UInt8]], Int) = ([], 0)
     while incoming.count - start >= 4 {
-      let length: Int = Int(incoming.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: start, as: UInt32.self) })
+      let length = Int(incoming.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: start, as: UInt32.self) })
       guard length <= Self.largestMessage else { return nil }
       guard incoming.count - start - 4 >= length else { break }
       messages.append(Array(incoming[(start + 4)...].prefix(length)))

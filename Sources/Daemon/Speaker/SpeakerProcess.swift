@@ -127,7 +127,7 @@ package final class SpeakerProcess {
   }
 
   private func begin(_ peer: BGPPeer, _ plan: SpeakerPlan) -> RouterLink {
-    let link: RouterLink = RouterLink(peer, plan)
+    let link = RouterLink(peer, plan)
     link.take(addresses, needing: families)
     link.handle(.announce(leasedRoutes))
     if isLeased { link.handle(.start) }

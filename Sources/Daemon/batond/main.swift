@@ -18,7 +18,7 @@ import System
 func startHelper(_ given: [String]) throws -> (arguments: [String], lifeline: Int32) {
   let socket: String = Separation.socketName
   let arguments: [String] = given + ["--helper", socket]
-  let program: Program = Program(name: CommandLine.arguments[0], arguments: arguments)
+  let program = Program(name: CommandLine.arguments[0], arguments: arguments)
   let lifeline: Int32 = try Separation.startHelper(socket, program)
   HelperLink.use(socket: socket)
   return (arguments, lifeline)

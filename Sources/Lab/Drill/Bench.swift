@@ -121,7 +121,7 @@ package final class Bench {
 
   /// Starts the client and waits until it gets answers.
   package func startClient(awaitsLateHandshakes: Bool = false) throws(DrillError) {
-    var plan: Prober.Plan = Prober.Plan()
+    var plan = Prober.Plan()
     plan.awaitsLateHandshakes = awaitsLateHandshakes
     let prober = try Prober(in: lab.clientNamespace, plan: plan)
     self.prober = prober

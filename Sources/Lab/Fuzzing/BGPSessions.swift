@@ -10,12 +10,12 @@ struct BGPSessions {
   private let local: IPAddress
   private let isInternal: Bool
   private var socket: Socket = .none
-  private var router: RouterTable = RouterTable()
+  private var router = RouterTable()
   private var wanted: [BGPRoute] = []
-  private var now: Instant = Instant(nanoseconds: 0)
+  private var now = Instant(nanoseconds: 0)
 
-  private static let v4: IPAddress = IPAddress(v4: 0xc000_0205)
-  private static let v6: IPAddress = IPAddress(v6: 0x2001_0db8 << 96 | 5)
+  private static let v4 = IPAddress(v4: 0xc000_0205)
+  private static let v6 = IPAddress(v6: 0x2001_0db8 << 96 | 5)
 
   /// Takes a byte that chooses the settings, and then steps of one byte for the kind and one for its argument. Promises that
   /// the router always has exactly the wanted routes that the session can carry, and that a started session never sleeps for ever.
@@ -24,7 +24,7 @@ struct BGPSessions {
   static func feed(_ bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     var script: ArraySlice<UInt8> = bytes[...]
     guard let choice = script.popFirst() else { return false }
-    var run: BGPSessions = BGPSessions(choice)
+    var run = BGPSessions(choice)
     try run.handle(.start)
     for _ in 0..<200 {
       guard let kind = script.popFirst(), let argument = script.popFirst() else { break }
@@ -37,7 +37,7 @@ struct BGPSessions {
     isInternal = choice & 1 != 0
     local = choice & 2 == 0 ? Self.v4 : choice & 4 == 0 ? Self.v6 : IPAddress(v6: 0xfe80 << 112 | 5)
     let own: UInt32 = choice & 8 == 0 ? 65001 : 4_200_000_001
-    let peer: BGPPeer = BGPPeer(address: local.network(local.width - 2), autonomousSystem: isInternal ? own : 65000)
+    let peer = BGPPeer(address: local.network(local.width - 2), autonomousSystem: isInternal ? own : 65000)
     session = BGPSession(peer: peer, settings: BGPSettings(autonomousSystem: own), node: "alpha")
   }
 

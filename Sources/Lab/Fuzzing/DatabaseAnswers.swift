@@ -19,12 +19,12 @@ enum DatabaseAnswers {
     let target: Target = .endpoint(Endpoint(address: IPAddress(v4: isRemote ? 0xc000_0201 : 0x7f00_0001), port: 1))
     let tls: TLSSettings? = has(4) ? TLSSettings(serverName: nil) : nil
     let role: DatabaseRole? = has(8) ? .primary : nil
-    let credentials: Credentials = Credentials(
+    let credentials = Credentials(
       password: has(16) ? nil : password,
       random: [0, 0, 0],
       cryptography: Unhashed()
     )
-    let postgres: PostgresSession = PostgresSession(PostgresProbe(target: target, tls: tls, role: role), credentials)
+    let postgres = PostgresSession(PostgresProbe(target: target, tls: tls, role: role), credentials)
     let dialogue: any Dialogue =
       if has(1) {
         MySQLSession(MySQLProbe(target: target, tls: tls, role: role, galera: has(32) ? .synced : nil), credentials)
@@ -73,7 +73,7 @@ enum DatabaseAnswers {
 
 /// Every hash is three zeros, so that a fuzzer can forge the server's signature and reach what follows. What parses is real.
 private struct Unhashed: LoginCryptography {
-  private let real: BoringCryptography = BoringCryptography()
+  private let real = BoringCryptography()
   private let zeros: [UInt8] = [0, 0, 0]
 
   func md5(_ message: [UInt8]) -> [UInt8] { zeros }

@@ -51,7 +51,7 @@ enum Files {
     let nodes = [
       GivenNode(name: "alpha", address: IPAddress(v4: 1)), GivenNode(name: "beta", address: IPAddress(v4: 2)),
     ]
-    var options: ImportOptions = ImportOptions(nodes: nodes)
+    var options = ImportOptions(nodes: nodes)
     options.keepsVRRP = bytes.count % 2 == 1
     // Lower limits are reached by more inputs, and a run that uses them up is not taken for a hang.
     (options.limits.bytes, options.limits.generatedLines) = (64 << 10, 500)

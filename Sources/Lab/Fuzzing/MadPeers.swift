@@ -229,11 +229,11 @@ struct Stage {
 
   /// Made of the record's other fields, so that kept scripts read as before.
   private func drain(of record: GroupRecord) -> DrainRecord {
-    let number: UInt8 = UInt8(truncatingIfNeeded: record.effectivePriority)
+    let number = UInt8(truncatingIfNeeded: record.effectivePriority)
     let links: [DrainRecord.Link] = (0..<UInt32(number % 3)).map {
       DrainRecord.Link(address: IPAddress(v4: 0x0a00_0064 + $0), mac: HardwareAddress(virtualRouter: number >> 6, .v4))
     }
-    let count: UInt32 = UInt32(truncatingIfNeeded: record.verdicts)
+    let count = UInt32(truncatingIfNeeded: record.verdicts)
     let term: UInt64 = record.term &- UInt64(number >> 2 & 3)
     return DrainRecord(term: term, secondsLeft: count, connections: count == .max ? nil : count, links: links)
   }

@@ -26,8 +26,8 @@ enum ProbeAnswers {
       let rules: [TextRule] = [.contains("aab"), .lacks("ccd")]
       return try hear(answer, portion) { ExchangeDialogue(Exchange(expect: Array(rules.prefix(Int(variant % 3))))) }
     default:
-      guard variant >= 32, let name: DNSName = DNSName("www.example.org") else { return try read(answer, variant) }
-      let probe: DNSProbe = DNSProbe(endpoint: Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 53), name: name)
+      guard variant >= 32, let name = DNSName("www.example.org") else { return try read(answer, variant) }
+      let probe = DNSProbe(endpoint: Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 53), name: name)
       return try hear(answer, portion) { DNSDialogue(probe, id: 0x1234) }
     }
   }

@@ -17,7 +17,7 @@ enum WebRequests {
       token: token
     )
     // The second line serves as `Host` too.
-    let host: String = String(decoding: given, as: UTF8.self)
+    let host = String(decoding: given, as: UTF8.self)
     let isLocal: Bool =
       host.lowercased().hasPrefix("localhost") || host.allSatisfy { $0.isHexDigit || ".:[]".contains($0) }
     try promise(isLocal || !RequestReading.admits(host: host), "a foreign host is admitted")

@@ -7,7 +7,7 @@ import Base
 enum BlockedHeartbeats {
   /// Changes a scenario that has ended in a calm.
   static func draw(into scenario: inout Scenario) {
-    var dice: Dice = Dice(seed: scenario.seed, for: "blocked heartbeats")
+    var dice = Dice(seed: scenario.seed, for: "blocked heartbeats")
     guard dice.chance(0.35) else { return }
     scenario.plan.pingsVIP = true
     scenario.commands = scenario.commands.map { command in

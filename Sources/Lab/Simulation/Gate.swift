@@ -12,7 +12,7 @@ import Settings
 /// What nf_tables does for a host.
 struct Gate {
   /// When each lease ends, in the world's time; nil when none was begun.
-  private var ends: PerLease<Int64?> = PerLease(nil)
+  private var ends = PerLease<Int64?>(nil)
   private(set) var open: [VirtualAddress] = []
   /// Those of the open addresses for which only TCP gets through.
   private(set) var draining: [VirtualAddress] = []

@@ -118,7 +118,7 @@ final class Host {
   var isAsleep = false
   var clock: Clock
   var kernel = Kernel()
-  var forwarder: ForwardingTables = ForwardingTables()
+  var forwarder = ForwardingTables()
   var linksDown: [String] = []
   /// Whether it has its own addresses.
   var hasAddresses = true

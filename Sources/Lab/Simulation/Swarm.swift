@@ -237,7 +237,7 @@ package struct Swarm {
     drawPeers()
     drawSpread()
     drawDisagreement()
-    var drains: DrainDraw = DrainDraw(scenario)
+    var drains = DrainDraw(scenario)
     if climate == .drain { drains.mix(into: &scenario.commands) }
     if climate == .anycast { AnycastDraw.mix(into: &scenario) }
     drawCalm(size)

@@ -15,7 +15,7 @@ package struct Variants: Sendable {
   package func scenarios() throws(ScenarioError) -> [Scenario] {
     var scenarios: [Scenario] = []
     for number in 1...count {
-      var scenario: Scenario = try Scenario(parsing: text(number))
+      var scenario = try Scenario(parsing: text(number))
       scenario.seed = number
       scenarios.append(scenario)
     }
@@ -173,7 +173,7 @@ package struct Variants: Sendable {
     (54, 54), (63, 12), (0, 3), (21, 48), (42, 51), (7, 56), (60, 15),
   ]
 
-  private static let oneWayCuts: Variants = Variants(
+  private static let oneWayCuts = Variants(
     "where two voters hear each other, the group has a master, whichever directions were cut before",
     UInt64(openRoutes.count)
   ) {

@@ -119,7 +119,7 @@ struct MeasureCommand: ParsableCommand {
   var connections: [Int] = []
 
   @Option(help: "With connections: how long each processor time is measured.")
-  var window: Span = Span(duration: .seconds(10))
+  var window = Span(duration: .seconds(10))
 
   @Option(help: "With drain: how many handovers.")
   var moves: Int = 100
@@ -273,7 +273,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   private func files(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement: FileMeasurement = FileMeasurement(directory: site.programs)
+    var measurement = FileMeasurement(directory: site.programs)
     if !groups.isEmpty { measurement.sizes = groups }
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
@@ -339,7 +339,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   private func renewal(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement: RenewalMeasurement = RenewalMeasurement(agent: try Baton(directory: site.programs))
+    var measurement = RenewalMeasurement(agent: try Baton(directory: site.programs))
     if let baseline { measurement.baseline = try Baton(directory: baseline) }
     measurement.keepalived = try? Keepalived()
     measurement.interval = interval.duration
@@ -349,7 +349,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   private func resets(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement: ConnectionMeasurement = ConnectionMeasurement(agent: try Baton(directory: site.programs))
+    var measurement = ConnectionMeasurement(agent: try Baton(directory: site.programs))
     if let baseline { measurement.baseline = try Baton(directory: baseline) }
     if !connections.isEmpty { measurement.sizes = connections }
     measurement.keepalived = try? Keepalived()
@@ -360,7 +360,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   private func drains(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement: DrainMeasurement = DrainMeasurement(agent: try Baton(directory: site.programs))
+    var measurement = DrainMeasurement(agent: try Baton(directory: site.programs))
     measurement.keepalived = try? Keepalived()
     measurement.interval = interval.duration
     measurement.moves = moves
@@ -370,7 +370,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   private func memory(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement: MemoryMeasurement = MemoryMeasurement(agent: try Baton(directory: site.programs))
+    var measurement = MemoryMeasurement(agent: try Baton(directory: site.programs))
     measurement.operations = operations
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)

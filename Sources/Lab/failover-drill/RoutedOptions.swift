@@ -16,11 +16,11 @@ struct RoutedOptions: ParsableArguments {
   var routers: [RoutingDaemon.Kind] = []
 
   @Option(help: "With routed: how long to wait for the failover of another speaker, which takes up to 90s.")
-  var giveUp: Span = Span(duration: .seconds(3))
+  var giveUp = Span(duration: .seconds(3))
 
   func measure(interval: Duration, runs: Int, _ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding]
   {
-    var measurement: RoutedMeasurement = RoutedMeasurement(agent: try Baton(directory: site.programs))
+    var measurement = RoutedMeasurement(agent: try Baton(directory: site.programs))
     if !rows.isEmpty { measurement.rows = rows }
     if !routers.isEmpty { measurement.routers = routers }
     (measurement.interval, measurement.runs, measurement.giveUp) = (interval, runs, giveUp.duration)

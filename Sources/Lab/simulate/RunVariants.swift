@@ -4,7 +4,7 @@ import ArgumentParser
 import Simulation
 
 struct RunVariants: ParsableCommand {
-  static let configuration: CommandConfiguration = CommandConfiguration(
+  static let configuration = CommandConfiguration(
     commandName: "variants",
     abstract: "Runs the built-in scenarios that are repeated with different seeds and timings."
   )

@@ -25,7 +25,7 @@ package struct ActionToken: Equatable, Sendable {
   /// - Throws: What is wrong with the file. No message contains any part of it.
   package static func load(for configuration: NodeConfiguration) throws(ConfigurationErrors) -> ActionToken? {
     guard let path: String = configuration.actionTokenFile else { return nil }
-    let diagnostics: DiagnosticCollector = DiagnosticCollector(file: path)
+    let diagnostics = DiagnosticCollector(file: path)
     let remedy: String = "`baton keygen --action-token \(path)` makes one"
     let file: FileContent
     do throws(FileError) {

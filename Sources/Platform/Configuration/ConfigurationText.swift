@@ -37,7 +37,7 @@ package enum ConfigurationText {
       diagnostics.error(at: .wholeFile, "the file is \(format.name), not plain text", "save it as plain text in UTF-8")
       return nil
     }
-    let decoded: DecodedText = DecodedText(bytes)
+    let decoded = DecodedText(bytes)
     let repaired: [UInt8] = Array(decoded.text.utf8)
     LookAlikeCheck(diagnostics: diagnostics).check(repaired)
     let isRepaired: Bool = DecodedText.firstInvalidOffset(in: decoded.utf8) != nil

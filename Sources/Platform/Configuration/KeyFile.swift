@@ -112,7 +112,7 @@ package enum KeyFile {
 
   /// The first one before the comment. A full-width digit is left to the general message, which shows nothing of a secret.
   private static func lookAlike(in line: ArraySlice<UInt8>, number: Int) -> Located<LookAlike>? {
-    let text: String = String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self)
+    let text = String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self)
     for (index, scalar) in text.unicodeScalars.enumerated() {
       guard let found = LookAlike(scalar), !found.replacement.contains(where: \.isHexDigit) else { continue }
       return Located(value: found, position: SourcePosition(line: number, column: index + 1))

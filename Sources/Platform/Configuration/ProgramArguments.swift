@@ -50,7 +50,7 @@ package enum ProgramArguments {
   /// Notes where each key and value starts, and whether it is an argument.
   private static func collect(_ node: YAMLNode, isCommand: Bool, into starts: inout [SourcePosition: Bool]) {
     func note(_ position: SourcePosition, isArgument: Bool) {
-      let place: SourcePosition = SourcePosition(line: position.line, column: position.column)
+      let place = SourcePosition(line: position.line, column: position.column)
       starts[place] = isArgument || starts[place] == true
     }
     note(node.position, isArgument: false)

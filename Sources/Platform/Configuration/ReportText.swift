@@ -32,7 +32,7 @@ extension ConfigurationReport {
     }
     lines += lease.lines
     lines += safetyLines
-    let routed: RoutedText = RoutedText(configuration: configuration)
+    let routed = RoutedText(configuration: configuration)
     lines += routed.speakerLines
     if probeWait > .zero {
       lines.append(

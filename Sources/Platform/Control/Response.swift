@@ -157,7 +157,7 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
   package var description: String { hint.map { "\(message)\n\($0)" } ?? message }
 
   /// That a token was sent to a node that has none.
-  package static let actionsAreOff: Failure = Failure(
+  package static let actionsAreOff = Failure(
     .notPermitted,
     "actions are not enabled on this node",
     hint: "run `baton keygen --action-token`, and name the file as `action-token-file` under `control`"

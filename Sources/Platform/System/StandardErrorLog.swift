@@ -53,7 +53,7 @@ package struct StandardErrorLog: LogHandler {
   }
 
   /// What systemd calls the lines on standard error: the name of the executable.
-  private static let identifier: String = String(CommandLine.arguments.first?.split(separator: "/").last ?? "batond")
+  private static let identifier = String(CommandLine.arguments.first?.split(separator: "/").last ?? "batond")
 
   private static var time: String {
     var now = timespec()

@@ -29,7 +29,7 @@ package struct ImportOptions: Sendable {
   package var shim: String
   /// Whether the groups go on speaking VRRP, so that the hosts can be exchanged one by one.
   package var keepsVRRP = false
-  package var limits: ImportLimits = ImportLimits()
+  package var limits = ImportLimits()
   /// The text of a script, to see whether it stops keepalived; nil where there is none.
   package var readScript: @Sendable (_ path: String) -> String? = { _ in nil }
 
@@ -49,7 +49,7 @@ extension Import {
   ///   - files: The files of all hosts, or one that serves several by its conditions.
   ///   - findIncluded: Reads what they include.
   package init(_ files: [SourceFile], options: ImportOptions = ImportOptions(), findIncluded: @escaping FindIncluded) {
-    let readings: HostReadings = HostReadings(files, options, findIncluded)
+    let readings = HostReadings(files, options, findIncluded)
     var findings: [Finding] = readings.findings
     var hostFiles: [HostFile] = []
     for (path, reader) in readings.readers {

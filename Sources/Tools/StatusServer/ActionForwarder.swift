@@ -14,7 +14,7 @@ final class ActionForwarder: Sendable {
   /// Less than `ConnectionGuard.patience`, so that the client learns of it.
   private static let patience: Duration = .seconds(8)
 
-  private let running: Atomic<Int> = Atomic(0)
+  private let running = Atomic<Int>(0)
 
   /// Answers with what the agent made of the action.
   func answer(_ action: Action, _ head: HTTPRequest, seeing view: AgentView) async throws(Refusal) -> Response {
@@ -22,7 +22,7 @@ final class ActionForwarder: Sendable {
     do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
     // A daemon of 0.1.0 skips the token, and would obey a baton-web that somebody runs as root.
     guard status.actions == true else { throw Refusal(.forbidden, .actionsAreOff) }
-    let request: ActionRequest = try ActionRequest(action, head)
+    let request = try ActionRequest(action, head)
     defer { running.subtract(1, ordering: .relaxed) }
     guard running.add(1, ordering: .relaxed).newValue <= Self.mostAtOnce else {
       throw Refusal(.serviceUnavailable, Failure(.busy, "too many actions are in progress", hint: "try again"))
@@ -51,13 +51,13 @@ final class ActionForwarder: Sendable {
   private static func ask(_ request: ActionRequest, at path: String) async -> Result<Control.Response, Refusal> {
     await withCheckedContinuation { continuation in
       let isStarted: Bool = SideThread.start {
-        var client: ControlClient = ControlClient(path: path)
+        var client = ControlClient(path: path)
         client.changePatience = patience
         do throws(ControlError) {
           continuation.resume(returning: .success(try client.ask(request.command, token: request.token)))
         } catch {
           guard case .timeout = error else { return continuation.resume(returning: .failure(Refusal(error))) }
-          let failure: Failure = Failure(.timeout, "the action has not finished yet", hint: "watch the status")
+          let failure = Failure(.timeout, "the action has not finished yet", hint: "watch the status")
           continuation.resume(returning: .success(.failure(failure)))
         }
       }

@@ -65,7 +65,7 @@ struct ActionQuery {
   init(_ action: Action, _ uri: URI) throws(Refusal) {
     self.action = action
     for (key, value) in uri.queryParameters {
-      let name: String = String(key)
+      let name = String(key)
       guard action.parameters.contains(name) else { throw refusal("there is no parameter \"\(name)\"") }
       guard values.updateValue(String(value), forKey: name) == nil else { throw refusal("\(name) is given twice") }
       guard (1...255).contains(value.utf8.count) else { throw refusal("\(name) must have 1 to 255 bytes") }
@@ -91,14 +91,14 @@ struct ActionQuery {
 
   private func isOn() throws(Refusal) -> Bool {
     let text: String = try required("on")
-    guard let value: Bool = Bool(text) else { throw refusal("on is \"\(text)\", expected true or false") }
+    guard let value = Bool(text) else { throw refusal("on is \"\(text)\", expected true or false") }
     return value
   }
 
   private func seconds() throws(Refusal) -> Int? {
     guard let text: String = values["forSeconds"] else { return nil }
     guard try isOn() else { throw refusal("forSeconds needs on=true") }
-    guard let seconds: Int = Int(text), (1...ControlProtocol.maximumMaintenance).contains(seconds) else {
+    guard let seconds = Int(text), (1...ControlProtocol.maximumMaintenance).contains(seconds) else {
       throw refusal("forSeconds is \"\(text)\", expected 1 to \(ControlProtocol.maximumMaintenance)")
     }
     return seconds

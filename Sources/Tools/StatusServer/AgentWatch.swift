@@ -71,7 +71,7 @@ final class AgentWatch: Sendable {
   /// What the agent has noted of who answered, on disk, too.
   private let serviceRecords = Mutex<[EventRecord]>([])
   /// Whether they reach back to before their stream began.
-  private let hasEarlierRecords: Mutex<Bool> = Mutex(false)
+  private let hasEarlierRecords = Mutex<Bool>(false)
 
   /// - Parameter path: The control socket.
   init(path: String) {

@@ -20,7 +20,7 @@ struct HostHeaderCheck: Sendable {
   /// - Parameter authority: The header's value. Browsers always send one; health checks of HTTP/1.0 need not.
   func check(_ authority: String?) throws(Refusal) {
     guard let authority, !authority.isEmpty, !admits(authority) else { return }
-    let failure: Failure = Failure(
+    let failure = Failure(
       .badRequest,
       "this server does not answer for the host \(quoted(authority))",
       hint: "use localhost or an IP address, or add the name to `host-names` in \(WebConfiguration.defaultPath)"

@@ -26,7 +26,7 @@ struct MasterChange: Hashable, Sendable {
   static func latest(in records: [EventRecord], of status: StatusReport, _ availability: [AvailabilityReport])
     -> [MasterChange]
   {
-    var reader: Reader = Reader(node: status.node, groups: Set(status.groups.filter { !$0.isAnycast }.map(\.name)))
+    var reader = Reader(node: status.node, groups: Set(status.groups.filter { !$0.isAnycast }.map(\.name)))
     for record in records { reader.take(record) }
     let outages: [String: [AvailabilityReport.Outage]] = Dictionary(availability.map { ($0.group, $0.outages) }) { $1 }
     var latest: [MasterChange] = []
@@ -101,7 +101,7 @@ struct MasterChange: Hashable, Sendable {
       guard let former = tenures.updateValue(Tenure(master: master), forKey: group), former.master != master else {
         return
       }
-      var change: MasterChange = MasterChange(group: group, from: former.master, to: master, time: time)
+      var change = MasterChange(group: group, from: former.master, to: master, time: time)
       (change.isPlanned, change.cause, change.wasMissed) = (
         former.end?.isPlanned, former.end?.cause, former.spansRestart
       )

@@ -11,7 +11,7 @@ import struct HummingbirdCore.Response
 struct Responder: Sendable {
   let live: LivePage
   let metrics: MetricsSource
-  let actions: ActionForwarder = ActionForwarder()
+  let actions = ActionForwarder()
   /// What whoever asks must know; nil to answer everybody.
   let token: TokenCheck?
   /// Nil to answer under any name.

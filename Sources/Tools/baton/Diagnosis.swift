@@ -33,7 +33,7 @@ struct Diagnosis {
     // What the disk refused earlier is no fault of today.
     let over: String? = status.journal?.problem == nil ? status.journal?.note : nil
     // That there is no standby is a failure here, with its consequence.
-    let lastNodeNotes: Set<String> = Set(status.groups.map(\.lastNodeNote))
+    let lastNodeNotes = Set<String>(status.groups.map(\.lastNodeNote))
     for finding in status.findings where finding.text != over && !lastNodeNotes.contains(finding.text) {
       let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
       add(finding.gravity == .bad ? .bad : .warning, groups + finding.text)

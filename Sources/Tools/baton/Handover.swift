@@ -49,7 +49,7 @@ struct Handover: ParsableCommand {
       return report
     }
     guard let former = report.from, former != report.to else { return }
-    let drain: DrainWait = DrainWait(node: former, group: group)
+    let drain = DrainWait(node: former, group: group)
     if wait {
       try drain.wait(daemon, isQuiet: json)
     } else if !json {

@@ -32,8 +32,8 @@ enum IncludedFiles {
 
   private static func read(_ path: String) -> SourceFile {
     do throws(FileError) {
-      let content: FileContent = try FileContent(path: path, limit: ImportLimits().bytes)
-      var file: SourceFile = SourceFile(path: path, bytes: content.bytes)
+      let content = try FileContent(path: path, limit: ImportLimits().bytes)
+      var file = SourceFile(path: path, bytes: content.bytes)
       file.isExecutable = content.permissions & 0o111 != 0
       return file
     } catch {

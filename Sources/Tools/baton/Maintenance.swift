@@ -50,7 +50,7 @@ struct Maintenance: ParsableCommand {
       }
       return outcome.node
     }
-    let drain: DrainWait = DrainWait(node: node, group: nil)
+    let drain = DrainWait(node: node, group: nil)
     if wait {
       try drain.wait(daemon, isQuiet: json)
     } else if state == .on, !json {

@@ -9,15 +9,15 @@ import Testing
 
 @Suite("Action token")
 struct ActionTokenTests {
-  private let token: String = String(repeating: "a", count: 64)
-  private let peer: ControlPeer = ControlPeer(process: 1, user: 900, group: 900)
+  private let token = String(repeating: "a", count: 64)
+  private let peer = ControlPeer(process: 1, user: 900, group: 900)
   private let actions: [Command] = [
     .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
     .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: false)),
   ]
 
   @Test func `it permits three commands, and each use is in the journal`() {
-    let stage: ServicesStage = ServicesStage()
+    let stage = ServicesStage()
     stage.status.actions.configure(ActionToken(token))
     for command in actions { #expect(stage.router.refusal(of: command, token: token, from: peer) == nil) }
     for command in [Command.record, .probe(name: "http", group: nil), .stats] {
@@ -34,7 +34,7 @@ struct ActionTokenTests {
   }
 
   @Test func `wrong tokens are refused, and do not flood the journal`() {
-    let stage: ServicesStage = ServicesStage()
+    let stage = ServicesStage()
     stage.status.actions.configure(ActionToken(token))
     for length in 0..<64 {
       let command: Command = .handover(group: "web\(length)", to: nil)
@@ -46,7 +46,7 @@ struct ActionTokenTests {
   }
 
   @Test func `no token is taken while actions are off`() {
-    let stage: ServicesStage = ServicesStage()
+    let stage = ServicesStage()
     for command in actions { #expect(stage.router.refusal(of: command, token: "", from: peer) == .actionsAreOff) }
   }
 
@@ -66,7 +66,7 @@ struct ActionTokenTests {
     #expect(try load(on: "w") == nil)
     #expect(throws: ConfigurationErrors.self) { try load() }
     try ActionToken.generate(path: path)
-    let written: String = String(try String(contentsOfFile: path, encoding: .utf8).dropLast())
+    let written = String(try String(contentsOfFile: path, encoding: .utf8).dropLast())
     #expect(try load()?.matches(written) == true && written.count == 64)
     #expect(throws: KeyGenerationError.self) { try ActionToken.generate(path: path) }
     chmod(path, 0o640)

@@ -31,7 +31,7 @@ final class JournalFilesTests {
   private func names() throws -> [String] { try FileManager.default.contentsOfDirectory(atPath: directory).sorted() }
 
   private var kept: [UInt64] {
-    var search: JournalSearch = JournalSearch(.max, matching: EventFilter(), present: [])
+    var search = JournalSearch(.max, matching: EventFilter(), present: [])
     for path in files.paths.reversed() {
       files.readBackwards(path) { lines in
         search.take(lines: lines)
@@ -139,7 +139,7 @@ final class ArchiveTests {
     all[400].message = String(repeating: "long", count: 30_000)
     (all[701].kind, all[701].fields["stepMilliseconds"]) = ("clock", "-500000")
     for record in all { archive.keep(record) }
-    var filter: EventFilter = EventFilter(kind: "peer", until: .distantFuture)
+    var filter = EventFilter(kind: "peer", until: .distantFuture)
     var read: [EventRecord] = []
     for _ in 0..<10 {
       read = found(filter, before: all.suffix(150), limit: 70) + read
@@ -180,7 +180,7 @@ struct WallClockTests {
     var step = record(4, "clock", at: 1_003)
     step.fields["stepMilliseconds"] = "1000000"
     let records = [record(1, at: 1), record(2, "start", at: 2), record(3, at: 3), step, record(5, at: 1_004)]
-    var correction: ClockCorrection = ClockCorrection()
+    var correction = ClockCorrection()
     let seconds: [Int64] = records.reversed().map { correction.correct($0).time.milliseconds / 1_000 }
     #expect(seconds == [1_004, 1_003, 1_003, 1_002, 1])
   }

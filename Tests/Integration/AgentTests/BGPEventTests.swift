@@ -10,7 +10,7 @@ struct BGPEventTests {
   private let peer: String = "192.0.2.1"
 
   @Test func `a router that keeps refusing is told once for each cause`() {
-    var refused: BGPSessionStatus = BGPSessionStatus(peer: peer)
+    var refused = BGPSessionStatus(peer: peer)
     refused.lastError = BGPFailure(.refused, "refused")
     var next: BGPSessionStatus = refused
     next.state = .connect
@@ -22,7 +22,7 @@ struct BGPEventTests {
   }
 
   @Test func `a session that came back between two reports is told whole`() {
-    var up: BGPSessionStatus = BGPSessionStatus(peer: peer, state: .established)
+    var up = BGPSessionStatus(peer: peer, state: .established)
     (up.families, up.announced, up.establishments) = ([.v4], 2, 1)
     let arrival: [BGPEvent] = [.established(peer: peer, families: [.v4]), .announced(peer: peer, prefixes: 2)]
     #expect(BGPEvent.changes(from: nil, to: up) == arrival)

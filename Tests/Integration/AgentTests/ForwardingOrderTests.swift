@@ -10,8 +10,8 @@ import Testing
 
 @Suite("Orders to forward")
 struct ForwardingOrderTests {
-  private let vip: IPAddress = IPAddress(v4: 0x0a00_0064)
-  private let alpha: HardwareAddress = HardwareAddress(virtualRouter: 2, .v4)
+  private let vip = IPAddress(v4: 0x0a00_0064)
+  private let alpha = HardwareAddress(virtualRouter: 2, .v4)
 
   private func order(isFresh: Bool = true, own: [IPAddress] = [IPAddress(v4: 0x0a00_0002)]) -> ForwardingOrder {
     let addresses: [VirtualAddress] = [

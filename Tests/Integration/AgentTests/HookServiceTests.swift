@@ -60,7 +60,7 @@ struct HookServiceTests {
   }
 
   @Test func `a failure stands until the hook succeeds or is changed, and a cancelled run is none`() {
-    let failures: Collector<[Hook]> = Collector()
+    let failures = Collector<[Hook]>()
     let service: HookService = service([
       .master: Self.shell(#"[ "$BATON_TERM" = 2 ]"#), .beforePromote: Self.shell("sleep 30"),
     ])

@@ -127,8 +127,8 @@ struct HostLeaseTests {
   @Test(.enabled(if: geteuid() == 0, "needs root"))
   func `what is held stays open when it comes to need a majority`() throws {
     let gate: LeaseGate = try Self.gateOfItsOwn()
-    let lease: HostLease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }
-    let elected: GuardedAddresses = GuardedAddresses([Self.address], elected: [Self.address])
+    let lease = HostLease(DriverStage.settings(), journal) { _ throws(LeaseGateError) in gate }
+    let elected = GuardedAddresses([Self.address], elected: [Self.address])
     let until: Instant = BootClock.now + .seconds(600)
     #expect(lease.begin(until: until) == nil)
     #expect(lease.open([Self.address], until: until) == nil)

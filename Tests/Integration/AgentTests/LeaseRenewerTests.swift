@@ -13,7 +13,7 @@ import Testing
 
 @Suite("Lease renewer", .enabled(if: geteuid() == 0, "needs root"))
 struct LeaseRenewerTests {
-  private let loop: EmbeddedEventLoop = EmbeddedEventLoop()
+  private let loop = EmbeddedEventLoop()
 
   @Test func `while lo is down transactions keep the lease, and the cause is named`() throws {
     let recorder = DiskWriter(logger: LogLines().logger(), stateDirectory: "/nowhere")
@@ -21,9 +21,9 @@ struct LeaseRenewerTests {
     // `lo` is down in a new namespace.
     let gate: LeaseGate = try Namespace().run { try LeaseGate(sendingPackets: true) }
     let long: Duration = .seconds(600)
-    var addresses: GuardedAddresses = GuardedAddresses([DriverStage.address])
+    var addresses = GuardedAddresses([DriverStage.address])
     addresses.timeouts = RenewalTimeouts(longest: long, tick: LeaseGate.tick)
-    let renewer: LeaseRenewer = LeaseRenewer(journal)
+    let renewer = LeaseRenewer(journal)
     #expect(try renewer.install(gate, around: addresses) == addresses)
     try gate.begin(for: long / 2)
     for _ in 0..<3 { try renewer.renew(.node, of: gate, for: long) }

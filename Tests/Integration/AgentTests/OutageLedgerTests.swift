@@ -12,8 +12,8 @@ import Testing
 struct OutageLedgerTests {
   /// Alpha, with one probe that takes three failures.
   private struct Stage {
-    var ledger: OutageLedger = OutageLedger(node: "alpha", at: Instant(nanoseconds: 0))
-    var health: GroupHealth = GroupHealth([
+    var ledger = OutageLedger(node: "alpha", at: Instant(nanoseconds: 0))
+    var health = GroupHealth([
       ProbeSpecification(
         name: "app",
         kind: .exec(ExecProbe(arguments: ["/bin/true"], user: "root")),
@@ -39,7 +39,7 @@ struct OutageLedgerTests {
 
     mutating func note(_ event: Event, at time: Int64) {
       let (health, isShared): (GroupHealth, Bool) = (health, isShared)
-      let now: Instant = Instant(nanoseconds: time * 1_000_000)
+      let now = Instant(nanoseconds: time * 1_000_000)
       ledger.note(event, at: now, isServedElsewhere: { _ in isShared }, health: { _ in health })
     }
 
@@ -61,7 +61,7 @@ struct OutageLedgerTests {
   }
 
   @Test func `an anycast group has an outage only while no node serves it`() {
-    var stage: Stage = Stage()
+    var stage = Stage()
     stage.isShared = true
     stage.note(.transition(group: "web", from: .backup, to: .master, term: 5, reason: .joined), at: 10)
     for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
@@ -80,7 +80,7 @@ struct OutageLedgerTests {
 
   @Test(arguments: [(ProbeOutcome.refused, Int64(5_000)), (.timeout(.answer), 4_000)])
   func `a failed service counts from its first failed attempt`(outcome: ProbeOutcome, start: Int64) {
-    var stage: Stage = Stage()
+    var stage = Stage()
     stage.take(at: 10)
     // One failure between two successes is none.
     stage.attempt(outcome, at: 2_000)
@@ -93,7 +93,7 @@ struct OutageLedgerTests {
   }
 
   @Test func `a master that stays though its service fails has an outage until it recovers`() {
-    var stage: Stage = Stage()
+    var stage = Stage()
     stage.take(at: 10)
     for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
     #expect(stage.ledger.isFailing("web"))
@@ -102,7 +102,7 @@ struct OutageLedgerTests {
   }
 
   @Test func `the successor measures a death, and leaves a handover to the old master`() {
-    var stage: Stage = Stage()
+    var stage = Stage()
     stage.seeBeta(at: 10)
     for time: Int64 in [100, 200, 300] { stage.attempt(.refused, at: time) }
     stage.attempt(.passed(.zero), at: 400)
@@ -116,7 +116,7 @@ struct OutageLedgerTests {
   }
 
   @Test func `a node that was cut off measures nothing`() {
-    var stage: Stage = Stage()
+    var stage = Stage()
     stage.take(at: 10)
     stage.release(.ineligible(.linkDown(interface: "eth0")), at: 1_000)
     stage.note(.peerDead(node: "beta", silence: .milliseconds(180), challenges: 5), at: 1_180)
@@ -126,7 +126,7 @@ struct OutageLedgerTests {
   }
 
   @Test func `the outages of many groups become few notices, which say the same at the receiver`() throws {
-    let cause: OutageCause = OutageCause(.people, isPlanned: true, "asked\u{1b}")
+    let cause = OutageCause(.people, isPlanned: true, "asked\u{1b}")
     let all: [MeasuredOutage] = (0..<100).map {
       MeasuredOutage(
         groups: ["g\($0)"],

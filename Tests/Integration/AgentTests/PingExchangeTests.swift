@@ -10,14 +10,14 @@ import Testing
 
 @Suite("The packets of a ping")
 struct PingExchangeTests {
-  private static let peer: IPAddress = IPAddress(v4: 0x0a09_0002)
+  private static let peer = IPAddress(v4: 0x0a09_0002)
   private let vip: IPAddress = DriverStage.address.address
-  private let now: Instant = Instant(nanoseconds: 1)
-  private let other: HardwareAddress = HardwareAddress(virtualRouter: 2, .v4)
-  private let virtual: HardwareAddress = HardwareAddress(virtualRouter: 3, .v4)
+  private let now = Instant(nanoseconds: 1)
+  private let other = HardwareAddress(virtualRouter: 2, .v4)
+  private let virtual = HardwareAddress(virtualRouter: 3, .v4)
 
   private func asked() -> PingExchange {
-    var exchange: PingExchange = PingExchange(peers: [Self.peer: "beta"])
+    var exchange = PingExchange(peers: [Self.peer: "beta"])
     let port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [IPAddress(v4: 0x0a00_0001)])
     let question = PingExchange.Question(
       group: DriverStage.group,
@@ -48,7 +48,7 @@ struct PingExchangeTests {
     var exchange: PingExchange = asked()
     let inquiry: [PingExchange.Step] = exchange.take(.resolved(.init(vip, at: other)), on: 2, at: now)
     #expect(answers(in: inquiry).isEmpty)
-    let node: PingFrame.Station = PingFrame.Station(Self.peer, at: other)
+    let node = PingFrame.Station(Self.peer, at: other)
     let proof: PingFrame.Reply = byEcho ? .echoed(node, token: try token(in: inquiry)) : .resolved(node)
     let echo: [PingExchange.Step] = exchange.take(proof, on: 2, at: now)
     #expect(answers(in: echo) == [VIPAnswer(.resolved, on: "eth0", askedAt: now, by: "beta")])
@@ -65,7 +65,7 @@ struct PingExchangeTests {
 
   @Test func `the virtual MAC address counts, with the right token and once`() throws {
     var exchange: PingExchange = asked()
-    let station: PingFrame.Station = PingFrame.Station(vip, at: virtual)
+    let station = PingFrame.Station(vip, at: virtual)
     let right: UInt64 = try token(in: exchange.take(.resolved(station), on: 2, at: now))
     let counts: [Int] = [right &+ 1, right, right].map {
       exchange.take(.echoed(station, token: $0), on: 2, at: now).count
@@ -76,9 +76,9 @@ struct PingExchangeTests {
   @Test func `an interface without an address of the VIP's family is reported once, and again after it had one`() {
     var settings: ClusterSettings = DriverStage.settings()
     settings.pingsVIP = true
-    var sources: PingSources = PingSources()
+    var sources = PingSources()
     func review(_ own: IPAddress, down: Set<String> = []) -> [String] {
-      let port: PingExchange.Port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [own])
+      let port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [own])
       return sources.review(settings, ports: ["eth0": port], down: down)
     }
     let (v4, v6): (IPAddress, IPAddress) = (IPAddress(v4: 0x0a00_0001), IPAddress(v6: 1))

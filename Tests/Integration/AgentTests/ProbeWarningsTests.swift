@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct ProbeWarningsTests {
   @Test func `a warning is logged when it appears, changes or returns`() {
-    let warnings: ProbeWarnings = ProbeWarnings()
+    let warnings = ProbeWarnings()
     func news(_ warning: String?, _ outcome: ProbeOutcome = .passed(.zero), of probe: String = "a") -> [String] {
       warnings.news(in: [(ProbeKey(group: "web", probe: probe), ProbeResult(outcome: outcome, warning: warning))])
     }

@@ -22,7 +22,7 @@ private final class FakeRouter {
   /// - Parameter isNarrow: Whether the router's window closes after a kilobyte that it has not read.
   init(isNarrow: Bool = false) throws {
     let number: Int32 = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    let address: IPAddress = IPAddress(v4: 0x7f00_0001)
+    let address = IPAddress(v4: 0x7f00_0001)
     try SocketName(address).use(number, bind)
     if isNarrow {
       setSocketOption(number, level: SOL_SOCKET, SO_RCVBUF, to: 536)
@@ -33,7 +33,7 @@ private final class FakeRouter {
     // Accepted sockets inherit it.
     var patience: timeval = timeval(tv_sec: 20, tv_usec: 0)
     setsockopt(number, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
-    var peer: BGPPeer = BGPPeer(address: address, autonomousSystem: 65000)
+    var peer = BGPPeer(address: address, autonomousSystem: 65000)
     peer.port = UInt16(bigEndian: unsafeBitCast(name, to: sockaddr_in.self).sin_port)
     peer.holdTime = .seconds(90)
     (listener, self.peer) = (number, peer)
@@ -94,10 +94,10 @@ private final class Reports: Sendable {
 
 @Suite("The BGP speaker")
 struct SpeakerTests {
-  private let link: SpeakerLink = SpeakerLink()
+  private let link = SpeakerLink()
   private let timer: LeaseTimer
   private let router: FakeRouter
-  private let vip: IPAddress = IPAddress(v4: 0xcb00_710a)
+  private let vip = IPAddress(v4: 0xcb00_710a)
 
   init() throws {
     (timer, router) = (try LeaseTimer(), try FakeRouter())
@@ -107,14 +107,14 @@ struct SpeakerTests {
   }
 
   private func configure(_ routers: [FakeRouter]) {
-    let settings: BGPSettings = BGPSettings(autonomousSystem: 65001, peers: routers.map(\.peer))
+    let settings = BGPSettings(autonomousSystem: 65001, peers: routers.map(\.peer))
     link.change { $0.plan = SpeakerPlan(settings, node: "alpha", passwords: [:], families: [.v4]) }
   }
 
   /// - Parameter hangsFirst: Whether the first speaker neither reads nor writes.
   private func begin(hangsFirst: Bool = false, report: @escaping @Sendable (SpeakerLink.News) -> Void = { _ in }) throws
   {
-    let hangs: Mutex<Bool> = Mutex(hangsFirst)
+    let hangs = Mutex<Bool>(hangsFirst)
     let start: SpeakerLink.Start = { [timer] () throws(Errno) in
       var ends: [Int32] = [-1, -1]
       socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends)
@@ -192,7 +192,7 @@ struct SpeakerTests {
 
   @Test func `peers come and go without a word to the others`() throws {
     try begin()
-    let second: FakeRouter = try FakeRouter()
+    let second = try FakeRouter()
     configure([second, router])
     try second.establish()
     second.expectRoute()
@@ -219,7 +219,7 @@ struct SpeakerTests {
   }
 
   @Test func `a report with impossible numbers or control characters is refused`() {
-    let good: BGPSessionStatus = BGPSessionStatus(peer: "192.0.2.1")
+    let good = BGPSessionStatus(peer: "192.0.2.1")
     var (count, span, text): (BGPSessionStatus, BGPSessionStatus, BGPSessionStatus) = (good, good, good)
     (count.announced, span.holdTime, text.lastError) = (-1, .seconds(Int64.max), BGPFailure(.closed, "a\nb"))
     let read: [SpeakerReport?] = [good, count, span, text].map { SpeakerReport(SpeakerReport.sessions([$0]).bytes) }

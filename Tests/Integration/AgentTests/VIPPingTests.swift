@@ -9,7 +9,7 @@ import Testing
 
 @Suite("Pinging the VIP before a takeover")
 struct VIPPingTests {
-  private let stage: DriverStage = DriverStage()
+  private let stage = DriverStage()
 
   private func start(_ change: (inout ClusterSettings) -> Void = { _ in }) -> Bool {
     var settings: ClusterSettings = DriverStage.settings()

@@ -10,8 +10,8 @@ struct ConnectionVerdictTests {
   private static let interval: Duration = .milliseconds(100)
 
   private func run(_ tally: ConnectionTally, takeovers: Int = 1) -> Measurement {
-    let answers: AnswerLog = AnswerLog(questions: [], period: .milliseconds(5))
-    var run: Measurement = Measurement(client: ClientLog([]), answers: answers, partition: nil)
+    let answers = AnswerLog(questions: [], period: .milliseconds(5))
+    var run = Measurement(client: ClientLog([]), answers: answers, partition: nil)
     run.connections = tally
     run.takeovers = takeovers
     return run
@@ -37,7 +37,7 @@ struct ConnectionVerdictTests {
 
   @Test("A row adds up the connections of its runs, and shows the slowest reset")
   func row() throws {
-    var result: DrillSuite.Result = DrillSuite.Result(
+    var result = DrillSuite.Result(
       scenario: .stop,
       agent: "other",
       budget: Budget(),
@@ -64,7 +64,7 @@ struct ConnectionVerdictTests {
     #expect(passes(ConnectionTally(resets: [.zero, .milliseconds(251)])) == false)
     #expect(passes(ConnectionTally(resets: [.zero], hung: 1)) == false)
     #expect(passes(ConnectionTally(resets: [.zero]), lostLeases: 1) == false)
-    let smaller: ConnectionTally = ConnectionTally(resets: [.zero, .seconds(1)])
+    let smaller = ConnectionTally(resets: [.zero, .seconds(1)])
     #expect(ConnectionMeasurement.linearBound(for: 20, after: smaller) == .seconds(15))
   }
 }

@@ -14,7 +14,7 @@ struct WitnessAllowlistTests {
     try Directories.make(directory, mode: 0o700)
     defer { for path in [key, directory] { remove(path) } }
     try WholeFile.create(key, with: [], permissions: 0o600)
-    let allowlist: WitnessAllowlist = WitnessAllowlist(path: directory, user: 65_533)
+    let allowlist = WitnessAllowlist(path: directory, user: 65_533)
     try allowlist.check(.open(key))
     try allowlist.check(.open(directory))
     let refused: [HelperRequest] = [

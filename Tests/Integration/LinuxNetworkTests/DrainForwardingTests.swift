@@ -13,7 +13,7 @@ import Testing
 extension KernelTests {
   @Suite struct DrainForwardingTests {
     @Test(arguments: [false, true]) func eachConnectionStaysWithItsHost(virtualMAC: Bool) throws {
-      let stage: DrainStage = try DrainStage(virtualMAC: virtualMAC)
+      let stage = try DrainStage(virtualMAC: virtualMAC)
       let older: [Conversation] = try stage.connect(to: stage.old)
       try stage.move(from: stage.old, to: stage.new)
       let newer: [Conversation] = try stage.connect(to: stage.new)
@@ -27,8 +27,8 @@ extension KernelTests {
     }
 
     @Test func aSecondMoveMakesAChainAndAMoveBackNoLoop() throws {
-      let stage: DrainStage = try DrainStage()
-      let third: DrainHost = try DrainHost(3, on: stage.wire)
+      let stage = try DrainStage()
+      let third = try DrainHost(3, on: stage.wire)
       let first: [Conversation] = try stage.connect(to: stage.old)
       try stage.move(from: stage.old, to: stage.new)
       let second: [Conversation] = try stage.connect(to: stage.new)
@@ -46,7 +46,7 @@ extension KernelTests {
     }
 
     @Test(arguments: [false, true]) func errorsAndFragmentsReachBothHosts(virtualMAC: Bool) throws {
-      let stage: DrainStage = try DrainStage(virtualMAC: virtualMAC)
+      let stage = try DrainStage(virtualMAC: virtualMAC)
       let older: [Conversation] = try stage.connect(to: stage.old)
       try stage.move(from: stage.old, to: stage.new)
       _ = try stage.connect(to: stage.new)
@@ -96,10 +96,10 @@ extension KernelTests {
     }
 
     @Test func exemptPortsAndTheSuccessorsOwnConnectionsStay() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       let older: [Conversation] = try stage.connect(to: stage.old)
       try stage.move(from: stage.old, to: stage.new)
-      let peer: IPAddress = IPAddress(v4: 0x0a00_0009)
+      let peer = IPAddress(v4: 0x0a00_0009)
       let listener: Descriptor = try stage.client.run { Descriptor(try TestSocket.open(SOCK_STREAM, bound: peer)) }
       #expect(listen(listener.number, 1) == 0)
       let outgoing: Descriptor = try stage.new.namespace.run {
@@ -115,7 +115,7 @@ extension KernelTests {
     }
 
     @Test func aFullSetOrTheLifetimeEndsItAndNewConnectionsGoOn() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       var new: DrainHost = stage.new
       new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 1, features: .init()) }
       try stage.move(from: stage.old, to: new)
@@ -131,7 +131,7 @@ extension KernelTests {
     }
 
     @Test func anOwnedTableOutlastsAFlushAndItsSocket() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       let host: Namespace = stage.new.namespace
       var forwarding: DrainForwarding? = try host.run { try DrainForwarding(cluster: "test") }
       try forwarding?.install(stage.new.plan(to: stage.old), keeping: [:])
@@ -147,7 +147,7 @@ extension KernelTests {
 
     @Test(arguments: [false, true])
     func withoutOwnersASavedRulesetLoadsAndIsToldFromTheOriginal(hasEgressHook: Bool) throws {
-      let stage: DrainStage = try DrainStage(virtualMAC: true)
+      let stage = try DrainStage(virtualMAC: true)
       var new: DrainHost = stage.new
       let features = ForwardingFeatures(hasEgressHook: hasEgressHook, hasPersistentOwner: false)
       new.forwarding = try new.namespace.run { try DrainForwarding(cluster: "test", capacity: 9, features: features) }
@@ -167,7 +167,7 @@ extension KernelTests {
     }
 
     @Test func aRehearsalAndARefusalChangeNothing() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       try stage.new.forwarding.rehearse()
       var plan: ForwardingPlan = stage.new.plan(to: stage.old)
       let twice: [HardwareAddress] = [stage.old.hardwareAddress, stage.old.hardwareAddress]

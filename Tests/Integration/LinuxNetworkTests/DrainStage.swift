@@ -17,8 +17,8 @@ struct DrainStage {
   let old: DrainHost
   let new: DrainHost
 
-  static let v4: VirtualAddress = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "e0")
-  static let v6: VirtualAddress = VirtualAddress(
+  static let v4 = VirtualAddress(address: IPAddress(v4: 0x0a00_0005), prefixLength: 24, interface: "e0")
+  static let v6 = VirtualAddress(
     address: IPAddress(v6: 0x2001_0db8 << 96 | 5),
     prefixLength: 64,
     interface: "e0"
@@ -39,7 +39,7 @@ struct DrainStage {
   }
 
   static func plug(_ number: UInt8, into wire: Namespace, isNumbered: Bool = true) throws -> Namespace {
-    let host: Namespace = try Namespace()
+    let host = try Namespace()
     try wire.ip([
       "link add p\(number) type veth peer name e0 address 02:00:00:00:00:0\(number) netns \(host.path)",
       "link set p\(number) addrgenmode none master sw up",
@@ -92,14 +92,14 @@ struct DrainHost {
     gate = try namespace.run { try LeaseGate() }
     forwarding = try namespace.run { try DrainForwarding(cluster: "test") }
     listeners = try namespace.run { [.v4: try Self.listen(IPAddress(v4: 0)), .v6: try Self.listen(IPAddress(v6: 0))] }
-    var guarded: GuardedAddresses = GuardedAddresses(DrainStage.both)
+    var guarded = GuardedAddresses(DrainStage.both)
     guarded.mayDrain = true
-    var plan: RoutingPlan = RoutingPlan()
+    var plan = RoutingPlan()
     if virtualMAC {
       plan.interfaceGroup = LeaseGate.interfaceGroup(of: "baton")
       guarded.virtual = .init(addresses: DrainStage.both, interfaceGroup: plan.interfaceGroup)
       for address in DrainStage.both {
-        let mac: HardwareAddress = HardwareAddress(virtualRouter: 51, address.address.family)
+        let mac = HardwareAddress(virtualRouter: 51, address.address.family)
         plan.interfaces[address] = VirtualInterface(parent: "e0", hardwareAddress: mac)
       }
     }
@@ -124,7 +124,7 @@ struct DrainHost {
     """
 
   private static func listen(_ address: IPAddress) throws -> Descriptor {
-    let socket: Descriptor = Descriptor(try TestSocket.open(SOCK_STREAM, bound: nil, like: address))
+    let socket = Descriptor(try TestSocket.open(SOCK_STREAM, bound: nil, like: address))
     if address.family == .v6 { setSocketOption(socket.number, level: Int32(IPPROTO_IPV6), IPV6_V6ONLY, to: 1) }
     try SocketName(address, port: DrainStage.port).use(socket.number, bind)
     guard Glibc.listen(socket.number, 16) == 0 else { throw Errno.current }
@@ -132,12 +132,12 @@ struct DrainHost {
   }
 
   func load(_ rules: String) throws {
-    let file: TemporaryFile = try TemporaryFile(rules)
+    let file = try TemporaryFile(rules)
     try withExtendedLifetime(file) { _ = try namespace.command("nft -f \(file.path)") }
   }
 
   func plan(to hops: DrainHost..., lifetime: Duration = GateStage.long) -> ForwardingPlan {
-    let link: ForwardingPlan.Link = ForwardingPlan.Link(
+    let link = ForwardingPlan.Link(
       interface: "e0",
       addresses: DrainStage.both.map(\.address),
       hops: hops.map(\.hardwareAddress),

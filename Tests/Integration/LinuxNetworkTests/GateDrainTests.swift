@@ -10,13 +10,13 @@ import Testing
 extension KernelTests {
   @Suite struct GateDrainTests {
     @Test func onlyTCPPassesAndOnlyUnderTheLease() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       let open: [Conversation] = try stage.connect(to: stage.old)
       try stage.old.drain()
       // A SYN that was under way is served too.
       #expect(try (open + stage.connect(to: stage.old)).allSatisfy { $0.works() })
       for virtual in DrainStage.both {
-        let talk: Talk = try Talk(
+        let talk = try Talk(
           from: stage.client,
           to: virtual.address,
           in: stage.old.namespace,
@@ -30,7 +30,7 @@ extension KernelTests {
     }
 
     @Test func nobodyLearnsWhereTheAddressesAre() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       let open: [Conversation] = try stage.connect(to: stage.old)
       try stage.old.drain()
       for host in [stage.client, stage.old.namespace] { try host.command("ip neigh flush all") }
@@ -44,7 +44,7 @@ extension KernelTests {
     }
 
     @Test func aDrainOutlastsRepairsAndReloadsAndEndsWhenTold() throws {
-      let stage: DrainStage = try DrainStage()
+      let stage = try DrainStage()
       let (gate, guarded): (LeaseGate, GuardedAddresses) = (stage.old.gate, stage.old.guarded)
       let open: [Conversation] = try stage.connect(to: stage.old)
       func check(draining: Int, holding: [VirtualAddress] = DrainStage.both) throws {
@@ -71,14 +71,14 @@ extension KernelTests {
     }
 
     @Test func aGateWithoutTheRulesRefuses() throws {
-      let stage: GateStage = try GateStage()
+      let stage = try GateStage()
       try stage.open(GateStage.virtualAddresses)
       #expect(throws: LeaseGateError.self) { try stage.gate.drain(GateStage.virtualAddresses) }
       #expect(try stage.gate.isIntact(GateStage.virtualAddresses, holding: GateStage.virtualAddresses))
     }
 
     @Test(arguments: [true, false]) func nothingLeavesFromAVirtualMAC(isNumbered: Bool) throws {
-      let stage: DrainStage = try DrainStage(virtualMAC: true, isNumbered: isNumbered)
+      let stage = try DrainStage(virtualMAC: true, isNumbered: isNumbered)
       let open: [Conversation] = try stage.connect(to: stage.old)
       try stage.old.drain()
       // The agent goes on refreshing the addresses.

@@ -21,7 +21,7 @@ extension KernelTests {
 
     /// Opens the gate, and makes the first renewal, which is a transaction.
     private func open(_ all: [VirtualAddress] = GateStage.virtualAddresses, elected: Bool = false) throws {
-      var addresses: GuardedAddresses = GuardedAddresses(all, elected: elected ? Set(all) : [])
+      var addresses = GuardedAddresses(all, elected: elected ? Set(all) : [])
       addresses.timeouts = RenewalTimeouts(longest: long, tick: LeaseGate.tick)
       try gate.install(addresses)
       try gate.begin(for: long)

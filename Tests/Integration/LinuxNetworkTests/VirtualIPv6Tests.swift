@@ -14,7 +14,7 @@ extension KernelTests {
     let table: AddressTable
 
     init() throws {
-      let pair: JoinedNamespaces = try JoinedNamespaces()
+      let pair = try JoinedNamespaces()
       (host, client) = (pair.host, pair.peer)
       table = try host.run { try AddressTable() }
       try host.ip(["link set lo up", "addr add fe80::1/64 dev h0 nodad"])
@@ -23,9 +23,9 @@ extension KernelTests {
 
     /// Serves fe80::a1, fe80::a2 and so on, each at a MAC address of its own.
     private func serve(_ count: UInt8, prefixLength: Int) throws {
-      var plan: RoutingPlan = RoutingPlan()
+      var plan = RoutingPlan()
       for number in 1...count {
-        let address: IPAddress = IPAddress(v6: 0xfe80 << 112 | UInt128(0xa0 + number))
+        let address = IPAddress(v6: 0xfe80 << 112 | UInt128(0xa0 + number))
         plan.interfaces[VirtualAddress(address: address, prefixLength: prefixLength, interface: "h0")] =
           VirtualInterface(parent: "h0", hardwareAddress: HardwareAddress(virtualRouter: number, .v6))
       }

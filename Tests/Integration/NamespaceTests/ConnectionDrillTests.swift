@@ -10,11 +10,11 @@ import Testing
 struct ConnectionDrillTests {
   @Test("Without an agent, connections finish, are reset by a crash, hang when the address goes, and lose a SYN")
   func fates() throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    let lab: Lab = try Lab(workspace: workspace)
+    let lab = try Lab(workspace: workspace)
     let alpha: Host = lab.hosts[0]
-    let service: Service = try Service(on: alpha, workspace: workspace, fallback: nil)
+    let service = try Service(on: alpha, workspace: workspace, fallback: nil)
     try Service.waitUntilAllListen([service])
     func address(_ verb: String) throws {
       try Tool.run(["ip", "-n", alpha.namespace, "address", verb, Lab.virtualAddress + "/32", "dev", "eth0"])
@@ -23,17 +23,17 @@ struct ConnectionDrillTests {
     let all: Int = WaitingClients.count
     #expect(try WaitingClients(in: lab.clientNamespace).finish(since: MonotonicClock.now).finished == all)
 
-    let abandoned: WaitingClients = try WaitingClients(in: lab.clientNamespace)
+    let abandoned = try WaitingClients(in: lab.clientNamespace)
     try address("del")
-    var plan: Prober.Plan = Prober.Plan()
+    var plan = Prober.Plan()
     plan.awaitsLateHandshakes = true
-    let prober: Prober = try Prober(in: lab.clientNamespace, plan: plan)
+    let prober = try Prober(in: lab.clientNamespace, plan: plan)
     #expect(abandoned.finish(since: MonotonicClock.now) == ConnectionTally(hung: all))
     try address("add")
     _ = try prober.stop()
     #expect(prober.slowestLateHandshake > plan.deadline)
 
-    let told: WaitingClients = try WaitingClients(in: lab.clientNamespace)
+    let told = try WaitingClients(in: lab.clientNamespace)
     service.crash()
     #expect(MonotonicClock.wait(atMost: .seconds(10)) { told.haveAllEnded })
     #expect(told.finish(since: told.opened).resets.count == all)
@@ -41,10 +41,10 @@ struct ConnectionDrillTests {
 
   @Test("A crowd is reset after a power-off, behind a filter that drops invalid packets")
   func crowd() throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    let agent: Baton = try Baton(directory: BatonTests.programs)
-    var measurement: ConnectionMeasurement = ConnectionMeasurement(agent: agent)
+    let agent = try Baton(directory: BatonTests.programs)
+    var measurement = ConnectionMeasurement(agent: agent)
     measurement.interval = BatonTests.interval
     let tally: ConnectionTally = try measurement.measure(.filteredPowerOff, of: 1_000, with: agent, workspace) { _ in }
       .tally
@@ -53,16 +53,16 @@ struct ConnectionDrillTests {
 
   @Test("With reset-connections: false, the clients hang after a handover")
   func switchedOff() throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    var plan: ClusterPlan = ClusterPlan(interval: BatonTests.interval)
+    var plan = ClusterPlan(interval: BatonTests.interval)
     plan.preempt = false
     plan.resetsConnections = false
-    let agent: Baton = try Baton(directory: BatonTests.programs)
-    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    let agent = try Baton(directory: BatonTests.programs)
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
     defer { bench.tearDown() }
     try bench.settle()
-    let waiting: WaitingClients = try WaitingClients(in: bench.lab.clientNamespace)
+    let waiting = try WaitingClients(in: bench.lab.clientNamespace)
     try agent.handOver(from: bench.alpha, to: bench.beta)
     #expect(bench.expect([bench.beta]))
     #expect(!MonotonicClock.wait(atMost: .seconds(1)) { waiting.haveAllEnded })

@@ -11,7 +11,7 @@ struct DaemonConnectionTests {
 
   /// A pair with a VIP of each family, which stays where it is.
   private func withPair(_ change: (inout DaemonPlan) -> Void = { _ in }, _ body: (DaemonPair) throws -> Void) throws {
-    var plan: DaemonPlan = DaemonPlan()
+    var plan = DaemonPlan()
     (plan.virtualAddresses, plan.preempt) = ([Self.addresses[0] + "/24", Self.addresses[1] + "/64"], false)
     change(&plan)
     try DaemonPair.inLab { pair in
@@ -55,7 +55,7 @@ struct DaemonConnectionTests {
   func handover(virtualRouter: Int?) throws {
     try withPair({ $0.virtualRouter = virtualRouter }) { pair in
       let connections: [IdleConnection] = try connect(pair, from: Self.namespaces(pair))
-      let bystander: IdleConnection = try IdleConnection(
+      let bystander = try IdleConnection(
         from: pair.lab.clientNamespace,
         to: pair.alpha.addresses[0],
         servedIn: pair.alpha.namespace
@@ -102,13 +102,13 @@ struct DaemonConnectionTests {
       try Self.shell(pair.alpha.namespace, Self.publishing)
       try pair.wait(for: "the bridge to forward") { Self.reaches("172.17.0.2", from: pair.alpha.namespace) }
       let client: String = pair.lab.clientNamespace
-      let published: IdleConnection = try IdleConnection(
+      let published = try IdleConnection(
         from: client,
         to: Lab.virtualAddress,
         port: 7001,
         servedIn: inner[0]
       )
-      let forwarded: IdleConnection = try IdleConnection(
+      let forwarded = try IdleConnection(
         from: client,
         to: Lab.virtualAddress,
         port: 7002,

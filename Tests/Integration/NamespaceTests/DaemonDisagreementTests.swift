@@ -34,7 +34,7 @@ extension BatonTests {
       try DaemonPair.settled { pair in
         let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
         let extra: String = Lab.virtualAddress.split(separator: ".").dropLast().joined(separator: ".") + ".140"
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.virtualAddresses.append(extra + "/24")
         try pair.write(plan, on: alpha)
         try pair.reload(alpha)

@@ -7,13 +7,13 @@ import Testing
 
 @Suite("Key files that differ", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct DaemonKeyTests {
-  private let old: DaemonKey = DaemonKey(id: 1)
-  private let new: DaemonKey = DaemonKey(id: 2)
+  private let old = DaemonKey(id: 1)
+  private let new = DaemonKey(id: 2)
 
   private func withPair(_ keys: [[DaemonKey]], _ body: (DaemonPair) throws -> Void) throws {
     try DaemonPair.inLab { pair in
       for (host, own) in zip(pair.lab.hosts, keys) {
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.pingsVIP = false
         try pair.write(plan, on: host)
         try pair.write(keys: own, on: host)
@@ -35,7 +35,7 @@ struct DaemonKeyTests {
       let mark: DaemonPair.Mark = try pair.mark()
       try pair.write(keys: [new, old], on: pair.alpha)
       try pair.reload(pair.alpha)
-      let connection: IdleConnection = try IdleConnection(
+      let connection = try IdleConnection(
         from: pair.lab.clientNamespace,
         to: Lab.virtualAddress,
         servedIn: pair.alpha.namespace

@@ -15,7 +15,7 @@ struct DaemonPeerStateTests {
 
   @Test("A failed hook, a refused file and the end of maintenance show on the other node")
   func troubles() throws {
-    var plan: DaemonPlan = DaemonPlan()
+    var plan = DaemonPlan()
     plan.hooks = "{ master: [/usr/bin/false] }"
     try DaemonPair.settled(plan) { pair in
       try expect("hook master failed on alpha: exited with status 1", on: pair.alpha, pair)

@@ -20,7 +20,7 @@ extension BatonTests {
 
     @Test("A firewall causes no takeover, and a power-off then does", arguments: ["IPv4", "IPv6", "virtual MAC"])
     func firewall(kind: String) throws {
-      var plan: DaemonPlan = DaemonPlan()
+      var plan = DaemonPlan()
       plan.pingsVIP = true
       if kind == "IPv6" { plan.virtualAddresses = ["fd00:77::100/64"] }
       if kind == "virtual MAC" { plan.virtualRouter = 51 }
@@ -89,7 +89,7 @@ extension BatonTests {
     @Test("A node with another cluster name finds the master whose heartbeats take another link")
     func misspelt() throws {
       try DaemonPair.inLab(paths: 2) { pair in
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.pingsVIP = true
         plan.nodeAddresses = pair.lab.hosts.map { [$0.addresses[1]] }
         try pair.write(plan, on: pair.alpha)

@@ -50,8 +50,8 @@ extension BatonTests {
     @Test("The winner of a split brain repairs the cloud, and a lost group ends the request")
     func splitBrain() throws {
       try DaemonPair.inLab { pair in
-        let cloud: FileCloud = try FileCloud(for: pair)
-        var plan: DaemonPlan = DaemonPlan()
+        let cloud = try FileCloud(for: pair)
+        var plan = DaemonPlan()
         (plan.provider, plan.pingsVIP) = (cloud.provider(", interval: 1h"), true)
         try start(pair, plan, cloud)
         #expect(cloud["addresses"] == Lab.virtualAddress + "\n")
@@ -77,8 +77,8 @@ extension BatonTests {
     @Test("A group without a local address reports bad credentials, outlasts the API and a reload, and fails over")
     func withoutLocalAddress() throws {
       try DaemonPair.inLab { pair in
-        let cloud: FileCloud = try FileCloud(for: pair)
-        var plan: DaemonPlan = DaemonPlan()
+        let cloud = try FileCloud(for: pair)
+        var plan = DaemonPlan()
         (plan.virtualAddresses, plan.provider) = ([], cloud.provider(", interval: 200ms, addresses: 203.0.113.7"))
         try start(pair, plan, cloud)
         let mark: DaemonPair.Mark = try pair.mark()

@@ -13,7 +13,7 @@ extension BatonTests {
       try DaemonPair.settled { pair in
         let (alpha, mark) = (pair.alpha, try pair.mark())
         #expect(try pair.baton(alpha, "reload") == (0, "configuration reloaded\n"))
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.cluster = "lba"
         try pair.write(plan, on: alpha)
         let refused: (status: Int, output: String) = try pair.baton(alpha, "reload")
@@ -42,7 +42,7 @@ extension BatonTests {
     @Test("A change is noticed without a reload, and a check does not apply it")
     func unreloaded() throws {
       try DaemonPair.settled { pair in
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.priorities = [200, 90]
         try pair.write(plan, on: pair.beta)
         try pair.write(keys: [DaemonKey(id: 2)], on: pair.alpha)

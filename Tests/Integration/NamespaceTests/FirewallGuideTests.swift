@@ -82,7 +82,7 @@ private struct Firewall {
 
   static func inLab(commitsEarly: Bool = true, _ body: (Firewall) throws -> Void) throws {
     try DaemonPair.inLab(paths: 2) { pair in
-      var firewall: Firewall = Firewall(pair: pair)
+      var firewall = Firewall(pair: pair)
       for host in pair.lab.hosts { try firewall.setUp(host, commitsEarly: commitsEarly) }
       try pair.start(on: pair.alpha)
       try pair.wait(for: "alpha to be master") { pair.group(on: pair.alpha)?.state == .master }

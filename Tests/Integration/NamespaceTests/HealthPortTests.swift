@@ -37,7 +37,7 @@ extension DaemonPair {
 }
 
 private func plan(port: Int? = 62500, hasAddress: Bool = false) -> DaemonPlan {
-  var plan: DaemonPlan = DaemonPlan()
+  var plan = DaemonPlan()
   (plan.healthPort, plan.preempt, plan.pingsVIP) = (port, false, true)
   if !hasAddress { plan.virtualAddresses = [] }
   return plan

@@ -59,7 +59,7 @@ final class IdleConnection {
   }
 
   private static func socket(_ family: Int32, in namespace: String) throws -> Int32 {
-    let made: Atomic<Int32> = Atomic(-1)
+    let made = Atomic<Int32>(-1)
     try Worker(in: namespace) {
       made.store(Glibc.socket(family, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0), ordering: .relaxed)
     }.join()

@@ -68,14 +68,14 @@ struct RealClientTests {
   }
 
   private func withBench(serving server: Server, _ body: (Bench) throws -> Void) throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    var plan: ClusterPlan = ClusterPlan(interval: BatonTests.interval)
+    var plan = ClusterPlan(interval: BatonTests.interval)
     plan.preempt = false
     plan.probes = false
     plan.servers = [server]
-    let agent: Baton = try Baton(directory: BatonTests.programs)
-    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    let agent = try Baton(directory: BatonTests.programs)
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
     defer { bench.tearDown() }
     try bench.settle()
     try body(bench)

@@ -29,7 +29,7 @@ struct SameOutagesTests {
     try DaemonPair.inLab { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
       for host in pair.lab.hosts {
-        var plan: DaemonPlan = DaemonPlan()
+        var plan = DaemonPlan()
         plan.probes =
           "{ app: { exec: [/usr/bin/test, '!', -e, \(host.directory)/broken], user: root, interval: 1s, "
           + "fast-interval: 300ms, timeout: 1s, fall: 3, rise: 1 } }"

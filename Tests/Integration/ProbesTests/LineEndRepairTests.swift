@@ -50,7 +50,7 @@ extension AnswerCase {
         .joined(separator: "\r\n").utf8
     )
     let bare: [UInt8] = response.utf8.map { $0 == UInt8(ascii: "|") ? 0x0a : $0 }
-    let repair: LineEndRepair = LineEndRepair()
+    let repair = LineEndRepair()
     for input in [bare, expected] {
       for portion in 1...input.count {
         repair.reset()

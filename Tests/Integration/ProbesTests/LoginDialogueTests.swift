@@ -8,7 +8,7 @@ import Testing
 @testable import Probes
 
 @Suite struct LoginDialogueTests {
-  private let cryptography: BoringCryptography = BoringCryptography()
+  private let cryptography = BoringCryptography()
   private let remote: Target = .endpoint(Endpoint(address: IPAddress(v4: 0xc000_0201), port: 1))
 
   private var credentials: Credentials {
@@ -24,7 +24,7 @@ import Testing
   }
 
   private func postgres(hearing bytes: [UInt8], tls: TLSSettings? = nil) -> String {
-    var session: PostgresSession = PostgresSession(PostgresProbe(target: remote, tls: tls, role: .primary), credentials)
+    var session = PostgresSession(PostgresProbe(target: remote, tls: tls, role: .primary), credentials)
     return words(for: session.hear(bytes))
   }
 
@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test func nothingInTheClearFollowsTheConsentToTLS() {
-    var dialogue: PostgresOverTLS<PostgresDialogue> = PostgresOverTLS(PostgresDialogue(PostgresProbe(target: remote)))
+    var dialogue = PostgresOverTLS<PostgresDialogue>(PostgresDialogue(PostgresProbe(target: remote)))
     #expect(words(for: dialogue.hear(Array("N".utf8))) == "TLS failed: the server does not speak TLS")
     #expect(words(for: dialogue.hear(Array("S".utf8) + demand(0))) == "malformed answer: not PostgreSQL")
   }
@@ -71,11 +71,11 @@ import Testing
   @Test func mysqlGetsNoPasswordAcrossANetworkWithoutTLS() {
     let nonce: String = "abcdefgh\0\0\u{2}" + String(repeating: "\0", count: 16) + "ijklmnopqrst\0"
     let greeting: [UInt8] = Array("\n8.4.0\0\0\0\0\0\(nonce)caching_sha2_password\0".utf8)
-    var session: MySQLSession = MySQLSession(MySQLProbe(target: remote), credentials)
+    var session = MySQLSession(MySQLProbe(target: remote), credentials)
     #expect(
       words(for: session.hear(MySQLPacket(sequence: 0, payload: greeting).bytes)).hasSuffix("caching_sha2_password\0")
     )
-    let zeros: MySQLPacket = MySQLPacket(sequence: 3, payload: [UInt8](repeating: 0, count: 64))
+    let zeros = MySQLPacket(sequence: 3, payload: [UInt8](repeating: 0, count: 64))
     #expect(session.hear(MySQLPacket(sequence: 2, payload: [1, 4]).bytes) == .reply(zeros.bytes))
     #expect(
       words(for: session.hear(MySQLPacket(sequence: 4, payload: [0xff, 0x15, 4]).bytes)).hasSuffix("add `tls: true`")

@@ -13,13 +13,13 @@ extension ProbeTests {
     private static let denied: String = "unexpected answer: login failed: Access denied for user"
 
     @Test func loginsAndRoles() async throws {
-      let certificates: Certificates = try Certificates()
+      let certificates = try Certificates()
       let server: RealServer = try await .mariadb([
         "--ssl-cert=\(certificates["good.pem"])", "--ssl-key=\(certificates["good.key"])",
       ])
       try await server.launchMariaDB()
       try server.execute("CREATE USER me IDENTIFIED BY 'right'; CREATE USER secure IDENTIFIED BY 'right' REQUIRE SSL")
-      let login: MySQLProbe = MySQLProbe(
+      let login = MySQLProbe(
         target: .endpoint(server.endpoint),
         user: "me",
         passwordFile: try server.file(withPassword: "right"),

@@ -48,7 +48,7 @@ extension ProbeTests {
     }
 
     @Test func loginsAndRoles() async throws {
-      let certificates: Certificates = try Certificates()
+      let certificates = try Certificates()
       let server: RealServer = try await Self.server(certificates)
       defer { server.end(by: SIGQUIT) }
       let (right, wrong): (String, String) = (

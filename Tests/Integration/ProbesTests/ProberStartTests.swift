@@ -10,8 +10,8 @@ import Testing
 
 /// Plays the prober at the other end of a socket pair. It says only what the test tells it to.
 private final class SilentProber: Sendable {
-  let ends: Atomic<Int> = Atomic(0)
-  private let own: Mutex<[Int32]> = Mutex([])
+  let ends = Atomic<Int>(0)
+  private let own = Mutex<[Int32]>([])
 
   deinit { own.withLock { for descriptor in $0 { close(descriptor) } } }
 
@@ -25,7 +25,7 @@ private final class SilentProber: Sendable {
   }
 
   func say(_ message: ProberMessage) throws {
-    var body: ByteBuffer = ByteBuffer()
+    var body = ByteBuffer()
     try message.write(into: &body)
     let bytes: [UInt8] = withUnsafeBytes(of: UInt32(body.readableBytes).bigEndian, Array.init) + body.readableBytesView
     let descriptor: Int32 = try #require(own.withLock { $0.last })
@@ -36,20 +36,20 @@ private final class SilentProber: Sendable {
 extension ProbeTests {
   @Suite struct ProberStartTests {
     @Test func aSlowStartIsNoHang() async throws {
-      let prober: SilentProber = SilentProber()
+      let prober = SilentProber()
       let (stream, continuation) = AsyncStream.makeStream(of: (ProbeKey, ProbeResult).self)
-      let runner: ProbeRunner = ProbeRunner(
+      let runner = ProbeRunner(
         watching: watchesNothing,
         prober: { () throws(Errno) in try prober.start() },
         report: { for result in $0 { continuation.yield(result) } }
       )
       defer { runner.stop() }
       // Nothing connects to it: that would be the prober's job.
-      let port: DeafPort = try DeafPort()
+      let port = try DeafPort()
       runner.update(
         keyed([tcpProbe(try endpoint(port.number), interval: .milliseconds(20), timeout: .milliseconds(10))])
       )
-      var results: Results = Results(stream)
+      var results = Results(stream)
       let starting: ProbeOutcome = .notAsked("the prober is still starting")
       var waits: Int = 0
       while waits < 3 || prober.starts == 0 {

@@ -7,20 +7,20 @@ import Testing
 @Suite("BGP messages")
 struct BGPMessageTests {
   private func read(_ bytes: [UInt8]) throws(BGPNotification) -> BGPMessage? {
-    var stream: BGPStream = BGPStream()
+    var stream = BGPStream()
     stream.append(bytes)
     return try stream.next()
   }
 
   @Test("an OPEN is read across its parameters, and unknown capabilities are ignored")
   func open() throws {
-    let expected: BGPOpen = BGPOpen(autonomousSystem: 65000, holdSeconds: 90, identifier: 0xc000_0201)
+    let expected = BGPOpen(autonomousSystem: 65000, holdSeconds: 90, identifier: 0xc000_0201)
     #expect(try read(Router.open) == .open(expected))
   }
 
   @Test("an AS of four bytes is read from its capability, also with the lengths of RFC 9072")
   func fourBytes() throws {
-    var expected: BGPOpen = BGPOpen(autonomousSystem: 4_200_000_000, holdSeconds: 3, identifier: 1)
+    var expected = BGPOpen(autonomousSystem: 4_200_000_000, holdSeconds: 3, identifier: 1)
     (expected.families, expected.hasRouteRefresh) = ([.v4], false)
     #expect(try read(frame("01 04 5ba0 0003 00000001 08 0206 4104fa56ea00")) == .open(expected))
     #expect(try read(frame("01 04 5ba0 0003 00000001 ff ff 0009 02 0006 4104fa56ea00")) == .open(expected))
@@ -51,7 +51,7 @@ struct BGPMessageTests {
 
   @Test("a malformed message ends the session with the notification for it", arguments: malformed)
   func refusal(bytes: [UInt8], notification: String) {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.connect()
     #expect(bench.handle(.received(bytes)) == [.send(frame("03" + notification)), .close])
     #expect(bench.error.hasPrefix("rejected a message of the router: "))

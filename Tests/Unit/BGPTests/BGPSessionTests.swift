@@ -8,7 +8,7 @@ import Testing
 struct BGPSessionTests {
   @Test("the OPEN offers both families, route refresh and 4-byte AS numbers, and no graceful restart")
   func handshake() {
-    var bench: Bench = Bench()
+    var bench = Bench()
     #expect(bench.handle(.start) == [.connect])
     #expect(bench.connect() == frame("01 04 fde9 0009 c0000205 16 0214 010400010001 010400020001 0200 41040000fde9"))
     #expect(bench.sent(.received(Router.open)) == Router.keepalive)
@@ -19,20 +19,20 @@ struct BGPSessionTests {
 
   @Test("over IPv6 it offers IPv6 next hops too, and a large AS is 23456 in the old field")
   func openOverIPv6() {
-    var bench: Bench = Bench(as: 4_200_000_000, routerID: "10.0.0.1")
+    var bench = Bench(as: 4_200_000_000, routerID: "10.0.0.1")
     let capabilities: String = "010400010001 010400020001 0200 0506000100010002 4104fa56ea00"
     #expect(bench.connect(from: "2001:db8::5") == frame("01 04 5ba0 0009 0a000001 1e 021c" + capabilities))
   }
 
   @Test("a host without IPv4 has an identifier that looks like a unicast address")
   func identifier() {
-    var bench: Bench = Bench()
+    var bench = Bench()
     #expect((1...126).contains(bench.connect(from: "fe80::5")[24]))
   }
 
   @Test("keepalives go at a third of the lower hold time, and a silent router loses the session")
   func holdTimer() {
-    var bench: Bench = Bench { $0.holdTime = .seconds(180) }
+    var bench = Bench { $0.holdTime = .seconds(180) }
     bench.establish()
     #expect(bench.wait() == (.seconds(30), [.send(Router.keepalive)]))
     // An UPDATE counts as a sign of life, whatever is in it.
@@ -45,7 +45,7 @@ struct BGPSessionTests {
 
   @Test("a router that leaves out two keepalives is silent until its next message")
   func silentRouter() {
-    var bench: Bench = Bench { $0.holdTime = .seconds(90) }
+    var bench = Bench { $0.holdTime = .seconds(90) }
     bench.establish()
     bench.now = bench.now + .seconds(1)
     bench.handle(.received(Router.keepalive))
@@ -59,14 +59,14 @@ struct BGPSessionTests {
 
   @Test("a router that accepts and says nothing is given up")
   func noOpen() {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.connect()
     #expect(bench.wait() == (.seconds(30), [.send(frame("03 04 00")), .close]))
   }
 
   @Test("retries slow down, also after short sessions, and are quick again after a long one")
   func backoff() {
-    var bench: Bench = Bench { $0.holdTime = .seconds(90) }
+    var bench = Bench { $0.holdTime = .seconds(90) }
     for milliseconds in [250, 500, 1000, 2000, 4000, 5000, 5000] {
       bench.establish()
       bench.handle(.received(frame("03 06 01")))
@@ -83,7 +83,7 @@ struct BGPSessionTests {
 
   @Test("a stop sends Cease with the text, cut between characters, and nothing follows until the next start")
   func stop() {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish()
     #expect(bench.handle(.stop("bye")) == [.send(frame("03 06 02 03 627965")), .close])
     #expect(bench.session.deadline == nil && bench.error == "bye" && bench.handle(.timer).isEmpty)
@@ -104,7 +104,7 @@ struct BGPSessionTests {
 
   @Test("a router that does not fit is told why, and so is the operator", arguments: objections)
   func objection(bytes: [UInt8], notification: String, kind: BGPFailure.Kind, words: String) {
-    var bench: Bench = Bench(as: 65000)
+    var bench = Bench(as: 65000)
     bench.connect()
     #expect(bench.handle(.received(bytes + Router.keepalive)) == [.send(frame("03" + notification)), .close])
     #expect(bench.status.lastError?.kind == kind && bench.error.contains(words))
@@ -121,7 +121,7 @@ struct BGPSessionTests {
 
   @Test("a notification in place of the OPEN is put into words, and not answered", arguments: notifications)
   func notification(body: String, kind: BGPFailure.Kind, words: String) {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.connect()
     #expect(bench.handle(.received(frame("03" + body))) == [.close])
     #expect(bench.status.lastError?.kind == kind && bench.error.contains(words))
@@ -129,7 +129,7 @@ struct BGPSessionTests {
 
   @Test("silence names the password", arguments: [nil, "bgp.key"])
   func silence(file: String?) {
-    var bench: Bench = Bench { $0.passwordFile = file }
+    var bench = Bench { $0.passwordFile = file }
     bench.handle(.start)
     #expect(bench.wait() == (BGPSession.connectTimeout, [.close]))
     #expect(bench.status.lastError?.kind == (file == nil ? .noAnswer : .password))
@@ -138,7 +138,7 @@ struct BGPSessionTests {
 
   @Test("a router that turns the host away after an error does not hide that error")
   func penalty() {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.connect()
     bench.handle(.received(frame("03 02 02")))
     bench.connect()

@@ -13,7 +13,7 @@ struct BGPUpdateTests {
 
   @Test("another AS gets a sequence and a MED, and no LOCAL_PREF")
   func external() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish()
     let sent: [UInt8] = bench.sent(.announce([try route("203.0.113.10", 1)]))
     #expect(sent == frame("02 0000 001b \(Self.path) 400304c0000205 800404773593ff 20cb00710a"))
@@ -22,7 +22,7 @@ struct BGPUpdateTests {
 
   @Test("the own AS gets an empty path and a LOCAL_PREF")
   func within() throws {
-    var bench: Bench = Bench(as: 65000)
+    var bench = Bench(as: 65000)
     bench.establish()
     let sent: [UInt8] = bench.sent(.announce([try route("203.0.113.128/25", 7)]))
     #expect(sent == frame("02 0000 0015 40010100 400200 400304c0000205 4005040000006b 19cb007180"))
@@ -42,7 +42,7 @@ struct BGPUpdateTests {
       (4_200_000_000, "001b 40010100 40020402015ba0 400304c0000205 c011060201fa56ea00"),
     ]
     for (own, attributes) in paths {
-      var bench: Bench = Bench(as: own)
+      var bench = Bench(as: own)
       bench.establish(Router.openWithoutCapabilities)
       #expect(bench.sent(.announce([try route("203.0.113.10")])) == frame("02 0000 \(attributes) 20cb00710a"))
     }
@@ -50,7 +50,7 @@ struct BGPUpdateTests {
 
   @Test("communities are sorted, and sent once")
   func communities() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish()
     let labels: [BGPCommunity] = try ["1:2:3", "no-export", "65000:1", "1:2:3"].map { try BGPCommunity($0) }
     let attributes: String = "c00808 fde80001 ffffff01 c0200c 00000001 00000002 00000003"
@@ -60,7 +60,7 @@ struct BGPUpdateTests {
 
   @Test("IPv6 goes into the multiprotocol attributes, also over IPv4", arguments: ["2001:db8::5", "192.0.2.5"])
   func ipv6(local: String) throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish(from: local, others: ["fe80::5", "2001:db8::5"])
     let sent: [UInt8] = bench.sent(.announce([try route("2001:db8:1::/48")]))
     #expect(sent == frame("02 0000 002c 800e1c 000201 10 \(Self.global) 00 3020010db80001 \(Self.path)"))
@@ -69,7 +69,7 @@ struct BGPUpdateTests {
 
   @Test("IPv4 gets an IPv6 next hop if the router offers that")
   func extendedNextHop() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish(Router.openWithExtendedNextHop, from: "fe80::5", others: ["192.0.2.5", "2001:db8::5"])
     let sent: [UInt8] = bench.sent(.announce([try route("203.0.113.10")]))
     #expect(sent == frame("02 0000 003a 800e2a 000101 20 \(Self.global + Self.linkLocal) 00 20cb00710a \(Self.path)"))
@@ -92,7 +92,7 @@ struct BGPUpdateTests {
       (Router.open, .noNextHop), (Router.openWithoutCapabilities, .notNegotiated),
     ]
     for (open, reason) in cases {
-      var bench: Bench = Bench()
+      var bench = Bench()
       bench.establish(open, others: ["fe80::5"])
       #expect(bench.handle(.announce([try route("2001:db8:1::1")])).isEmpty)
       #expect(bench.status.withheld == [BGPSessionStatus.Withheld(family: .v6, count: 1, reason: reason)])
@@ -102,7 +102,7 @@ struct BGPUpdateTests {
 
   @Test("only differences are sent, and a changed route is not withdrawn first")
   func differences() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish()
     let routes: [BGPRoute] = [try route("203.0.113.10"), try route("203.0.113.11")]
     bench.handle(.announce(routes))
@@ -113,7 +113,7 @@ struct BGPUpdateTests {
 
   @Test("each new session gets all routes, and then End-of-RIB")
   func again() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.handle(.announce([try route("203.0.113.10")]))
     let ends: [UInt8] = frame("02 0000 0000") + frame("02 0000 0006 800f03 000201")
     for _ in 0..<2 {
@@ -125,7 +125,7 @@ struct BGPUpdateTests {
 
   @Test("1,000 prefixes take few messages", arguments: [(IPAddress.Family.v4, 2), (.v6, 5)])
   func packing(family: IPAddress.Family, messages: Int) throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish(others: ["2001:db8::5"])
     let routes: [BGPRoute] = (0..<1000 as Range<UInt32>).map { index in
       let address: IPAddress = family == .v4 ? IPAddress(v4: index) : IPAddress(v6: UInt128(index))
@@ -142,7 +142,7 @@ struct BGPUpdateTests {
 
   @Test("a route refresh repeats the family's routes, at most once a second")
   func refresh() throws {
-    var bench: Bench = Bench()
+    var bench = Bench()
     bench.establish(others: ["2001:db8::5"])
     let update: [UInt8] = bench.sent(.announce([try route("203.0.113.10")]))
     bench.handle(.announce([try route("203.0.113.10"), try route("2001:db8:1::1")]))

@@ -36,15 +36,15 @@ enum Router {
 
 struct Bench {
   var session: BGPSession
-  var now: Instant = Instant(nanoseconds: 0)
+  var now = Instant(nanoseconds: 0)
 
   var status: BGPSessionStatus { session.status }
   var error: String { status.lastError?.description ?? "" }
 
   init(as own: UInt32 = 65001, routerID: String? = nil, _ change: (inout BGPPeer) -> Void = { _ in }) {
-    var peer: BGPPeer = BGPPeer(address: ip("192.0.2.1"), autonomousSystem: 65000)
+    var peer = BGPPeer(address: ip("192.0.2.1"), autonomousSystem: 65000)
     change(&peer)
-    let settings: BGPSettings = BGPSettings(autonomousSystem: own, routerID: routerID.map(ip))
+    let settings = BGPSettings(autonomousSystem: own, routerID: routerID.map(ip))
     session = BGPSession(peer: peer, settings: settings, node: "alpha")
   }
 

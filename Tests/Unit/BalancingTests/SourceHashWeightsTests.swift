@@ -15,7 +15,7 @@ struct SourceHashWeightsTests {
 
   /// The weights that the kernel gets.
   private func installed(_ weights: [UInt16], scheduler: VirtualService.Scheduler = .sh) -> [UInt16] {
-    let specification: ServiceSpecification = ServiceSpecification(
+    let specification = ServiceSpecification(
       name: "dns",
       traffic: [.mark(1, .v4)],
       scheduler: scheduler,

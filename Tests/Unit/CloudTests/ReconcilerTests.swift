@@ -7,7 +7,7 @@ import Testing
 
 /// A reconciler whose runs end at once, unless they hang.
 private final class Stage {
-  var reconciler: Reconciler = Reconciler(ProviderSettings(arguments: ["/bin/cloud"]))
+  var reconciler = Reconciler(ProviderSettings(arguments: ["/bin/cloud"]))
   var view: CloudView = .nowhere
   var trouble: ProviderFailure.Kind?
   var retryAfter: Duration = .zero
@@ -15,14 +15,14 @@ private final class Stage {
   /// Whether another program takes the address back at once.
   var isFought: Bool = false
   var hasLease: Bool = true
-  private(set) var now: Instant = Instant(nanoseconds: 0)
+  private(set) var now = Instant(nanoseconds: 0)
   private(set) var events: [ProviderEvent] = []
   private(set) var stops: Int = 0
   private var runs: [(action: ProviderAction, at: Duration)] = []
 
   /// A master since time 0, whose cloud has followed, at 100 s.
   static func settled() -> Stage {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.hold(true)
     stage.run(100)
     (stage.runs, stage.events) = ([], [])
@@ -64,7 +64,7 @@ private final class Stage {
 
 @Suite struct ReconcilerTests {
   @Test func `a standby only proves its credentials`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.reconciler.noteMeeting(at: stage.now)
     stage.run(700)
     #expect(stage.times(of: .check) == [0, 300, 600])
@@ -73,7 +73,7 @@ private final class Stage {
   }
 
   @Test func `refused credentials are told once, and their return within a minute`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.trouble = .denied
     stage.run(1000)
     #expect(stage.reconciler.status.hasGoodCredentials == false && stage.reconciler.isFailing)
@@ -84,7 +84,7 @@ private final class Stage {
   }
 
   @Test func `a new master moves at once, looks soon, and then at the interval`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.hold(true)
     stage.run(100)
     #expect(stage.times(of: .move) == [0] && stage.times(of: .locate) == [2, 10, 30, 60, 90])
@@ -92,7 +92,7 @@ private final class Stage {
   }
 
   @Test func `a check that hangs does not delay the move`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.hangs = true
     stage.run(1)
     stage.hangs = false
@@ -102,7 +102,7 @@ private final class Stage {
   }
 
   @Test func `what somebody else has moved is repaired at the interval`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     stage.view = .elsewhere("beta")
     stage.run(30)
     #expect(stage.times(of: .move) == [120] && stage.view == .here)
@@ -110,7 +110,7 @@ private final class Stage {
   }
 
   @Test func `the loser's request may arrive after the first look`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     stage.reconciler.noteMeeting(at: stage.now)
     #expect(!stage.reconciler.isConfirmed)
     stage.run(5)
@@ -121,7 +121,7 @@ private final class Stage {
   }
 
   @Test func `a look that began before the meeting proves nothing`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     stage.hangs = true
     stage.run(21)
     stage.reconciler.noteMeeting(at: stage.now)
@@ -133,7 +133,7 @@ private final class Stage {
   }
 
   @Test func `an API that is away changes no view and moves nothing`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     stage.trouble = .unreachable
     stage.run(150)
     #expect(stage.reconciler.status.view == .here && stage.reconciler.status.failure?.kind == .unreachable)
@@ -147,7 +147,7 @@ private final class Stage {
     ] as [(ProviderFailure.Kind, Int, [Double])]
   )
   func `a failed move is repeated with growing pauses`(kind: ProviderFailure.Kind, wait: Int, times: [Double]) {
-    let stage: Stage = Stage()
+    let stage = Stage()
     (stage.trouble, stage.retryAfter) = (kind, .seconds(wait))
     stage.hold(true)
     stage.run(60)
@@ -155,7 +155,7 @@ private final class Stage {
   }
 
   @Test func `a meeting does not cut a throttled pause short, and a promotion does not wait for one`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     (stage.trouble, stage.retryAfter) = (.throttled, .seconds(900))
     stage.run(30)
     stage.reconciler.noteMeeting(at: stage.now)
@@ -168,7 +168,7 @@ private final class Stage {
   }
 
   @Test func `a request ends with the mastership, and only the holder repeats one`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.hangs = true
     stage.hold(true)
     stage.run(31)
@@ -180,7 +180,7 @@ private final class Stage {
   }
 
   @Test func `nothing is moved without a lease`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.hasLease = false
     stage.hold(true)
     stage.run(5)
@@ -191,7 +191,7 @@ private final class Stage {
   }
 
   @Test func `repairs that do not last slow down to the interval`() {
-    let stage: Stage = Stage()
+    let stage = Stage()
     stage.isFought = true
     stage.hold(true)
     stage.run(100)
@@ -199,7 +199,7 @@ private final class Stage {
   }
 
   @Test func `a reload moves other addresses, and nothing for another interval`() {
-    let stage: Stage = Stage.settled()
+    let stage = Stage.settled()
     var settings: ProviderSettings = stage.reconciler.settings
     settings.interval = .seconds(15)
     stage.reconciler.configure(settings, at: stage.now)

@@ -17,8 +17,8 @@ struct KeptStateTests {
   }
 
   @Test(arguments: Release.all) func `each record of the journal is read whole`(release: Release) throws {
-    let journal: JournalFiles = JournalFiles(directory: release.path("state/journal"))
-    var search: JournalSearch = JournalSearch(.max, matching: EventFilter(), present: [])
+    let journal = JournalFiles(directory: release.path("state/journal"))
+    var search = JournalSearch(.max, matching: EventFilter(), present: [])
     for path in journal.paths.reversed() {
       journal.readBackwards(path) { lines in
         search.take(lines: lines)

@@ -67,7 +67,7 @@ private let sources: [([String], String)] = [
 @Test(arguments: sources)
 private func `a host sends from the address by which its peers know it`(peers: [String], source: String) {
   let own: [IPAddress] = ["2001:db8::1", "2001:db8::2", "fe80::1"].compactMap { IPAddress($0) }
-  var router: RouterSettings = RouterSettings(number: 7)
+  var router = RouterSettings(number: 7)
   router.peers = peers.compactMap { IPAddress($0) }
   #expect(router.source(among: own, preferred: [own[1]]) == IPAddress(source))
 }

@@ -90,7 +90,7 @@ private let mistakes: [(text: String, line: Int, part: String)] = [
 
 @Suite struct BGPKeyTests {
   @Test func `the usual case gives each serving node the peer, and a witness none`() throws {
-    let router: BGPPeer = BGPPeer(address: try #require(IPAddress("192.0.2.1")), autonomousSystem: 65000)
+    let router = BGPPeer(address: try #require(IPAddress("192.0.2.1")), autonomousSystem: 65000)
     let alpha: NodeConfiguration = try read(file())
     #expect(alpha.warnings == [])
     #expect(alpha.settings.bgp == BGPSettings(autonomousSystem: 65001, peers: [router]))
@@ -159,7 +159,7 @@ private let mistakes: [(text: String, line: Int, part: String)] = [
 
   @Test(arguments: [("203.0.113.10/32 on lo", 0), ("203.0.113.10/32 on dummy0", 0), ("192.0.2.99/32 on lo", 1)])
   func `a routed VIP belongs outside the host's networks`(address: String, count: Int) throws {
-    let network: LocalNetwork = LocalNetwork([
+    let network = LocalNetwork([
       "lo": [LocalNetwork.Address(try #require(IPAddress("127.0.0.1")), prefixLength: 8)], "dummy0": [],
       "eth0": [LocalNetwork.Address(try #require(IPAddress("192.0.2.11")), prefixLength: 24)],
     ])
@@ -171,7 +171,7 @@ private let mistakes: [(text: String, line: Int, part: String)] = [
   }
 
   @Test func `a password is one line in a file that others cannot read`() throws {
-    let directory: TemporaryDirectory = try TemporaryDirectory()
+    let directory = try TemporaryDirectory()
     func password(_ name: String, _ content: String, permissions: UInt32 = 0o600) throws -> [UInt8]? {
       let path: String = try directory.write(name, Array(content.utf8), permissions: permissions)
       let configuration: NodeConfiguration = try read(file(alpha: "bgp: { password-file: \(path) }"))

@@ -42,7 +42,7 @@ enum SavedForm: CaseIterable {
 @Suite("Forms in which a file is saved")
 struct SavedFormTests {
   private static let examples: [String] = ["pair.yaml", "http-service.yaml", "web-farm.yaml"]
-  private static let secret: String = String(repeating: "0123456789abcdef", count: 4)
+  private static let secret = String(repeating: "0123456789abcdef", count: 4)
 
   private func example(_ name: String) throws -> String {
     let root: String = "\(#filePath)".split(separator: "/").dropLast(4).joined(separator: "/")
@@ -120,7 +120,7 @@ struct SavedFormTests {
     #expect(
       try KeyFile.parse(bytes: form.bytes(of: keys), fileName: "key") == KeyFile.parse(text: keys, fileName: "key")
     )
-    let directory: TemporaryDirectory = try TemporaryDirectory()
+    let directory = try TemporaryDirectory()
     _ = try directory.write("token", SavedForm.powerShell.bytes(of: Self.secret + "\n"))
     let path: String = try directory.write("web.yaml", form.bytes(of: "listen: 127.0.0.1:7200\ntoken-file: token\n"))
     let options: WebConfiguration = try withExtendedLifetime(directory) { try WebConfiguration.load(path: path) }

@@ -93,7 +93,7 @@ import Testing
 
   @Test func loginsToDatabasesAreRead() throws {
     let login: String = "user: me, password-file: /p, role: replica, hold: false, tls: true, ca-file: /ca"
-    let tls: TLSSettings = TLSSettings(serverName: nil, authorities: "/ca")
+    let tls = TLSSettings(serverName: nil, authorities: "/ca")
     let target: Target = .endpoint(Self.endpoint(1))
     let postgres: ProbeSpecification.Kind = try Self.probe("{ postgres: 127.0.0.1:1, \(login) }")
     let mysql: ProbeSpecification.Kind = try Self.probe("{ mysql: 127.0.0.1:1, \(login) }")

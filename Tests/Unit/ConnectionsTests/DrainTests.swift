@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Connections during a drain")
 struct DrainTests {
-  private let pair: FakePair = FakePair()
+  private let pair = FakePair()
   private var alpha: FakeNode { pair.alpha }
   private var beta: FakeNode { pair.beta }
 

@@ -4,7 +4,7 @@ import Base
 import Connections
 import Settings
 
-let vip: IPAddress = IPAddress(v4: 0xc000_020a)
+let vip = IPAddress(v4: 0xc000_020a)
 let virtual: [VirtualAddress] = [VirtualAddress(address: vip, prefixLength: 24, interface: "eth0")]
 
 /// Connections of so many different clients.
@@ -13,7 +13,7 @@ func flows(_ numbers: Range<UInt32>, port: UInt16 = 443) -> Set<Flow> {
 }
 
 func plan(_ change: (inout GroupSettings) -> Void = { _ in }) -> ResetPlan {
-  var group: GroupSettings = GroupSettings(
+  var group = GroupSettings(
     name: "web",
     virtualAddresses: virtual,
     priorities: [200, 100],
@@ -29,8 +29,8 @@ func plan(_ change: (inout GroupSettings) -> Void = { _ in }) -> ResetPlan {
 
 final class FakeNode: ConnectionHost {
   var identity: ListPeer
-  var tracker: ConnectionTracker = ConnectionTracker()
-  var now: Instant = Instant(nanoseconds: 0)
+  var tracker = ConnectionTracker()
+  var now = Instant(nanoseconds: 0)
   var kernel: [LocalConnection] = []
   var hasAddress: Bool = false
   var holder: Holder = .nobody
@@ -89,8 +89,8 @@ final class FakeNode: ConnectionHost {
 
 /// Alpha serves three clients, and beta has their list.
 final class FakePair {
-  let alpha: FakeNode = FakeNode("alpha")
-  let beta: FakeNode = FakeNode("beta")
+  let alpha = FakeNode("alpha")
+  let beta = FakeNode("beta")
   /// Whether the next datagram arrives.
   var passes: () -> Bool = { true }
   /// What alpha has sent.

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Replicating connections")
 struct ReplicationTests {
-  private let pair: FakePair = FakePair()
+  private let pair = FakePair()
 
   @Test func `only changes are sent`() {
     let before: Int = pair.recording.count

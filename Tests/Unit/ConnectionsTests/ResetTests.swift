@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Resetting connections")
 struct ResetTests {
-  private let pair: FakePair = FakePair()
+  private let pair = FakePair()
   private var alpha: FakeNode { pair.alpha }
   private var beta: FakeNode { pair.beta }
 
@@ -154,7 +154,7 @@ struct ResetTests {
   }
 
   @Test func `local clients are ended, but for those that have reached the new master or a virtual service`() {
-    let service: ServiceSpecification = ServiceSpecification(
+    let service = ServiceSpecification(
       name: "farm",
       traffic: [.port(80, of: vip, over: .tcp)],
       scheduler: .rr,
@@ -225,7 +225,7 @@ struct ResetTests {
   }
 
   @Test func `a tickle is a bare ACK with the right checksum`() throws {
-    let flow: Flow = Flow(remote: IPAddress(v4: 0xc633_6407), remotePort: 40_000, port: 443)
+    let flow = Flow(remote: IPAddress(v4: 0xc633_6407), remotePort: 40_000, port: 443)
     let segment: [UInt8] = try #require(Tickle.all.last).segment(for: flow, of: vip)
     #expect(segment.prefix(14) == [0x01, 0xbb, 0x9c, 0x40, 0x80, 0, 0, 0, 0x80, 0, 0, 0, 0x50, 0x10])
     let covered: [UInt8] = vip.bytes + flow.remote(.v4).bytes + [0, 6, 0, 20] + segment

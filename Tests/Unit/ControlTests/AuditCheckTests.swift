@@ -10,7 +10,7 @@ struct AuditCheckTests {
   }
 
   @Test func `only what keeps packets from renewing is a cause`() {
-    var check: AuditCheck = AuditCheck(rules: "-D\n", isLoopbackUp: true, hasLoopbackIPv6: false)
+    var check = AuditCheck(rules: "-D\n", isLoopbackUp: true, hasLoopbackIPv6: false)
     #expect(cause(check, etcd: .seconds(2)) == nil)
     #expect(cause(check, etcd: .seconds(1))?.contains("etcd") == true)
     #expect(cause(check, needsIPv6: true) == "IPv6 is disabled on `lo`")
@@ -21,7 +21,7 @@ struct AuditCheckTests {
   @Test(arguments: ["", "# "])
   func `an exclusion ends the warning, unless it is commented out`(prefix: String) {
     let rule: String = "-a never,exclude -F msgtype=NETFILTER_CFG -F exe=/usr/sbin/batond\n"
-    let check: AuditCheck = AuditCheck(rules: "-D\n" + prefix + rule, isLoopbackUp: false, hasLoopbackIPv6: true)
+    let check = AuditCheck(rules: "-D\n" + prefix + rule, isLoopbackUp: false, hasLoopbackIPv6: true)
     #expect((cause(check) == nil) == prefix.isEmpty)
   }
 }

@@ -12,14 +12,14 @@ private func first(
   answer: String? = nil,
   probe: String? = nil
 ) throws -> FirstConfiguration {
-  let host: HostView = HostView(
+  let host = HostView(
     name: "alpha",
     network: LocalNetwork([:]),
     services: services.map { LocalService(program: $0, port: $1) },
     trial: { _, _ in answer },
     hasFile: { $0 == "/var/lib/mysql/mysql.sock" }
   )
-  let given: GivenAnswers = GivenAnswers(
+  let given = GivenAnswers(
     nodes: ["alpha=192.0.2.11", "beta=192.0.2.12"],
     addresses: ["192.0.2.10/24 on eth0"],
     probe: probe

@@ -6,8 +6,8 @@ import Testing
 @testable import baton
 
 @Suite struct DrainWaitTests {
-  private let handover: DrainWait = DrainWait(node: "alpha", group: "web")
-  private let maintenance: DrainWait = DrainWait(node: "alpha", group: nil)
+  private let handover = DrainWait(node: "alpha", group: "web")
+  private let maintenance = DrainWait(node: "alpha", group: nil)
 
   /// As alpha sees it, in maintenance.
   private func status(master: String, connections: Int? = nil) -> StatusReport {

@@ -9,7 +9,7 @@ import Testing
 struct ProviderTextTests {
   /// A healthy pair in which alpha is master of `web`, which has no local address.
   private func status(_ change: (inout ProviderReport) -> Void = { _ in }) -> StatusReport {
-    var provider: ProviderReport = ProviderReport(program: "/bin/cloud", addresses: ["203.0.113.7"])
+    var provider = ProviderReport(program: "/bin/cloud", addresses: ["203.0.113.7"])
     provider.view = .here
     change(&provider)
     var status: StatusReport = Samples.status
@@ -42,7 +42,7 @@ struct ProviderTextTests {
     var status: StatusReport = status()
     #expect(!status.hasNoSuccessor(status.groups[0]))
     status.groups[0].nodes[1].providerFails = true
-    var diagnosis: Diagnosis = Diagnosis()
+    var diagnosis = Diagnosis()
     diagnosis.take(status)
     #expect(diagnosis.items.contains { $0.grade == .bad && $0.text.contains("the cloud may not follow") })
   }

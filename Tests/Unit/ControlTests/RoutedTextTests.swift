@@ -15,7 +15,7 @@ struct RoutedTextTests {
     web.virtualAddresses[0].announced = true
     web.nodes.removeLast()
     for index in web.nodes.indices { web.nodes[index].unrouted = 0 }
-    var session: BGPSessionReport = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .established)
+    var session = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .established)
     (session.announced, session.families) = (1, ["IPv4"])
     session.lastError = .init(kind: "wrongAS", message: "the router has AS 65002")
     (status.nodes, status.groups) = ([status.nodes[0]], [web])
@@ -31,7 +31,7 @@ struct RoutedTextTests {
   }
 
   private func diagnosis(_ status: StatusReport) -> Diagnosis {
-    var diagnosis: Diagnosis = Diagnosis()
+    var diagnosis = Diagnosis()
     diagnosis.take(status)
     return diagnosis
   }

@@ -25,7 +25,7 @@ struct SafeOutputTests {
     var (why, stats, probes) = (Samples.why, Samples.stats, Samples.probes)
     (why.group, stats.status, probes.groups[0].probes) = (status.groups[0], status, status.groups[0].probes)
     for response: Response in [.status(status), .why(why), .stats(stats), .probes(probes)] {
-      let text: String = String(decoding: try response.withoutArguments.encoded(), as: UTF8.self)
+      let text = String(decoding: try response.withoutArguments.encoded(), as: UTF8.self)
       #expect(!text.contains("hunter2") && text.contains("check\""))
     }
     #expect(status.withoutArguments.groups[0].hooks?.first?.command == ["/bin/hook"])
@@ -48,7 +48,7 @@ struct SafeOutputTests {
   }
 
   @Test func `a terminal gets Baton's styles and no other escape`() {
-    let canvas: Canvas = Canvas(isColoured: true)
+    let canvas = Canvas(isColoured: true)
     let text: String = canvas.paint("a\u{1b}[32m", .bad) + "\u{1b}]0;title\u{7}\n"
     #expect(canvas.printable(painted: text) == "\u{1b}[1;31ma\\u001b[32m\u{1b}[0m\\u001b]0;title\\u0007\n")
     #expect(Canvas().printable(painted: "\u{1b}[32m") == "\\u001b[32m")

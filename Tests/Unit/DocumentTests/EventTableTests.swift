@@ -171,10 +171,10 @@ private let hostEvents: [HostEvent] = [
   .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: false)),
 ]
 
-private let moment: Instant = Instant(nanoseconds: 0)
+private let moment = Instant(nanoseconds: 0)
 
 private func outage(until: Instant?, isPlanned: Bool) -> HostEvent {
-  let cause: OutageCause = OutageCause(.people, isPlanned: isPlanned, "handed over")
+  let cause = OutageCause(.people, isPlanned: isPlanned, "handed over")
   return .outage(MeasuredOutage(groups: ["web"], from: moment, until: until, cause: cause), by: "alpha", at: moment)
 }
 

@@ -10,7 +10,7 @@ import Testing
 
 extension Plan {
   fileprivate static func routed(anycast: Bool = true, _ change: (inout Plan) -> Void = { _ in }) -> Plan {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.isRouted, plan.isAnycast) = (3, true, anycast)
     change(&plan)
     return plan
@@ -22,7 +22,7 @@ extension SmallCluster {
     _ plan: Plan = .routed(),
     _ change: (inout GroupSettings) -> Void = { _ in }
   ) throws -> SmallCluster {
-    var cluster: SmallCluster = try SmallCluster(plan, change)
+    var cluster = try SmallCluster(plan, change)
     for host in cluster.hosts.indices {
       cluster.tell(host, .bgpSessions([.v4]))
       if plan.hasProbes { cluster.probe(on: host, .passed(.milliseconds(1))) }

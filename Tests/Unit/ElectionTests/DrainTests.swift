@@ -10,10 +10,10 @@ import Testing
 extension SmallCluster {
   /// Nodes with `drain: 3s`, of which the first is master.
   fileprivate static func make(nodes: Int = 2, _ change: (inout Plan) -> Void = { _ in }) throws -> SmallCluster {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.preempt) = (nodes, false)
     change(&plan)
-    var cluster: SmallCluster = try SmallCluster(plan) { ($0.drain, $0.safety) = (.seconds(3), .available) }
+    var cluster = try SmallCluster(plan) { ($0.drain, $0.safety) = (.seconds(3), .available) }
     if plan.hasProbes {
       for host in cluster.hosts.indices {
         for name in ["http", "load"] { cluster.probe(name, on: host, .passed(.milliseconds(1))) }
@@ -50,9 +50,9 @@ extension SmallCluster.Host {
 @Suite("A drain")
 struct DrainTests {
   @Test func `opens the gate for a virtual MAC before the kernel has added the VIPs`() throws {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.preempt) = (2, false)
-    var cluster: SmallCluster = try SmallCluster(plan) { ($0.drain, $0.virtualMAC) = (.seconds(3), .router(51)) }
+    var cluster = try SmallCluster(plan) { ($0.drain, $0.virtualMAC) = (.seconds(3), .router(51)) }
     cluster.forgetEffects()
     cluster.move(from: 0, to: "b")
     #expect(cluster[1].did("beginLease", "openGate") == ["beginLease", "openGate", "openGate"])

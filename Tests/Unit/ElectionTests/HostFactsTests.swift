@@ -11,7 +11,7 @@ struct HostFactsTests {
   private static let keys: [KeyTag] = (1...20).map { (id: UInt8) in KeyTag(id: id, check: UInt32(id)) }
 
   @Test func `a peer hears of keys, file, hooks and the end of maintenance before the next regular heartbeat`() throws {
-    var cluster: SmallCluster = try SmallCluster(Plan()) { _ in }
+    var cluster = try SmallCluster(Plan()) { _ in }
     let end: Instant = cluster.now + .seconds(60)
     cluster.tell(1, .maintenance(on: true, until: end))
     cluster.run(for: .seconds(1))

@@ -8,7 +8,7 @@ import Testing
 extension SmallCluster {
   /// A cluster in which these nodes need the operator.
   fileprivate static func manual(_ hosts: Int..., change: (inout Plan) -> Void = { _ in }) throws -> SmallCluster {
-    var plan: Plan = Plan()
+    var plan = Plan()
     plan.manual = hosts
     change(&plan)
     return try SmallCluster(plan) { _ in }
@@ -26,7 +26,7 @@ extension SmallCluster {
 
   /// Starts another agent, which remembers its term.
   fileprivate mutating func restart(_ host: Int) {
-    let memory: Node.Memory = Node.Memory(terms: [Self.group: self[host].group.terms.current])
+    let memory = Node.Memory(terms: [Self.group: self[host].group.terms.current])
     self[host] = Host(node: Node(settings: self[host].node.settings, bootID: 99, memory: memory, at: now))
     tell(host, .start)
     run(for: .seconds(2))
@@ -45,7 +45,7 @@ struct ManualMoveTests {
     var cluster: SmallCluster = try .manual(1)
     #expect(cluster.pending(on: 1) == nil && cluster.status(of: 1)?.hindrance == .awaitsOperator)
     cluster.lose(0)
-    let move: PendingMove = PendingMove(node: "b", cause: .noMaster)
+    let move = PendingMove(node: "b", cause: .noMaster)
     #expect(cluster.masters == [] && cluster.pending(on: 1) == move)
     #expect(cluster.handover(on: 1) == .done(master: "b"))
     let told: [Event] = cluster[1].events.filter { if case .movePending = $0 { true } else { false } }

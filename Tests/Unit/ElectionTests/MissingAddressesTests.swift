@@ -13,9 +13,9 @@ private func address(_ number: UInt32) -> IPAddress { IPAddress(v4: 0x0a02_0000 
 extension SmallCluster {
   /// Nodes with the VIP 10.2.0.10, of which the first is master.
   fileprivate static func make(nodes: Int = 2, hasProbes: Bool = false) throws -> SmallCluster {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.hasProbes) = (nodes, hasProbes)
-    var cluster: SmallCluster = try SmallCluster(plan) { _ in }
+    var cluster = try SmallCluster(plan) { _ in }
     for host in cluster.hosts.indices where hasProbes {
       for name in ["http", "load"] { cluster.probe(name, on: host, .passed(.milliseconds(1))) }
     }
@@ -135,12 +135,12 @@ struct MissingAddressesTests {
   }
 
   @Test func `spans are subtracted as sets are`() {
-    var dice: Dice = Dice(seed: 2)
+    var dice = Dice(seed: 2)
     let universe: [IPAddress] =
       [0, 1, 2, 3, 4, .max - 1, .max].map(IPAddress.init(v4:)) + [0, 1, 2, .max - 1, .max].map(IPAddress.init(v6:))
     for _ in 0..<300 {
       let (one, other) = (universe.filter { _ in dice.chance(0.6) }, universe.filter { _ in dice.chance(0.4) })
-      let rest: AddressSpans = AddressSpans(of: one).subtracting(AddressSpans(of: other))
+      let rest = AddressSpans(of: one).subtracting(AddressSpans(of: other))
       #expect(rest == AddressSpans(of: Set(one).subtracting(other)))
     }
   }

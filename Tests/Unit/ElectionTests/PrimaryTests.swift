@@ -16,10 +16,10 @@ extension SmallCluster {
 
   /// Three hosts, of which the last is primary.
   fileprivate static func database(hasQuorum: Bool = false) throws -> SmallCluster {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.hasProbes, plan.followsPrimary, plan.hasQuorum) = (3, true, true, hasQuorum)
     (plan.preempt, plan.whenAllFail) = (false, .drop)
-    var cluster: SmallCluster = try SmallCluster(plan) { _ in }
+    var cluster = try SmallCluster(plan) { _ in }
     for host in 0..<3 { cluster.find(host == 2 ? primary : replica, on: host) }
     cluster.run(for: .seconds(1))
     try #require(cluster.masters == [2])

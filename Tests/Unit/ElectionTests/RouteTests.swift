@@ -9,9 +9,9 @@ import Testing
 extension SmallCluster {
   /// Nodes with sessions, of which the first is master.
   fileprivate static func routed(nodes: Int = 2, drain: Duration? = nil) throws -> SmallCluster {
-    var plan: Plan = Plan()
+    var plan = Plan()
     (plan.nodes, plan.preempt, plan.isRouted, plan.pingsVIP) = (nodes, false, true, true)
-    var cluster: SmallCluster = try SmallCluster(plan) { ($0.drain, $0.onConflict) = (drain, .yield) }
+    var cluster = try SmallCluster(plan) { ($0.drain, $0.onConflict) = (drain, .yield) }
     for host in cluster.hosts.indices { cluster.tell(host, .bgpSessions([.v4])) }
     try #require(cluster.masters == [0])
     return cluster
@@ -72,7 +72,7 @@ struct RouteTests {
 
   @Test func `follow a reload`() throws {
     var cluster: SmallCluster = try .routed()
-    let other: VirtualAddress = VirtualAddress(address: IPAddress(v4: 0xcb00_710a), prefixLength: 32, interface: "lo")
+    let other = VirtualAddress(address: IPAddress(v4: 0xcb00_710a), prefixLength: 32, interface: "lo")
     cluster.forgetEffects()
     cluster.reload(0) { $0.virtualAddresses.append(other) }
     #expect(cluster[0].did("addAddresses", "announceRoutes", "withdrawRoutes").last == "announceRoutes")

@@ -16,7 +16,7 @@ private func probe(role: RedisProbe.Role?) -> ProbeSpecification {
 }
 
 private func failuresToVerdict(_ outcome: ProbeOutcome, role: RedisProbe.Role?) -> Int? {
-  var judgement: RiseFall = RiseFall(probe(role: role), presumed: .passing)
+  var judgement = RiseFall(probe(role: role), presumed: .passing)
   return (1...5).first { _ in judgement.record(ProbeResult(outcome: outcome), at: .zero) != nil }
 }
 
@@ -33,7 +33,7 @@ private func failuresToVerdict(_ outcome: ProbeOutcome, role: RedisProbe.Role?) 
   }
 
   @Test func `attempts are exactly one interval apart`() {
-    let schedule: ProbeSchedule = ProbeSchedule(probe(role: .master), start: .zero, phase: 0.1234)
+    let schedule = ProbeSchedule(probe(role: .master), start: .zero, phase: 0.1234)
     let first: Duration = schedule.next(after: .seconds(5), luck: 0)
     #expect(schedule.next(after: first, luck: 1) - first == .seconds(1))
   }

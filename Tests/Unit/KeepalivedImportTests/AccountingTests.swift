@@ -221,7 +221,7 @@ private struct Outcome: Equatable {
       return SourceFile(path: "lb\(number + 1)/keepalived.conf", text: text)
     }
     let nodes: [GivenNode] = [1, 2].map { GivenNode(name: "lb\($0)", address: IPAddress(v4: 0xc000_0200 + $0)) }
-    let result: Import = Import(files, options: ImportOptions(nodes: nodes)) { _, _ in [] }
+    let result = Import(files, options: ImportOptions(nodes: nodes)) { _, _ in [] }
     settings = result.text.split(separator: "\n").map { $0.prefix { $0 != "#" } }
     remarks = Set(result.findings.filter { $0.kind != .translated })
   }
@@ -258,7 +258,7 @@ private func isNoticed(
   case .appendBlock: return isBlock ? nil : Outcome(with(line.text + " { zebra }")) != base
   case .addAgain:
     guard let changed = line.changed else { return nil }
-    let both: Outcome = Outcome(with(line.text + "\n" + changed))
+    let both = Outcome(with(line.text + "\n" + changed))
     return both != base && both != Outcome(with("\n" + changed))
   case .addStranger: return isBlock ? Outcome(with(line.text + "\n" + stranger)) != base : nil
   }
@@ -266,14 +266,14 @@ private func isNoticed(
 
 @Test(arguments: parts.indices, 0..<Edit.allCases.count)
 func `every edit of a file changes the result or the report`(part: Int, seed: Int) {
-  var generator: Generator = Generator(state: UInt64(seed))
+  var generator = Generator(state: UInt64(seed))
   let lines: [Line] = parts[part].split(separator: "\n").map { Line($0, &generator) }
-  let base: Outcome = Outcome(lines.map(\.text))
-  let pair: Outcome = Outcome(lines.map(\.text), second: lines.map(\.text))
+  let base = Outcome(lines.map(\.text))
+  let pair = Outcome(lines.map(\.text), second: lines.map(\.text))
   #expect(base.remarks.filter { $0.kind == .mistake }.map(\.text) == [])
   for index in lines.indices where lines[index].text != "}" {
     // Over all seeds, each line gets each edit.
-    let edit: Edit = Edit.allCases[(index + seed) % Edit.allCases.count]
+    let edit = Edit.allCases[(index + seed) % Edit.allCases.count]
     let stranger: String = strangers.randomElement(using: &generator) ?? ""
     let noticed: Bool? = isNoticed(edit, at: index, in: lines, (base, pair), stranger)
     #expect(noticed != false, "\(edit) of `\(lines[index].text)` in line \(index + 1) (stranger: \(stranger))")

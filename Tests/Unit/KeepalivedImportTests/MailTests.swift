@@ -21,14 +21,14 @@ private func mailing(_ pair: ImportedPair) -> [String] {
   ("", "", []),
 ])
 func `mail is sent where keepalived sends it`(instance: String, global: String, hooks: [String]) throws {
-  let pair: ImportedPair = try ImportedPair(instance, outside: [globals(global)])
+  let pair = try ImportedPair(instance, outside: [globals(global)])
   #expect(mailing(pair) == hooks)
   #expect(pair.says("goes through `/usr/sbin/sendmail`") == !hooks.isEmpty)
 }
 
 @Test func `mail follows the notify script, and only addresses reach the hook`() throws {
   let recipients: String = "\"Operations <ops@example.org>\"§-oQ/tmp§a;reboot§root@example.org"
-  let pair: ImportedPair = try ImportedPair(
+  let pair = try ImportedPair(
     "smtp_alert§notify_master /usr/local/bin/up",
     outside: [globals("notification_email_from lb@example.org", to: recipients)]
   )
@@ -37,10 +37,10 @@ func `mail is sent where keepalived sends it`(instance: String, global: String, 
 }
 
 @Test func `what keeps mail from arriving is reported`() throws {
-  let unaddressed: ImportedPair = try ImportedPair("smtp_alert")
+  let unaddressed = try ImportedPair("smtp_alert")
   #expect(mailing(unaddressed) == [] && unaddressed.says("no mail without `notification_email`"))
   #expect(try ImportedPair("smtp_alert", outside: [globals(), globals(to: "ops")]).says("not the same on all hosts"))
-  let unprivileged: ImportedPair = try ImportedPair("smtp_alert§notify_master /bin/up ann", outside: [globals()])
+  let unprivileged = try ImportedPair("smtp_alert§notify_master /bin/up ann", outside: [globals()])
   #expect(unprivileged.says("is sent as ann"))
   #expect(!(try ImportedPair("smtp_alert", outside: [globals("script_user ann")]).mentions("user:")))
 }
@@ -49,7 +49,7 @@ func `mail is sent where keepalived sends it`(instance: String, global: String, 
 func `a real server is mailed about unless that is switched off`(server: String, global: String, isSent: Bool) throws {
   let service: String =
     "virtual_server 192.0.2.10 80 {§protocol TCP§real_server 10.0.0.1 80 {§\(server)§TCP_CHECK {§}§}§}"
-  let pair: ImportedPair = try ImportedPair(outside: [globals(global) + "§" + service])
+  let pair = try ImportedPair(outside: [globals(global) + "§" + service])
   #expect(mailing(pair).count == (isSent ? 2 : 0))
   #expect(pair.mentions("server-down") == isSent)
 }

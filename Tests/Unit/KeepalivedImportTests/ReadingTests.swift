@@ -13,7 +13,7 @@ private func instance(_ extra: String = "", priority: Int = 150) -> String {
 
 /// - Parameter disk: The files that can be included. In a pattern, `*` matches the rest of a path.
 private func read(_ files: [SourceFile], disk: [SourceFile] = [], limits: ImportLimits = ImportLimits()) -> Import {
-  var options: ImportOptions = ImportOptions(
+  var options = ImportOptions(
     nodes: [1, 2].map { GivenNode(name: "lb\($0)", address: IPAddress(v4: 0xc000_0200 + $0)) }
   )
   options.limits = limits
@@ -64,7 +64,7 @@ func `an absolute include is resolved for each host`(pattern: String, folder: St
 }
 
 @Test func `an included file that cannot be read is a mistake, also beside others that can`() {
-  let closed: SourceFile = SourceFile(path: "d/mail", unreadable: "cannot open it", suggestion: "try it as root")
+  let closed = SourceFile(path: "d/mail", unreadable: "cannot open it", suggestion: "try it as root")
   let result: Import = read([file("f", "include d/*")], disk: [closed, file("d/web", instance())])
   #expect(result.said(.mistake) == ["1: `d/mail` is included: cannot open it; try it as root"])
 }
@@ -153,7 +153,7 @@ func `beyond a limit there is one message, which names it`(text: String, limit: 
 }
 
 @Test func `what files and variables multiply counts against the limits`() {
-  var limits: ImportLimits = ImportLimits()
+  var limits = ImportLimits()
   (limits.includedFiles, limits.generatedLines, limits.bytes) = (20, 20, 2 << 10)
   let disk: [SourceFile] = (0..<9).map { file("\($0)", "include \($0 + 1)\ninclude \($0 + 1)") } + [file("9", "")]
   let texts: [(String, String)] = [
@@ -172,7 +172,7 @@ func `beyond a limit there is one message, which names it`(text: String, limit: 
 }
 
 @Test func `the number of plain lines has no limit of its own`() {
-  var limits: ImportLimits = ImportLimits()
+  var limits = ImportLimits()
   limits.generatedLines = 10
   let emails: String = "global_defs { notification_email {\n" + String(repeating: "a@b\n", count: 21_000) + "} }\n"
   #expect(read([file("f", emails + instance())], limits: limits).text == read(instance()).text)

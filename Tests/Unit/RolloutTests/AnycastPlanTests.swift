@@ -10,7 +10,7 @@ import Testing
   }
 
   private func plan(from old: String, to new: String) throws -> [String] {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     try cluster.apply(new) { $0.isDryRun = true }
     return cluster.said.filter { $0.hasPrefix("web ") }
   }

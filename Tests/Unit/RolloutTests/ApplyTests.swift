@@ -14,7 +14,7 @@ import Testing
   }
 
   @Test func `a dry run, a refusal and a host that is down change nothing`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     try cluster.apply(new) { $0.isDryRun = true }
     #expect(cluster.said.contains("  -      service: { tcp: 127.0.0.1:80 }"))
     #expect(cluster.said.contains("alpha, beta, gamma:") && cluster.said.contains("No VIP moves."))
@@ -31,7 +31,7 @@ import Testing
   }
 
   @Test func `a skipped host gets the file from the next run`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     (cluster["beta"].isUp, cluster["beta"].running) = (false, nil)
     try cluster.apply(new) { $0.skipped = ["beta"] }
     cluster["beta"].isUp = true
@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test func `no node joins while a skipped one runs`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    let cluster = try FakeCluster(running: configuration())
     cluster["alpha"].isUp = false
     let refusal: RolloutError = try failure { try cluster.apply(old) { $0.skipped = ["alpha"] } }
     #expect(refusal.message.hasPrefix("alpha is skipped but still runs") && cluster.changes == 0)
@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test(arguments: [false, true]) func `the old file is put back when the master refuses`(isOld: Bool) throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     (cluster["alpha"].refusedByDaemon, cluster["alpha"].isOld) = (":81", isOld)
     cluster.edit(new)
     #expect(try failure { try cluster.apply() }.details == ["the log of alpha"])
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test func `a probe that fails on the standby never reaches the master`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["beta"].failingProbes = ":81"
     #expect(try failure { try cluster.apply(new) }.message == "probe service of web fails on beta")
     #expect(cluster.orders == ["gamma reload", "beta reload", "beta reload", "gamma reload"])
@@ -69,14 +69,14 @@ import Testing
   }
 
   @Test func `the old witness returns when its successor does not start`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["delta"].refusedByDaemon = "shop"
     #expect(throws: RolloutError.self) { try cluster.apply(configuration(witness: "delta")) }
     try cluster.expectInForce(old)
   }
 
   @Test func `a witness that is gone for good is replaced`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["gamma"].isUp = false
     #expect(try failure { try cluster.apply(configuration(witness: "delta")) }.kind == .unreachable, "it is heard")
     cluster["gamma"].running = nil
@@ -85,7 +85,7 @@ import Testing
   }
 
   @Test func `a master without a standby is restarted only by force`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    let cluster = try FakeCluster(running: configuration())
     (cluster["beta"].isUp, cluster["beta"].running) = (false, nil)
     let text: String = configuration(top: "realtime: true")
     let refusal: RolloutError = try failure { try cluster.apply(text) { $0.skipped = ["beta"] } }
@@ -95,7 +95,7 @@ import Testing
   }
 
   @Test func `a node is stopped while its address changes`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["beta"].address = "192.0.2.22"
     let text: String = old.replacing("192.0.2.12", with: "192.0.2.22")
     try cluster.apply(text)
@@ -104,7 +104,7 @@ import Testing
   }
 
   @Test func `a node is renamed`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    let cluster = try FakeCluster(running: configuration())
     let text: String = configuration().replacing("beta", with: "second")
     try cluster.apply(text)
     #expect(cluster.orders == ["beta stop", "alpha reload", "beta start"])
@@ -112,7 +112,7 @@ import Testing
   }
 
   @Test func `what would part running hosts is refused`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     let texts: [String] = [
       configuration(witness: "gamma", top: "heartbeat: { port: 7000 }"), old.replacing("shop", with: "store"),
       configuration(["alpha", "beta", "gamma"]),
@@ -124,7 +124,7 @@ import Testing
   }
 
   @Test func `each host has its own node line`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: nil)
+    let cluster = try FakeCluster(running: nil)
     cluster["beta"].ownName = "ip-192-0-2-12"
     cluster.edit("node: alpha\n" + old)
     try cluster.apply()
@@ -134,13 +134,13 @@ import Testing
   }
 
   @Test func `a host that is another node is not touched`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: nil)
+    let cluster = try FakeCluster(running: nil)
     cluster["beta"].ownName = "gamma.example.org"
     #expect(try failure { try cluster.apply(old) }.message == "the host that was reached as beta is gamma")
   }
 
   @Test func `a witness of another cluster keeps that cluster's files`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    let cluster = try FakeCluster(running: configuration())
     let other: String = old.replacing("shop", with: "store")
     cluster["gamma"].put(Array(other.utf8), at: "/etc/baton/witness/baton.yaml")
     try cluster.apply(old)
@@ -149,7 +149,7 @@ import Testing
   }
 
   @Test func `a new hook must be on every host that runs it`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     let text: String = configuration(witness: "gamma", group: "hooks: { master: /usr/local/bin/notify }")
     cluster["alpha"].put([], at: "/usr/local/bin/notify")
     let refusal: RolloutError = try failure { try cluster.apply(text) }
@@ -159,14 +159,14 @@ import Testing
   }
 
   @Test func `a locked host is waited for, and named`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["beta"].lockHolder = "process 7 on gamma"
     #expect(try failure { try cluster.apply(new) }.message == "beta is locked by another run: process 7 on gamma")
     #expect(cluster.now > .seconds(ShellSession.idleTimeout) && cluster.changes == 0)
   }
 
   @Test func `moves are announced`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: configuration())
+    let cluster = try FakeCluster(running: configuration())
     try cluster.apply(configuration(["beta", "alpha"]).replacing("2.10/", with: "2.20/")) { $0.isDryRun = true }
     try cluster.apply(configuration(top: "realtime: true")) { $0.isDryRun = true }
     #expect(
@@ -179,7 +179,7 @@ import Testing
   }
 
   @Test func `a rotation undoes the round that fails, and brings no edit into force`() throws {
-    let cluster: FakeCluster = try FakeCluster(running: old)
+    let cluster = try FakeCluster(running: old)
     cluster["alpha"].refusedByDaemon = "rotate-key"
     #expect(throws: RolloutError.self) { try cluster.rotateKey() }
     #expect(cluster.daemons.allSatisfy { $0.keys.map(\.id) == [1] })

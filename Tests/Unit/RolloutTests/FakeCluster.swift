@@ -45,7 +45,7 @@ final class FakeCluster: Console {
 
   func file(_ bytes: [UInt8]) throws(RolloutError) -> ClusterFile {
     if let known = parsed[bytes] { return known }
-    let file: ClusterFile = try ClusterFile(bytes)
+    let file = try ClusterFile(bytes)
     parsed[bytes] = file
     return file
   }
@@ -90,7 +90,7 @@ final class FakeCluster: Console {
 
   /// Applies a text, or else the file on alpha.
   func apply(_ text: String? = nil, _ configure: (inout RolloutOptions) -> Void = { _ in }) throws(RolloutError) {
-    var options: RolloutOptions = RolloutOptions()
+    var options = RolloutOptions()
     configure(&options)
     let bytes: [UInt8] = text.map { Array($0.utf8) } ?? self["alpha"].files[UsualPaths.configuration]?.bytes ?? []
     try ApplyRun(try file(ClusterFile.goal(of: bytes)), options: options, console: self) { _ in Self.key }.run()
@@ -136,7 +136,7 @@ struct FakeDaemon {
     guard let old = try? file.configuration(of: node), let wanted = try? new.file.configuration(of: node) else {
       return true
     }
-    let change: ConfigurationChange = ConfigurationChange(from: old, to: wanted)
+    let change = ConfigurationChange(from: old, to: wanted)
     guard change.needingRestart.isEmpty, change.ofArbiter == nil else { return true }
     guard others.allSatisfy({ new.file.names.contains($0.node) }) else { return true }
     guard old.settings.hasQuorum, wanted.settings.hasQuorum, file.names != new.file.names else { return false }
@@ -232,7 +232,7 @@ final class FakeHost: RemoteHost {
   func daemon(at place: Place) -> DaemonState? {
     guard let own = running, own.place.isWitness == place.isWitness else { return nil }
     let heard: [FakeDaemon] = cluster.daemons.filter(own.hears)
-    var state: DaemonState = DaemonState(
+    var state = DaemonState(
       cluster: own.file.settings.cluster,
       node: own.node,
       fingerprint: own.file.fingerprint,

@@ -76,13 +76,13 @@ struct Change: Sendable, CustomTestStringConvertible {
   }
 
   private func interruptAtEachPoint(_ change: Change) throws {
-    let whole: FakeCluster = try FakeCluster(running: change.old)
+    let whole = try FakeCluster(running: change.old)
     whole.edit(change.new)
     try whole.apply()
     try whole.expectInForce(change.new)
     #expect(whole.orders.joined(separator: ", ") == change.orders)
     for point in 0..<whole.changes {
-      let cluster: FakeCluster = try FakeCluster(running: change.old)
+      let cluster = try FakeCluster(running: change.old)
       cluster.edit(change.new)
       cluster.changesLeft = point
       #expect(#expect(throws: RolloutError.self) { try cluster.apply() }?.kind == .unreachable)
@@ -97,12 +97,12 @@ struct Change: Sendable, CustomTestStringConvertible {
 
   @Test func `a new key, interrupted at each point`() throws {
     let text: String = configuration(witness: "gamma")
-    let whole: FakeCluster = try FakeCluster(running: text)
+    let whole = try FakeCluster(running: text)
     whole["gamma"].isOld = true
     try whole.rotateKey()
     #expect(whole.orders == (1...3).flatMap { _ in ["gamma restart", "beta reload", "alpha reload"] })
     for point in 0..<whole.changes {
-      let cluster: FakeCluster = try FakeCluster(running: text)
+      let cluster = try FakeCluster(running: text)
       cluster.changesLeft = point
       #expect(throws: RolloutError.self) { try cluster.rotateKey() }
       cluster.changesLeft = nil

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct RoutedTests {
   private func daemon(_ sessions: [String: Bool]) -> DaemonState {
-    var state: DaemonState = DaemonState(
+    var state = DaemonState(
       cluster: "shop",
       node: "beta",
       fingerprint: "",
@@ -29,7 +29,7 @@ import Testing
       witness: "omega",
       group: "handover-only: [gamma, delta]"
     )
-    let cluster: FakeCluster = try FakeCluster(running: one)
+    let cluster = try FakeCluster(running: one)
     for file in [two, one] {
       try cluster.apply(file)
       try cluster.expectInForce(file)
@@ -44,8 +44,8 @@ import Testing
     (["a": true], [:], false),
   ])
   func `a step must not cost a host its sessions`(before: [String: Bool], after: [String: Bool], fails: Bool) {
-    let step: Step = Step(host: HostState(node: "beta", hostName: "beta", place: .server), action: .reload)
-    let verification: StepVerification = StepVerification(
+    let step = Step(host: HostState(node: "beta", hostName: "beta", place: .server), action: .reload)
+    let verification = StepVerification(
       step: step,
       before: daemon(before),
       written: nil,

@@ -22,7 +22,7 @@ import Testing
   }
 
   @Test func `any bytes arrive under any name`() throws {
-    let host: ShellHost = ShellHost(node: "alpha", try session())
+    let host = ShellHost(node: "alpha", try session())
     let path: String = directory + "/new/-it's \"$(echo)\" `x` \\ é\n*"
     let bytes: [UInt8] = (0..<5000).map { UInt8(truncatingIfNeeded: $0) }
     #expect(try host.read(path) == nil && host.missing([path, directory]) == [path])
@@ -34,7 +34,7 @@ import Testing
   }
 
   @Test func `a file keeps its mode, and a link its target`() throws {
-    let host: ShellHost = ShellHost(node: "alpha", try session())
+    let host = ShellHost(node: "alpha", try session())
     _ = try host.write([1], to: directory + "/file", mode: 0o640)
     try FileManager.default.createSymbolicLink(atPath: directory + "/link", withDestinationPath: "file")
     _ = try host.write([2], to: directory + "/link", mode: 0o644)

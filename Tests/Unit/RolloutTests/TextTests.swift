@@ -8,7 +8,7 @@ import Testing
 @Suite struct TextTests {
   @Test func `an intermediate file means what its tree does, and carries its goal`() throws {
     let hook: String = #"hooks: { master: [/bin/echo, "a \"b\" \\ #c: \t é", "null", "", "*x"] }"#
-    let file: ClusterFile = try ClusterFile(Array(configuration(top: "x-a: &a { b: c }", group: hook).utf8))
+    let file = try ClusterFile(Array(configuration(top: "x-a: &a { b: c }", group: hook).utf8))
     let rewritten: ClusterFile = try file.intermediate(file.tree)
     #expect(rewritten.tree == file.tree && rewritten.settings == file.settings)
     #expect(ClusterFile.goal(of: rewritten.bytes) == file.bytes && ClusterFile.goal(of: file.bytes) == file.bytes)
@@ -20,7 +20,7 @@ import Testing
        "nodes": {"alpha": {"address": "192.0.2.11"}, "beta": {"address": "192.0.2.12"}},
        "groups": {"web": {"virtual-addresses": ["192.0.2.10/24 on eth0"], "priority": {"alpha": 2, "beta": 1}}}}
       """
-    let file: ClusterFile = try ClusterFile(Array(text.utf8))
+    let file = try ClusterFile(Array(text.utf8))
     let bytes: [UInt8] = file.bytes(for: HostState(node: "beta", hostName: "localhost", place: .server))
     let read: NodeConfiguration = try NodeConfiguration.parse(bytes: bytes, fileName: "", hostName: "localhost")
     #expect(read.settings.node.name == "beta" && read.fingerprint == file.fingerprint)

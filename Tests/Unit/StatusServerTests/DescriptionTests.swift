@@ -30,7 +30,7 @@ struct DescriptionTests {
         peers: ProbePeersReport(rule: "both", verdict: .passing, found: [.init(node: "beta", outcome: "passed")])
       )
     ]
-    var session: BGPSessionReport = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
+    var session = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
     session.lastError = .init(kind: "refused", message: "connection refused")
     status.groups[0].healthPort = HealthPortReport(port: 62500, listening: true)
     status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])

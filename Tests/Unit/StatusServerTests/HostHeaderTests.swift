@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Host header")
 struct HostHeaderTests {
-  private let check: HostHeaderCheck = HostHeaderCheck(names: ["Status.example.org"])
+  private let check = HostHeaderCheck(names: ["Status.example.org"])
 
   @Test(arguments: [
     nil, "localhost", "localhost:8000", "LOCALHOST.:1", "127.0.0.1:7113", "192.0.2.1", "[::1]", "[2001:db8::1]:80",
@@ -28,7 +28,7 @@ struct HostHeaderTests {
   }
 
   @Test func `beyond loopback it is checked only where names are configured`() {
-    var configuration: WebConfiguration = WebConfiguration()
+    var configuration = WebConfiguration()
     #expect(HostHeaderCheck(configuration) != nil)
     configuration.listen = Endpoint(address: IPAddress(v4: 0xc000_0201), port: 7113)
     #expect(HostHeaderCheck(configuration) == nil)

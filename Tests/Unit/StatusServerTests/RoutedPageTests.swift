@@ -15,7 +15,7 @@ struct RoutedPageTests {
 
   @Test func `what a router says stays text`() {
     var status: StatusReport = Sample.status()
-    var session: BGPSessionReport = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
+    var session = BGPSessionReport(peer: "192.0.2.1", autonomousSystem: 65000, state: .idle)
     session.lastError = .init(kind: "closed", message: "shut down: <b>upgrade")
     status.bgp = BGPReport(autonomousSystem: 65001, sessions: [session])
     #expect(text(status).contains("shut down: &lt;b&gt;upgrade") && !text(status).contains("<b>upgrade"))

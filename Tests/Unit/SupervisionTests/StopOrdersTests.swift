@@ -9,7 +9,7 @@ struct StopOrdersTests {
   private static let (agent, guardian, shell): (Int32, Int32, Int32) = (11, 10, 2)
 
   private func kinds(_ signals: [(sender: Int32, after: Duration)]) -> [StopOrders.Kind] {
-    var orders: StopOrders = StopOrders(own: Self.agent)
+    var orders = StopOrders(own: Self.agent)
     return signals.map { orders.note(from: $0.sender, at: Instant(nanoseconds: 0) + $0.after) }
   }
 

@@ -8,8 +8,8 @@ import Testing
 
 @Suite("Choice of the signing key")
 struct KeyChoiceTests {
-  private let beta: WireID = WireID(name: "beta")
-  private let gamma: WireID = WireID(name: "gamma")
+  private let beta = WireID(name: "beta")
+  private let gamma = WireID(name: "gamma")
 
   private func ring(_ ids: [UInt8], salt: UInt8 = 0) throws -> KeyRing {
     try codec(ids.map { ($0, Array(repeating: $0 &+ salt, count: 32)) }).keys
@@ -25,10 +25,10 @@ struct KeyChoiceTests {
 
   /// A peer that was admitted with these keys; nil for 0.1.0.
   private func live(_ peer: WireID, _ keys: [KeyTag]?) throws -> PeerSession {
-    var session: PeerSession = PeerSession(node: 1, id: peer, paths: 1, interval: .milliseconds(100))
-    var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+    var session = PeerSession(node: 1, id: peer, paths: 1, interval: .milliseconds(100))
+    var generator = SystemRandomNumberGenerator()
     var answer: Heartbeat = heartbeat(from: peer, keys)
-    let now: Instant = Instant(nanoseconds: 1)
+    let now = Instant(nanoseconds: 1)
     answer.response = session.admissionChallenge(at: now, using: &generator)
     _ = session.receive(answer, ownBootID: 1, at: now, isPrompt: false)
     try #require(session.isAlive)

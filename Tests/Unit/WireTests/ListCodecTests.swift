@@ -8,9 +8,9 @@ import Wire
 
 @Suite("Connection lists on the wire")
 struct ListCodecTests {
-  private let alpha: ListPeer = ListPeer(id: WireID(name: "alpha"), bootID: 11)
-  private let beta: ListPeer = ListPeer(id: WireID(name: "beta"), bootID: 22)
-  private let client: IPAddress = IPAddress(v4: 0xc633_6407)
+  private let alpha = ListPeer(id: WireID(name: "alpha"), bootID: 11)
+  private let beta = ListPeer(id: WireID(name: "beta"), bootID: 22)
+  private let client = IPAddress(v4: 0xc633_6407)
 
   private var message: ListMessage {
     .update(
@@ -25,13 +25,13 @@ struct ListCodecTests {
   }
 
   private func datagram(_ message: ListMessage, keys: [UInt8] = [1]) throws -> [UInt8] {
-    var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+    var generator = SystemRandomNumberGenerator()
     return try codec(alpha, keys: keys).encode(message, to: beta, using: &generator)
   }
 
   @Test func `the largest updates of both families fit the smallest path, and read back`() throws {
-    let flows: Set<Flow> = Set((1...200).map { Flow(remote: client, remotePort: $0, port: 443) })
-    var sender: ListSender = ListSender()
+    let flows = Set<Flow>((1...200).map { Flow(remote: client, remotePort: $0, port: 443) })
+    var sender = ListSender()
     let list: ConnectionList = [IPAddress(v4: 1): flows, IPAddress(v6: 1 << 100): flows]
     for message in sender.messages(for: list, at: Instant(nanoseconds: 0)) + [.acknowledgement(sequence: 7)] {
       let bytes: [UInt8] = try datagram(message)

@@ -10,16 +10,16 @@ import Testing
 struct OutageCodecTests {
   private func notice(age: Int64, length: Int64?) -> OutageNotice {
     let groups: [WireID] = (1...100).map { WireID(rawValue: $0) }
-    let cause: String = String(repeating: "long\n", count: 100)
+    let cause = String(repeating: "long\n", count: 100)
     return OutageNotice(id: 7, groups: groups, age: age, length: length, origin: 2, isPlanned: true, cause: cause)
   }
 
   private func reread(_ notice: OutageNotice, without missing: Int = 0) -> OutageNotice? {
-    var writer: ByteWriter = ByteWriter(size: 0)
+    var writer = ByteWriter(size: 0)
     writer.write(notice)
     #expect(writer.bytes.count == notice.encodedSize)
     return writer.bytes.dropFirst(3).dropLast(missing).withUnsafeBytes { bytes in
-      var reader: ByteReader = ByteReader(bytes)
+      var reader = ByteReader(bytes)
       return reader.readOutage()
     }
   }

@@ -33,7 +33,7 @@ package enum BGPMessage: Hashable, Sendable {
 
   /// - Throws: What the sender is to be told.
   init(_ kind: Kind, body: ArraySlice<UInt8>) throws(BGPNotification) {
-    var reader: BGPReader = BGPReader(body, truncation: .badLength(body.count + Self.headerLength))
+    var reader = BGPReader(body, truncation: .badLength(body.count + Self.headerLength))
     switch kind {
     case .open: self = .open(try BGPOpen(body))
     case .update: self = .update(body)
@@ -80,14 +80,14 @@ package struct BGPStream: Sendable {
   /// - Throws: What the sender is to be told. Nothing can be read after that.
   package mutating func next() throws(BGPNotification) -> BGPMessage? {
     guard pending.count >= BGPMessage.headerLength else { return nil }
-    var header: BGPReader = BGPReader(pending, truncation: .notSynchronized)
+    var header = BGPReader(pending, truncation: .notSynchronized)
     guard try header.bytes(BGPMessage.marker.count).elementsEqual(BGPMessage.marker) else { throw .notSynchronized }
-    let length: Int = Int(try header.number(UInt16.self))
+    let length = Int(try header.number(UInt16.self))
     let type: UInt8 = try header.number(UInt8.self)
     guard let kind = BGPMessage.Kind(rawValue: type) else { throw .badType(type) }
     guard kind.lengths.contains(length) else { throw .badLength(length) }
     guard pending.count >= length else { return nil }
-    let message: BGPMessage = try BGPMessage(kind, body: pending.prefix(length).dropFirst(BGPMessage.headerLength))
+    let message = try BGPMessage(kind, body: pending.prefix(length).dropFirst(BGPMessage.headerLength))
     pending = pending.dropFirst(length)
     return message
   }

@@ -8,19 +8,19 @@ package struct BGPNotification: Error, Hashable, Sendable, CustomStringConvertib
   package let subcode: UInt8
   package var data: [UInt8] = []
 
-  static let notSynchronized: Self = Self(code: 1, subcode: 1)
+  static let notSynchronized = Self(code: 1, subcode: 1)
   static func badLength(_ length: Int) -> Self {
     Self(code: 1, subcode: 2, data: [UInt8(truncatingIfNeeded: length >> 8), UInt8(truncatingIfNeeded: length)])
   }
   static func badType(_ type: UInt8) -> Self { Self(code: 1, subcode: 3, data: [type]) }
-  static let malformedOpen: Self = Self(code: 2, subcode: 0)
-  static let unsupportedVersion: Self = Self(code: 2, subcode: 1, data: [0, 4])
-  static let badPeerAS: Self = Self(code: 2, subcode: 2)
-  static let badIdentifier: Self = Self(code: 2, subcode: 3)
-  static let unsupportedParameter: Self = Self(code: 2, subcode: 4)
-  static let unacceptableHoldTime: Self = Self(code: 2, subcode: 6)
-  static let unsupportedCapability: Self = Self(code: 2, subcode: 7)
-  static let holdTimerExpired: Self = Self(code: 4, subcode: 0)
+  static let malformedOpen = Self(code: 2, subcode: 0)
+  static let unsupportedVersion = Self(code: 2, subcode: 1, data: [0, 4])
+  static let badPeerAS = Self(code: 2, subcode: 2)
+  static let badIdentifier = Self(code: 2, subcode: 3)
+  static let unsupportedParameter = Self(code: 2, subcode: 4)
+  static let unacceptableHoldTime = Self(code: 2, subcode: 6)
+  static let unsupportedCapability = Self(code: 2, subcode: 7)
+  static let holdTimerExpired = Self(code: 4, subcode: 0)
 
   /// A message that does not belong in this state (RFC 6608).
   static func unexpected(in state: BGPSessionStatus.State) -> Self {
@@ -43,7 +43,7 @@ package struct BGPNotification: Error, Hashable, Sendable, CustomStringConvertib
       return nil
     }
     let whole: String = printable(String(decoding: data.dropFirst().prefix(Int(length)), as: UTF8.self))
-    let shown: String = String(String.UnicodeScalarView(whole.unicodeScalars.prefix(128)))
+    let shown = String(String.UnicodeScalarView(whole.unicodeScalars.prefix(128)))
     return whole.unicodeScalars.count > 128 ? shown + "…" : shown
   }
 

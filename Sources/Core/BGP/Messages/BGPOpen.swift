@@ -35,7 +35,7 @@ package struct BGPOpen: Hashable, Sendable {
   private static let ipv4OverIPv6: [UInt8] = [0, 1, 0, 1, 0, 2]
 
   init(_ body: ArraySlice<UInt8>) throws(BGPNotification) {
-    var reader: BGPReader = BGPReader(body, truncation: .malformedOpen)
+    var reader = BGPReader(body, truncation: .malformedOpen)
     guard try reader.number(UInt8.self) == Self.version else { throw .unsupportedVersion }
     autonomousSystem = UInt32(try reader.number(UInt16.self))
     holdSeconds = try reader.number(UInt16.self)
@@ -45,7 +45,7 @@ package struct BGPOpen: Hashable, Sendable {
     for var parameter in try Self.capabilityParameters(&reader) {
       while !parameter.rest.isEmpty {
         let capability: Capability? = Capability(rawValue: try parameter.number(UInt8.self))
-        let length: Int = Int(try parameter.number(UInt8.self))
+        let length = Int(try parameter.number(UInt8.self))
         var value: BGPReader = try parameter.part(length)
         switch capability {
         // The byte between AFI and SAFI is reserved.
@@ -65,7 +65,7 @@ package struct BGPOpen: Hashable, Sendable {
 
   /// The optional parameters, whose lengths have two bytes in the form of RFC 9072.
   private static func capabilityParameters(_ reader: inout BGPReader) throws(BGPNotification) -> [BGPReader] {
-    var total: Int = Int(try reader.number(UInt8.self))
+    var total = Int(try reader.number(UInt8.self))
     let isExtended: Bool = total > 0 && reader.rest.first == 0xff
     if isExtended {
       _ = try reader.bytes(1)

@@ -27,7 +27,7 @@ package struct LookAlike: Hashable, Sendable, CustomStringConvertible {
 
   /// "a no-break space (U+00A0)".
   package var description: String {
-    let digits: String = String(scalar.value, radix: 16, uppercase: true)
+    let digits = String(scalar.value, radix: 16, uppercase: true)
     return "\(name) (U+\(String(repeating: "0", count: max(0, 4 - digits.count)))\(digits))"
   }
 

@@ -12,7 +12,7 @@ package func printable(_ text: String, keepingLines: Bool = false) -> String {
     // C0, DEL and C1; Unicode's line separators; and what changes the direction of the text that follows.
     case 0..<0x20, 0x7f...0x9f, 0x2028...0x202e, 0x2066...0x2069:
       guard !isLayout(scalar.value) else { fallthrough }
-      let digits: String = String(scalar.value, radix: 16)
+      let digits = String(scalar.value, radix: 16)
       result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
     default: result.unicodeScalars.append(scalar)
     }

@@ -5,9 +5,9 @@ import Settings
 
 /// The VIPs of one group on this host.
 struct AddressState: Hashable, Codable, Sendable {
-  var availability: AddressAvailability = AddressAvailability()
+  var availability = AddressAvailability()
   /// The pause after the kernel refused the addresses, or another host answered for them.
-  var pause: CoolDown = CoolDown()
+  var pause = CoolDown()
   /// That host, while it is the cause of the pause.
   private var foreignOwner: ForeignOwner?
   /// A conflict that was seen while no node had the addresses.

@@ -145,7 +145,7 @@ extension Node {
   private func reports(leaving: [AddressSpans]) -> [WireID: ConfigReconciliation.Report] {
     var reports = [WireID: ConfigReconciliation.Report](minimumCapacity: groups.count)
     for index in groups.indices {
-      let addresses: AddressSpans = AddressSpans(of: groups[index].settings.virtualAddresses)
+      let addresses = AddressSpans(of: groups[index].settings.virtualAddresses)
       reports[groups[index].id] = ConfigReconciliation.Report(
         addresses: addresses,
         leaving: leaving.indices.contains(index) ? leaving[index] : AddressSpans(),

@@ -96,7 +96,7 @@ struct Forwarder: Hashable, Codable, Sendable {
   mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ outbox: inout Outbox) {
     guard !new.isEmpty else { return stop(group, &outbox) }
     chain = new
-    let forwarding: Forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false)
+    let forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false)
     outbox.effects.append(.forward(group: group, operation: operation, forwarding))
     outbox.isDirty = true
   }

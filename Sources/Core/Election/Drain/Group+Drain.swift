@@ -222,7 +222,7 @@ extension Group {
       guard allowsTwoHosts, !settings.isRouted, peers[offerer].record?.handover == .offer else { return true }
       let chain: [Forwarding.Hop] = Forwarder.hops(to: servable, offerer: offerer, peers, context)
       guard !chain.isEmpty else { return true }
-      let forwarding: Forwarding = Forwarding(addresses: servable, chain: chain, isFresh: true)
+      let forwarding = Forwarding(addresses: servable, chain: chain, isFresh: true)
       forwarder.prepare(forwarding, for: name, nextOperation(), of: id, at: context.now, &outbox)
     }
     guard let end = forwarder.awaitedUntil else { return true }

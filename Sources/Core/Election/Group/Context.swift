@@ -120,7 +120,7 @@ package struct Outbox: Sendable {
   /// When further groups may move.
   var pacer = Pacer()
   /// When further groups may ping.
-  var pings: PingBudget = PingBudget()
+  var pings = PingBudget()
 
   mutating func journal(_ event: Event) { effects.append(.journal(event)) }
 }

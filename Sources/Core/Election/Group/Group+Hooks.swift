@@ -39,12 +39,12 @@ extension Group {
     if let hook = releaseHook {
       return hook.hasEnded || !alarms.wait(for: .releaseHook, until: hook.until, context)
     }
-    let hook: AwaitedHook = AwaitedHook(operation: nextOperation(), until: context.now + command.timeout)
+    let hook = AwaitedHook(operation: nextOperation(), until: context.now + command.timeout)
     switch election {
     case .native: handovers.current?.await(hook)
     case .vrrp, .anycast: state.updateHolding { $0.releaseHook = hook }
     }
-    let transition: Transition = Transition(from: .master, to: .backup, term: terms.current, reason: reason)
+    let transition = Transition(from: .master, to: .backup, term: terms.current, reason: reason)
     hooks.run(.beforeRelease, hook.operation, transition, of: id, &outbox)
     alarms.wait(for: .releaseHook, until: hook.until, context)
     return false

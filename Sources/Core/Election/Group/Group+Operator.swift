@@ -18,7 +18,7 @@ extension Group {
         _ = offer(to: target, cause: .operator, context, &outbox)
       } else {
         handovers.isPreemptionHeld = false
-        var demand: Handover = Handover(.demand, with: target, cause: .operator, context)
+        var demand = Handover(.demand, with: target, cause: .operator, context)
         demand.deadline = deadline
         handovers.begin(demand, context, &alarms, &outbox)
       }

@@ -46,7 +46,7 @@ extension Group {
     let operation: UInt64 = acquire(&outbox)
     rideThrough.notePromotion(because: reason, settings, context, &outbox)
     keepTerm(&outbox)
-    var mastership: Mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
+    var mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
     // After a drain the hooks here know of no change, but the successor's has run.
     if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: context.now, dueAt: context.now) }
     become(.master(mastership), because: reason, context, &outbox)
@@ -79,7 +79,7 @@ extension Group {
     if let answer = promotion.permits.hook { return answer == .granted }
     let (operation, until): (UInt64, Instant) = (nextOperation(), context.now + command.timeout)
     promotion.permits.awaitHook(operation, until: until, &outbox)
-    let transition: Transition = Transition(from: .backup, to: .master, term: terms.next, reason: reason)
+    let transition = Transition(from: .backup, to: .master, term: terms.next, reason: reason)
     hooks.run(.beforePromote, operation, transition, of: id, &outbox)
     alarms.wait(for: .promotionHook, until: until, context)
     return false

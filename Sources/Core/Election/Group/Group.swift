@@ -24,23 +24,23 @@ package struct Group: Hashable, Codable, Sendable {
   package internal(set) var peers: PeerTable
   var probes: GroupProbes
   var primary: PrimaryWatch
-  var addresses: AddressState = AddressState()
+  var addresses = AddressState()
   var election: ElectionProtocol
-  var voting: Voting = Voting()
-  var promotion: Promotion = Promotion()
-  var handovers: Handovers = Handovers()
-  var hooks: HookLedger = HookLedger()
+  var voting = Voting()
+  var promotion = Promotion()
+  var handovers = Handovers()
+  var hooks = HookLedger()
   var drain: Drain?
   var drainLoss: RecentDrainLoss?
-  var forwarder: Forwarder = Forwarder()
+  var forwarder = Forwarder()
   var rideThrough = RideThrough()
-  var announcer: Announcer = Announcer()
+  var announcer = Announcer()
   var sessionGrace: SessionGrace = .shared
-  var manualMoves: ManualMoves = ManualMoves()
+  var manualMoves = ManualMoves()
   /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
   var servesUntil: Instant?
   /// What `evaluate` waits for.
-  package internal(set) var alarms: Alarms = Alarms()
+  package internal(set) var alarms = Alarms()
   private var operations: UInt64 = 0
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {

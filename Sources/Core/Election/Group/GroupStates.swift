@@ -54,7 +54,7 @@ package struct Mastership: Hashable, Codable, Sendable {
   package struct Holding: Hashable, Codable, Sendable {
     var announcements: Announcements
     var repairs = Repairs()
-    var conflicts: ConflictLog = ConflictLog()
+    var conflicts = ConflictLog()
     /// With VRRP: whether an operator has asked to give the group up, and the hook that a planned release waits for.
     var isReleaseRequested: Bool = false
     var releaseHook: AwaitedHook?

@@ -61,7 +61,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   /// Which probes those are, `GroupSettings.probeList`; nil as long as sender and receiver have the same configuration.
   package var probeList: WireID?
   /// The hooks whose last run has failed on the sender.
-  package var failedHooks: HookSet = HookSet()
+  package var failedHooks = HookSet()
   /// The kind of reason for the sender's state.
   package var reason: UInt8
   /// What the sender finds when it asks the receiver's service; nil where it does not ask, or has found nothing yet.

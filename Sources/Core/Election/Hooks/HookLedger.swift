@@ -43,7 +43,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) {
     guard state != notified else { return }
-    let transition: Transition = Transition(from: notified, to: state, term: term, reason: reason)
+    let transition = Transition(from: notified, to: state, term: term, reason: reason)
     (notified, isOutdated) = (state, false)
     if let hook = Hook(state), settings.hooks[hook] != nil {
       outbox.effects.append(.notifyHook(group: WireID(name: settings.name), transition))

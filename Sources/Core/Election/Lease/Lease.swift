@@ -11,7 +11,7 @@ import Settings
 
 /// This node's right to answer for the addresses that it holds.
 package struct Lease: Hashable, Codable, Sendable {
-  private var deadlines: PerLease<Instant?> = PerLease(nil)
+  private var deadlines = PerLease<Instant?>(nil)
   /// Whether the kernel knows of it, because something is held or about to be.
   package private(set) var isRunning = false
   /// Since when the addresses have had their lifetimes.

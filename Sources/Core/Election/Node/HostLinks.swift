@@ -50,7 +50,7 @@ struct LocalAddressState: Hashable, Codable, Sendable {
 
 /// The host's links, as the election knows them.
 struct HostLinks: Hashable, Codable, Sendable {
-  var faults: HostFaults = HostFaults()
+  var faults = HostFaults()
   /// The real MAC addresses, by interface.
   var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.

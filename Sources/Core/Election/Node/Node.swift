@@ -26,18 +26,18 @@ package struct Node: Hashable, Codable, Sendable {
   var counters: GroupCounters
   var removed: Removed
   package internal(set) var maintenance: Maintenance
-  package internal(set) var health: LocalHealth = LocalHealth()
-  package internal(set) var lease: Lease = Lease()
+  package internal(set) var health = LocalHealth()
+  package internal(set) var lease = Lease()
   var links: HostLinks
-  var host: HostFacts = HostFacts()
+  var host = HostFacts()
   /// The anycast groups whose real servers all have a verdict.
   private var probedGroups: Set<WireID> = []
   var schedule: HeartbeatSchedule
   var quorumState: QuorumState
-  var budgets: Budgets = Budgets()
+  var budgets = Budgets()
   var shutdown: Shutdown = .none
   /// Heartbeats that were authentic and yet not for us, or not fresh.
-  package internal(set) var rejected: Rejections = Rejections()
+  package internal(set) var rejected = Rejections()
 
   /// A node that has not started yet.
   ///

@@ -78,6 +78,6 @@ struct Turn {
 
 /// How fast the groups of a node may move and ping, all together.
 struct Budgets: Hashable, Codable, Sendable {
-  var moves: Pacer = Pacer()
-  var pings: PingBudget = PingBudget()
+  var moves = Pacer()
+  var pings = PingBudget()
 }

@@ -7,7 +7,7 @@ import Settings
 /// One `PeerRecord` for each node, by its position in `ClusterSettings.nodes`. This node's own stays empty.
 package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   private var peers: [PeerRecord]
-  var request: StateRequest = StateRequest()
+  var request = StateRequest()
 
   init(count: Int) { peers = Array(repeating: PeerRecord(), count: count) }
 

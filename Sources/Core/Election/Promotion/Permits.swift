@@ -28,7 +28,7 @@ struct Permits: Hashable, Codable, Sendable {
   var isRefused: Bool = false
   private(set) var hook: HookAnswer?
   /// The pause after the hook refused.
-  private(set) var pause: CoolDown = CoolDown()
+  private(set) var pause = CoolDown()
 
   enum HookAnswer: Hashable, Codable, Sendable {
     /// It runs; after this time its silence is a refusal.

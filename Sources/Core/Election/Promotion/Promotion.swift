@@ -7,7 +7,7 @@ import Settings
 struct Promotion: Hashable, Codable, Sendable {
   /// What this node stands with in the election; nil while it is ineligible.
   private(set) var candidacy: Candidacy?
-  var permits: Permits = Permits()
+  var permits = Permits()
   /// When the group may move, while many others do.
   private var slot: Instant?
 

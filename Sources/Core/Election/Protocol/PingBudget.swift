@@ -7,7 +7,7 @@ import Settings
 /// What the pings of all groups of a node share.
 struct PingBudget: Hashable, Codable, Sendable {
   private var scouts: [WireID] = []
-  private var nextSlot: Instant = Instant(nanoseconds: .min)
+  private var nextSlot = Instant(nanoseconds: .min)
   private var latency: Duration = .zero
   /// When an echo was last answered for any group, and when that last blocked a takeover.
   private(set) var echoedAt: Instant?

@@ -59,7 +59,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
   }
 
   private func advertise(_ priority: Int, _ settings: GroupSettings, _ outbox: inout Outbox) {
-    let advertisement: Advertisement = Advertisement(
+    let advertisement = Advertisement(
       version: router.settings.version,
       router: router.settings.number,
       priority: UInt8(clamping: priority),

@@ -10,11 +10,11 @@ import Base
 /// A node's part in the quorum, whichever group it is about.
 struct QuorumState: Hashable, Codable, Sendable {
   /// Until when this node makes no promise, since it has just begun.
-  var muteUntil: Instant = Instant(nanoseconds: 0)
+  var muteUntil = Instant(nanoseconds: 0)
   /// When the last regular heartbeat was sent, and when it is asked for again while no majority has answered it.
-  var sentAt: Instant = Instant(nanoseconds: 0)
+  var sentAt = Instant(nanoseconds: 0)
   var askAt: Instant?
-  var arbiter: ArbiterState = ArbiterState()
+  var arbiter = ArbiterState()
   /// The nodes on which all have last agreed; nil before they ever have. And whether those are the nodes of this file.
   private var voters: Set<String>?
   private var isAgreed: Bool = false

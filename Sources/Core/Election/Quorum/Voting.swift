@@ -202,7 +202,7 @@ struct Voting: Hashable, Codable, Sendable {
 
   /// Who lets this node, at that position, have the group.
   func support(of here: Int, _ peers: PeerTable) -> Support {
-    var support: Support = Support(arbiterLease: arbiterVote?.lease)
+    var support = Support(arbiterLease: arbiterVote?.lease)
     if vote?.node == here { support.nodes.insert(here) }
     for node in peers.indices where peers[node].record?.grants == true { support.nodes.insert(node) }
     return support
@@ -210,7 +210,7 @@ struct Voting: Hashable, Codable, Sendable {
 
   /// The peers that may count on this node's vote and do not have it.
   func withheld(from peers: PeerTable) -> NodeSet {
-    var nodes: NodeSet = NodeSet()
+    var nodes = NodeSet()
     for node in peers.indices where peers[node].mayCountOnVote && !grants(to: node) { nodes.insert(node) }
     return nodes
   }

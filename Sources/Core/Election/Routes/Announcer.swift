@@ -21,7 +21,7 @@ struct Announcer: Hashable, Codable, Sendable {
   ) {
     guard wanted != addresses || term != self.term || isOutdated else { return }
     // What is not the group's any more was withdrawn by the reload, or belongs to another group.
-    let unwanted: Set<VirtualAddress> = Set(addresses).subtracting(wanted)
+    let unwanted = Set<VirtualAddress>(addresses).subtracting(wanted)
     withdraw(settings.virtualAddresses.filter(unwanted.contains), settings, &outbox)
     if !wanted.isEmpty { outbox.effects.append(.announceRoutes(group: group, wanted, term: term)) }
     (addresses, self.term, isOutdated) = (wanted, term, false)
@@ -39,7 +39,7 @@ struct Announcer: Hashable, Codable, Sendable {
 
   /// Withdraws the routes of VIPs that a reload has left in no group with `bgp`.
   static func withdraw(from former: [GroupSettings], notIn present: [GroupSettings], _ outbox: inout Outbox) {
-    let routed: Set<VirtualAddress> = Set(present.filter { $0.bgp != nil }.flatMap(\.virtualAddresses))
+    let routed = Set<VirtualAddress>(present.filter { $0.bgp != nil }.flatMap(\.virtualAddresses))
     let gone: [VirtualAddress] = former.filter { $0.bgp != nil }.flatMap(\.virtualAddresses).filter {
       !routed.contains($0)
     }

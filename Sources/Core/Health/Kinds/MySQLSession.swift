@@ -17,7 +17,7 @@ package struct MySQLSession: Dialogue {
   private static let endsOfSession: Set<Int> = [1053, 1927, 4031]
 
   private let probe: MySQLProbe
-  private var reader: MySQLReader = MySQLReader()
+  private var reader = MySQLReader()
   private var state: State
   private var facts: MySQLFacts
   private var optional: [Query: OptionalQuestion] = [:]

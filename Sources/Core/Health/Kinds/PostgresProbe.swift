@@ -51,7 +51,7 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
 /// The conversation with a PostgreSQL server without a login, which is over after the first answer.
 package struct PostgresDialogue: Dialogue {
   private let probe: PostgresProbe
-  private var reader: PostgresReader = PostgresReader()
+  private var reader = PostgresReader()
   package private(set) var farewell: [UInt8] = []
 
   package init(_ probe: PostgresProbe) { self.probe = probe }

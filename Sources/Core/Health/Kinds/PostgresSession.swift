@@ -22,7 +22,7 @@ package struct PostgresSession: Dialogue {
   private static let cannotConnectNow: String = "57P03"
 
   private let probe: PostgresProbe
-  private var reader: PostgresReader = PostgresReader()
+  private var reader = PostgresReader()
   private var state: State
   private var history = OptionalQuestion()
   /// The time of the server's start, or a stand-in until that is known: one session has one server.
@@ -183,7 +183,7 @@ private struct PostgresLogin {
     case (.md5(let salt), let password?):
       return .reply(PostgresRequest.md5(password, user: user, salt: salt, credentials.cryptography))
     case (.sasl(let mechanisms), let password?) where mechanisms.contains(SCRAM.mechanism):
-      let exchange: SCRAM = SCRAM(
+      let exchange = SCRAM(
         password: password,
         random: credentials.random,
         cryptography: credentials.cryptography

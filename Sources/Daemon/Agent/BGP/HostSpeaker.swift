@@ -13,7 +13,7 @@ import System
 
 /// Carries out the effects on BGP routes. Used on the heartbeat loop only.
 final class HostSpeaker {
-  let link: SpeakerLink = SpeakerLink()
+  let link = SpeakerLink()
   /// One for each of this node's peers.
   private(set) var sessions: [BGPSessionStatus] = []
   /// Why no speaker runs.
@@ -89,7 +89,7 @@ final class HostSpeaker {
     }
     link.change { wishes in
       for virtual in addresses {
-        let network: IPNetwork = IPNetwork(of: virtual.address, prefixLength: virtual.address.width)
+        let network = IPNetwork(of: virtual.address, prefixLength: virtual.address.width)
         wishes.routes[virtual.address] = BGPRoute(network: network, preference: preference, communities: communities)
       }
       wishes.routesVersion += 1
@@ -127,7 +127,7 @@ final class HostSpeaker {
       // A report may be from before a reload.
       case .sessions(let all): return all.first { $0.peer == former.peer } ?? former
       case .lost(let cause):
-        var status: BGPSessionStatus = BGPSessionStatus(peer: former.peer)
+        var status = BGPSessionStatus(peer: former.peer)
         status.since = former.state == .established ? BootClock.now : former.since
         status.lastError = former.state == .established ? BGPFailure(.local, cause) : former.lastError
         return status

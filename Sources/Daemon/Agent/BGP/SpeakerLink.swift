@@ -37,10 +37,10 @@ final class SpeakerLink: Sendable {
   /// Starts a speaker; may take some milliseconds.
   typealias Start = @Sendable () throws(Errno) -> StartedProber
 
-  private let wishes: Mutex<Wishes> = Mutex(Wishes())
-  private let doorbell: OwnedDescriptor = OwnedDescriptor(owning: eventfd(0, O_CLOEXEC | O_NONBLOCK))
-  private let isRung: Atomic<Bool> = Atomic(false)
-  private let isSpeaking: Atomic<Bool> = Atomic(false)
+  private let wishes = Mutex<Wishes>(Wishes())
+  private let doorbell = OwnedDescriptor(owning: eventfd(0, O_CLOEXEC | O_NONBLOCK))
+  private let isRung = Atomic<Bool>(false)
+  private let isSpeaking = Atomic<Bool>(false)
 
   /// A speaker hangs when it has left out so many reports. They are counted, not timed: the whole host may have stood still.
   private static let mostMissedReports: Int = 4
@@ -100,8 +100,8 @@ final class SpeakerLink: Sendable {
     let speaker: StartedProber
     do throws(Errno) { speaker = try start() } catch { return "no BGP speaker could be started: \(error)" }
     defer { speaker.end() }
-    let stream: MessageStream = MessageStream(owning: speaker.stream)
-    var briefing: Briefing = Briefing()
+    let stream = MessageStream(owning: speaker.stream)
+    var briefing = Briefing()
     var (missed, checkAt): (Int, Instant) = (0, BootClock.now + SpeakerReport.interval)
     while missed <= Self.mostMissedReports {
       let wanted: Wishes = takeWishes()

@@ -67,7 +67,7 @@ final class HostProviders {
 
   private func makeService(for driver: NodeDriver) -> ProviderService {
     let bound: NIOLoopBound<NodeDriver> = driver.bound
-    let outlets: ProviderService.Outlets = ProviderService.Outlets(
+    let outlets = ProviderService.Outlets(
       leaseEnd: { [kernel] in kernel.deadline },
       note: { [journal = services.journal] in journal.note(.provider(group: $0, $1)) },
       confirm: { [connections] in connections.notePlacement(of: $0, isConfirmed: $1) },

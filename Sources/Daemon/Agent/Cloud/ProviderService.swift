@@ -40,7 +40,7 @@ final class ProviderService: Sendable {
   private let eventLoop: any EventLoop
   private let outlets: Outlets
   private let entries: NIOLoopBoundBox<[WireID: Entry]>
-  private let published: Mutex<[WireID: ProviderStatus]> = Mutex([:])
+  private let published = Mutex<[WireID: ProviderStatus]>([:])
 
   /// How long a run that is stopped can hold up the next: its grace, and a while for what the kernel does not let be killed.
   private static let hold: TimeAmount = .seconds(2)
@@ -114,7 +114,7 @@ final class ProviderService: Sendable {
 
   private func start(_ action: ProviderAction, _ entry: Entry, _ id: WireID, at now: Instant) -> RunningCommand {
     let settings: ProviderSettings = entry.reconciler.settings
-    let invocation: Invocation = Invocation(
+    let invocation = Invocation(
       arguments: settings.arguments + [action.rawValue],
       user: settings.user,
       environment: [

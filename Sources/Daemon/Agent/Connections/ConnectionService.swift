@@ -38,10 +38,10 @@ final class ConnectionService: Sendable {
     var isSignalled: Bool = false
   }
 
-  private let inbox: Mutex<Inbox> = Mutex(Inbox())
-  private let doorbell: OwnedDescriptor = OwnedDescriptor(owning: eventfd(0, O_CLOEXEC | O_NONBLOCK))
-  private let results: Mutex<ConnectionCounts> = Mutex(ConnectionCounts())
-  private let isRunning: Atomic<Bool> = Atomic(false)
+  private let inbox = Mutex<Inbox>(Inbox())
+  private let doorbell = OwnedDescriptor(owning: eventfd(0, O_CLOEXEC | O_NONBLOCK))
+  private let results = Mutex<ConnectionCounts>(ConnectionCounts())
+  private let isRunning = Atomic<Bool>(false)
 
   /// Room for the windows of many peers. Only a flood fills it.
   private static let mostDatagrams: Int = 1024
@@ -125,7 +125,7 @@ final class ConnectionService: Sendable {
   // MARK: On its own thread
 
   private func run(_ host: KernelConnections, _ journal: JournalService) {
-    var tracker: ConnectionTracker = ConnectionTracker()
+    var tracker = ConnectionTracker()
     var viewedAt: Instant?
     var farewell: EventLoopPromise<Void>?
     while true {

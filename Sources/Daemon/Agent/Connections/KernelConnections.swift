@@ -16,7 +16,7 @@ final class KernelConnections: ConnectionHost {
   private let kernel: Kernel
   private let journal: JournalService
   private var facts: NodeView.Facts?
-  private var plan: ResetPlan = ResetPlan()
+  private var plan = ResetPlan()
   /// Nil before the first `refresh`.
   private(set) var codec: ListCodec?
   /// Where each peer is, on each path.
@@ -24,9 +24,9 @@ final class KernelConnections: ConnectionHost {
   /// Opened when first needed, and kept: to close a packet socket takes tens of milliseconds.
   private var listener: ConflictListener?
   private var sockets: SocketTable?
-  private let translations: LocalTranslations = LocalTranslations()
+  private let translations = LocalTranslations()
   let exemption = TickleExemption()
-  private var generator: KernelRandomness = KernelRandomness()
+  private var generator = KernelRandomness()
   private var warnings: Set<String> = []
 
   /// How often another host is asked for a VIP, since a frame may be lost, and how long it has to answer each time.
@@ -51,7 +51,7 @@ final class KernelConnections: ConnectionHost {
       translations.stopWatching()
     }
     facts = new
-    let here: ListPeer = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
+    let here = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
     codec = ListCodec(keys: new.keys.ring, cluster: settings.clusterID, here: here)
     let recipients: [PeerSession] = new.sessions.filter { (session: PeerSession) in
       session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
@@ -146,7 +146,7 @@ final class KernelConnections: ConnectionHost {
       let closed: [LocalConnection] = outcomes.filter { $0.0.kind == .service && $0.1 == nil }.map(\.0)
       if !closed.isEmpty, Conntrack.isInUse, var table = try? Conntrack() { _ = table.delete(closed) }
       if !entries.isEmpty {
-        var table: Conntrack = try Conntrack()
+        var table = try Conntrack()
         outcomes += zip(entries, table.delete(entries))
       }
     } catch {

@@ -46,7 +46,7 @@ final class LocalTranslations {
   /// The connections as they are now.
   func current(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     guard Conntrack.isInUse else { return [] }
-    var table: Conntrack = try Conntrack()
+    var table = try Conntrack()
     return try local(table.translations(of: addresses))
   }
 
@@ -58,10 +58,10 @@ final class LocalTranslations {
 
   private func local(_ translations: [Translation]) throws(SystemError) -> [LocalConnection] {
     if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
-    let unknown: Set<IPAddress> = Set(translations.lazy.map(\.target)).filter { verdicts.isLocal[$0] == nil }
+    let unknown = Set<IPAddress>(translations.lazy.map(\.target)).filter { verdicts.isLocal[$0] == nil }
     if !unknown.isEmpty {
       let own: [String] = InterfaceAddress.all().filter { shared.addresses.contains($0.address) }.map(\.interface)
-      let links: ContainerLinks = try ContainerLinks(except: shared.interfaces.union(own))
+      let links = try ContainerLinks(except: shared.interfaces.union(own))
       for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
     }
     return translations.filter { verdicts.isLocal[$0.target] == true }.map(\.connection)

@@ -39,9 +39,9 @@ final class ForwardingService: Sendable {
   private let kernel: Kernel
   private let connections: ConnectionService
   private let journal: JournalService
-  private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
-  private let state: Mutex<State> = Mutex(State())
-  private let isUsed: Atomic<Bool> = Atomic(false)
+  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let state = Mutex<State>(State())
+  private let isUsed = Atomic<Bool>(false)
 
   private static let watchInterval: Duration = .milliseconds(100)
   private static let verdictLifetime: Duration = .seconds(1)
@@ -128,7 +128,7 @@ final class ForwardingService: Sendable {
 
   private func tables(of cluster: String, _ state: inout State) throws(DrainForwardingError) -> DrainForwarding {
     if let tables = state.tables { return tables }
-    let tables: DrainForwarding = try DrainForwarding(cluster: cluster)
+    let tables = try DrainForwarding(cluster: cluster)
     state.tables = tables
     return tables
   }
@@ -185,7 +185,7 @@ final class ForwardingService: Sendable {
   /// All that this host has, also what a firewall translates or is only half open.
   private static func connections(of addresses: Set<IPAddress>) throws(SystemError) -> ConnectionList {
     guard !addresses.isEmpty else { return [:] }
-    var sockets: SocketTable = try SocketTable()
+    var sockets = try SocketTable()
     var found: [LocalConnection] = try sockets.connections(of: addresses, withClients: false, withHandshakes: true)
     if Conntrack.isInUse, var table = try? Conntrack() {
       // Where that fails, the connections' thread has warned of it.

@@ -31,7 +31,7 @@ struct HopCheck: Sendable {
     addresses.flatMap { (address: IPAddress) -> [[UInt8]] in
       guard let source = port.source(for: address) else {
         // An ARP probe needs no address (RFC 5227).
-        let nobody: PingFrame.Station = PingFrame.Station(IPAddress(v4: 0), at: port.hardwareAddress)
+        let nobody = PingFrame.Station(IPAddress(v4: 0), at: port.hardwareAddress)
         return address.family == .v4 ? [resolution(of: address, from: nobody)] : []
       }
       let echo: [UInt8] = PingFrame.echo(to: .init(address, at: hardwareAddress), from: source, token: token)
@@ -53,7 +53,7 @@ struct HopCheck: Sendable {
 
   /// Asks, and waits for an answer.
   func run(_ kernel: Kernel) throws(SystemError) -> Bool {
-    let socket: PingSocket = try PingSocket()
+    let socket = try PingSocket()
     defer { if !SideThread.start({ socket.close() }) { socket.close() } }
     let token: UInt64 = .random(in: .min ... .max)
     for wait in Self.waits {

@@ -45,12 +45,12 @@ struct BoundHealthPorts: Sendable {
 /// Opens and closes the ports as their groups come and go. Used on the heartbeat loop only.
 final class HealthPorts {
   private let journal: JournalService
-  private var bound: BoundHealthPorts = BoundHealthPorts()
+  private var bound = BoundHealthPorts()
   /// Those that should listen.
   private var open: [UInt16: HealthSocket] = [:]
   /// Why some of them do not.
   private var problems: [UInt16: SystemError] = [:]
-  private var nextRepair: Instant = Instant(nanoseconds: .min)
+  private var nextRepair = Instant(nanoseconds: .min)
 
   private static let repairInterval: Duration = .seconds(1)
 
@@ -59,7 +59,7 @@ final class HealthPorts {
   /// Takes a configuration that is about to come into force, before the gate stops guarding the ports that it lacks.
   func configure(_ new: BoundHealthPorts) {
     bound = new
-    let kept: Set<UInt16> = Set(new.sockets.values.map(\.port))
+    let kept = Set<UInt16>(new.sockets.values.map(\.port))
     change(to: open.filter { kept.contains($0.key) })
   }
 

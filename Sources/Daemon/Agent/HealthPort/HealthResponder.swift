@@ -8,7 +8,7 @@ import System
 
 /// Answers on the sockets that it is given. Any thread may use it.
 final class HealthResponder: Sendable {
-  private let sockets: Mutex<[HealthSocket]> = Mutex([])
+  private let sockets = Mutex<[HealthSocket]>([])
   private let doorbell: OwnedDescriptor
 
   /// When more connections are open, the oldest one is answered and closed: idle clients cannot keep a balancer out.
@@ -16,7 +16,7 @@ final class HealthResponder: Sendable {
   /// So many are accepted on one port before the others are served again.
   private static let acceptedAtOnce: Int = 16
 
-  private static let running: Mutex<HealthResponder?> = Mutex(nil)
+  private static let running = Mutex<HealthResponder?>(nil)
 
   /// The one of this process. The first call starts its thread, which lives as long as the agent.
   static func shared() throws(SystemError) -> HealthResponder {
@@ -30,7 +30,7 @@ final class HealthResponder: Sendable {
     let operation: String = "start the thread for health ports"
     let number: Int32 = eventfd(0, O_CLOEXEC | O_NONBLOCK)
     guard number >= 0 else { throw .last(operation) }
-    let responder: HealthResponder = HealthResponder(doorbell: number)
+    let responder = HealthResponder(doorbell: number)
     guard SideThread.start({ responder.run() }) else { throw SystemError(operation, code: EAGAIN) }
     return responder
   }

@@ -31,7 +31,7 @@ final class HookService: Sendable {
     var whenIdle: (@Sendable () -> Void)?
     /// Gets to know the group whose `master` or `before-promote` has ended.
     var whenEnded: (@Sendable (WireID) -> Void)?
-    var failures: HookFailures = HookFailures()
+    var failures = HookFailures()
     /// Gets to know the failed hooks of a group, whenever they are others.
     var whenFailed: (@Sendable (WireID, HookSet) -> Void)?
   }

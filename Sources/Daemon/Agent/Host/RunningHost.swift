@@ -35,7 +35,7 @@ struct RunningHost {
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
       try program.startProber()
     }
-    let warnings: ProbeWarnings = ProbeWarnings()
+    let warnings = ProbeWarnings()
     probes = ProbeRunner(watching: Trackers.client, prober: start) {
       [journal = services.journal, balancing = services.balancing] results in
       let own = results.filter { $0.key.server == nil }

@@ -19,7 +19,7 @@ final class HostEffects {
   let speaker: HostSpeaker
   let lease: HostLease
   let guardian: GuardianLink
-  let connections: ConnectionService = ConnectionService()
+  let connections = ConnectionService()
   private let holds: ClientHolds
   private let refusals: ClientHolds
   let drains: HostDrains

@@ -33,7 +33,7 @@ final class HostLease {
   /// What was switched to draining, and has not been opened or closed since.
   private var draining: Set<VirtualAddress> = []
   /// When each lease ends, as it was last begun or renewed; nil before that.
-  private var ends: PerLease<Instant?> = PerLease(nil)
+  private var ends = PerLease<Instant?>(nil)
   /// When the gate may be compared again with what it should be.
   private var nextComparison = Instant(nanoseconds: .min)
 
@@ -52,7 +52,7 @@ final class HostLease {
     }
   ) {
     (self.journal, self.timePerAddress) = (journal, timePerAddress)
-    let renewer: LeaseRenewer = LeaseRenewer(journal)
+    let renewer = LeaseRenewer(journal)
     self.renewer = renewer
     guard settings.isGated else {
       (state, gate) = (.off, nil)

@@ -13,7 +13,7 @@ final class LeaseRenewer {
   private(set) var problem: String?
   private let journal: JournalService
   private var misses: Int = 0
-  private var nextAttempt: Instant = Instant(nanoseconds: .min)
+  private var nextAttempt = Instant(nanoseconds: .min)
 
   /// A busy kernel may put off a packet now and then. So many in a row are a fault.
   private static let mostMisses: Int = 3

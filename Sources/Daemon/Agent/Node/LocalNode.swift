@@ -95,7 +95,7 @@ final class LocalNode {
 
   /// How things stand at this moment.
   var snapshot: Snapshot {
-    var snapshot: Snapshot = Snapshot(node: driver.status)
+    var snapshot = Snapshot(node: driver.status)
     snapshot.refusals = effects.transport.refusals
     snapshot.sending = effects.sending.faults
     for session in driver.sessions where session.isAlive {

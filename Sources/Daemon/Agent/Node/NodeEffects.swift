@@ -15,13 +15,13 @@ final class NodeEffects: EffectHandler {
   /// Nil for a witness.
   let host: HostEffects?
   /// Heartbeats that this host does not let go.
-  private(set) var sending: SendingFaults = SendingFaults()
+  private(set) var sending = SendingFaults()
   let outages: OutageExchange
   private let services: Services
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
   /// The removals that a witness has asked for, which are answered together.
-  private let removals: BatchQueue<Input> = BatchQueue()
+  private let removals = BatchQueue<Input>()
 
   /// - Parameter didLeave: Called when the node has left its cluster.
   init(

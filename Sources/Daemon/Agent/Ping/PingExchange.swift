@@ -102,7 +102,7 @@ struct PingExchange {
   }
 
   private mutating func resolve(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
-    let place: Place = Place(interface: interface, address: station.address)
+    let place = Place(interface: interface, address: station.address)
     guard let (question, strangers) = unresolved[place] else { return [] }
     let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
     let node: String? = nodes[neighbour]
@@ -144,7 +144,7 @@ struct PingExchange {
 
   /// Takes that a node is at a MAC address, and goes on with the pings that have waited for that.
   private mutating func learn(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
-    let neighbour: Neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
+    let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
     guard let node = peers[station.address], nodes[neighbour] != node else { return [] }
     if nodes.count >= Self.mostNodes { nodes.removeAll() }
     nodes[neighbour] = node

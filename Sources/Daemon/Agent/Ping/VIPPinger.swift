@@ -23,7 +23,7 @@ final class VIPPinger {
   private var targets = SurveyTargets()
   private var session: Session?
   private var warnedAt: Instant?
-  private var sources: PingSources = PingSources()
+  private var sources = PingSources()
   /// The names of the interfaces that are not up.
   private var down: Set<String> = []
 

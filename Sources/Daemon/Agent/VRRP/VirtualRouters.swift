@@ -19,7 +19,7 @@ final class VirtualRouters {
     let place: RouterSocket.Place?
     /// What was advertised last.
     var latest: Advertisement?
-    var warnings: RouterWarnings = RouterWarnings()
+    var warnings = RouterWarnings()
     /// Why there is no place.
     var lack: String = ""
     /// The addresses that it advertises, and all of the group.
@@ -82,7 +82,7 @@ final class VirtualRouters {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
     virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
-    let names: Set<String> = Set(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
+    let names = Set<String>(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
     indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
     let interfaces = (try? LinuxNetwork.Link.all()) ?? []
     // A group that is gone stays for now: it may still have to say that this host stops.

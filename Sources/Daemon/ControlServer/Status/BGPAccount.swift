@@ -30,7 +30,7 @@ struct BGPAccount {
 
   private func report(on peer: BGPPeer) -> BGPSessionReport {
     let status: BGPSessionStatus = snapshot.bgpSessions.first { $0.peer == peer.id } ?? BGPSessionStatus(peer: peer.id)
-    var report: BGPSessionReport = BGPSessionReport(
+    var report = BGPSessionReport(
       peer: peer.id,
       autonomousSystem: peer.autonomousSystem,
       state: BGPSessionReport.State(rawValue: status.state.rawValue) ?? .idle

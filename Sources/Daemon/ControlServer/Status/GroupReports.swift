@@ -20,7 +20,7 @@ extension Snapshot {
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
     let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
     let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
-    var report: GroupReport = GroupReport(
+    var report = GroupReport(
       name: name,
       state: isWitness(in: group) ? .witness : GroupReport.State(group.state),
       master: master ?? unheard,
@@ -76,7 +76,7 @@ extension Snapshot {
   private func addresses(of group: GroupStatus) -> [VirtualAddressReport] {
     let announced: Set<VirtualAddress>? = BGPAccount(self).announced(in: group)
     return group.settings.virtualAddresses.map { address in
-      var report: VirtualAddressReport = VirtualAddressReport(
+      var report = VirtualAddressReport(
         address: "\(address.address)",
         prefixLength: address.prefixLength,
         interface: address.interface,

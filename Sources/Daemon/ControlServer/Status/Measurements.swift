@@ -10,8 +10,8 @@ import System
 /// What the parts on the heartbeat loop have measured.
 package struct Measurements: Sendable {
   package var lateness = Histogram()
-  package var failovers: Histogram = Histogram()
-  package var handovers: Histogram = Histogram()
+  package var failovers = Histogram()
+  package var handovers = Histogram()
   package var additions = Histogram()
   package var removals = Histogram()
   package var refusedChanges: UInt64 = 0

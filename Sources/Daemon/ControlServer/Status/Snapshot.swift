@@ -38,8 +38,8 @@ package struct Snapshot: Sendable {
   package var renewalProblem: String?
   /// The process that watches this one; nil while there is none.
   package var guardian: pid_t?
-  package var measurements: Measurements = Measurements()
-  package var connections: ConnectionCounts = ConnectionCounts()
+  package var measurements = Measurements()
+  package var connections = ConnectionCounts()
   package var healthPorts: [WireID: HealthPortReport] = [:]
   /// How the hooks of each group stand, by its name.
   package var hooks: [String: [HookReport]] = [:]

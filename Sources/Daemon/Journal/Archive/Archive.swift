@@ -110,7 +110,7 @@ package final class Archive: Sendable {
     _ completion: @escaping @Sendable ([EventRecord]) -> Void
   ) {
     thread.submit { [self] _ in
-      var search: JournalSearch = JournalSearch(limit, matching: filter, present: present)
+      var search = JournalSearch(limit, matching: filter, present: present)
       files.withLock { files in
         for path in files.paths.reversed() where !search.isDone && !search.isPast {
           files.readBackwards(path) { lines in

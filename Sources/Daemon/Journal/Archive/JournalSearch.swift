@@ -17,7 +17,7 @@ struct JournalSearch {
   private var found: [EventRecord] = []
   /// The records that were taken from memory. Most are on disk, too.
   private var known: Set<EventPosition> = []
-  private var correction: ClockCorrection = ClockCorrection()
+  private var correction = ClockCorrection()
   /// The time of the last record that was looked at.
   private var reached: Timestamp?
   /// One of these stands in each line that matters; none when all lines do.

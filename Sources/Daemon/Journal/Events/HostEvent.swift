@@ -62,7 +62,7 @@ package enum HostEvent: Sendable {
 
   /// The event as a journal record.
   package func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
-    var record: EventRecord = EventRecord(
+    var record = EventRecord(
       sequence: sequence,
       time: self.time ?? time,
       level: level,

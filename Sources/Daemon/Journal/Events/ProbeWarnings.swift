@@ -6,7 +6,7 @@ import Synchronization
 
 /// Remembers what each probe has warned of. Any thread may use it.
 package final class ProbeWarnings: Sendable {
-  private let logged: Mutex<[ProbeKey: String]> = Mutex([:])
+  private let logged = Mutex<[ProbeKey: String]>([:])
 
   package init() {}
 

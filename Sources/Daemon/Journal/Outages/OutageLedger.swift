@@ -36,7 +36,7 @@ package struct OutageLedger {
   /// What was found, and has not been taken yet.
   package var found: [MeasuredOutage] = []
 
-  private static let vacancy: OutageCause = OutageCause(.unknown, "no node held it")
+  private static let vacancy = OutageCause(.unknown, "no node held it")
 
   /// - Parameter node: The name of this node.
   package init(node: String, at now: Instant) { (self.node, started) = (node, now) }
@@ -84,7 +84,7 @@ package struct OutageLedger {
     case .vacant(let group, let span):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
     case .vipUnanswered(let group, let master, let span):
-      let cause: OutageCause = OutageCause(.unknown, "\(master) stopped answering pings")
+      let cause = OutageCause(.unknown, "\(master) stopped answering pings")
       standings[group, default: Standing()].begin(at: now - span, cause)
     case .peerAlive(let peer): heardSince[peer] = now
     case .peerRestarted(let peer):
@@ -149,7 +149,7 @@ package struct OutageLedger {
       // An attempt that timed out was not served from its beginning.
       start = first.time - (first.isTimeout ? health.probes[index].specification.timeout : .zero)
     }
-    let cause: OutageCause = OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)")
+    let cause = OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)")
     standings[group]?.begin(at: max(start, since), cause)
     found.append(MeasuredOutage(groups: [group], from: max(start, since), until: nil, cause: cause))
   }

@@ -25,7 +25,7 @@ extension Conversation {
 
   /// Without a login, a connection for each question: the server waits only so long for a password.
   init(_ probe: PostgresProbe) {
-    let cryptography: BoringCryptography = BoringCryptography()
+    let cryptography = BoringCryptography()
     func secured(_ dialogue: some Dialogue) -> any Dialogue {
       if probe.tls == nil { dialogue } else { PostgresOverTLS(dialogue) }
     }

@@ -184,7 +184,7 @@ private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner
       send(on: context.channel)
     case .askOverTCP(let conversation):
       onStep?("no complete answer over UDP, trying TCP")
-      let connection: StreamConnection = StreamConnection(conversation, owner: self)
+      let connection = StreamConnection(conversation, owner: self)
       connection.onStep = onStep
       stream = connection
       let loop: any EventLoop = context.eventLoop

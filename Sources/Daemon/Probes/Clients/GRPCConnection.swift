@@ -26,7 +26,7 @@ package final class GRPCConnection: ProbeConnection {
 
   private let probe: GRPCProbe
   private let deadline: TimeAmount
-  private let gate: SocketGate = SocketGate(limit: maximumAnswer)
+  private let gate = SocketGate(limit: maximumAnswer)
   private let client: GRPCClient
   private weak var owner: (any ProbeConnectionOwner)?
   package var onStep: ((String) -> Void)?
@@ -81,7 +81,7 @@ package final class GRPCConnection: ProbeConnection {
     var head: HPACKHeaders = GRPCCall.head(GRPCHealth.path, at: probe.authority, overTLS: probe.tls != nil)
     head.add(name: "grpc-timeout", value: "\(min(max(deadline.nanoseconds / 1_000_000, 1), 99_999_999))m")
     let request: [UInt8] = GRPCHealth.request(service: probe.service)
-    let call: GRPCCall = GRPCCall(head, request, limit: GRPCHealth.maximumMessage) { [weak self] in
+    let call = GRPCCall(head, request, limit: GRPCHealth.maximumMessage) { [weak self] in
       self?.handle($1, of: $0)
     }
     state = .waiting(call)

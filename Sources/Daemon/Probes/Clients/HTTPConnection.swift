@@ -47,7 +47,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   /// The most bytes that one answer may have: the body, header fields, the frames around the body, and certificates.
   private let maximumAnswer: Int
   private let gate: SocketGate
-  private let lineEnds: LineEndRepair = LineEndRepair()
+  private let lineEnds = LineEndRepair()
   private var tls: TLSLayer?
   private weak var owner: (any ProbeConnectionOwner)?
   package var onStep: ((String) -> Void)?

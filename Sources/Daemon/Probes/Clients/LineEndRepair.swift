@@ -91,7 +91,7 @@ final class LineEndRepair: ChannelInboundHandler {
       return .fields(isInterim: isInterim, isChunked: isChunked || announcesChunks)
     case .chunkSize:
       let digits: Substring = String(decoding: line, as: UTF8.self).prefix(while: { $0.isHexDigit })
-      guard let size: Int = Int(digits, radix: 16) else { return .body }
+      guard let size = Int(digits, radix: 16) else { return .body }
       return size == 0 ? .trailer : .chunk(remaining: size)
     case .chunkEnd: return .chunkSize
     case .trailer: return line.isEmpty ? .body : .trailer
@@ -102,7 +102,7 @@ final class LineEndRepair: ChannelInboundHandler {
   /// Whether the line is a Transfer-Encoding whose last coding is `chunked`.
   private var announcesChunks: Bool {
     guard line.first == UInt8(ascii: "T") || line.first == UInt8(ascii: "t") else { return false }
-    let field: String = String(decoding: line, as: UTF8.self).lowercased().filter { !$0.isWhitespace }
+    let field = String(decoding: line, as: UTF8.self).lowercased().filter { !$0.isWhitespace }
     return field.hasPrefix("transfer-encoding:") && (field.hasSuffix(":chunked") || field.hasSuffix(",chunked"))
   }
 }

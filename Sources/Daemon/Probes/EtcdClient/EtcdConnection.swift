@@ -59,7 +59,7 @@ package final class EtcdConnection {
   package func call(_ method: String, _ message: [UInt8], isStream: Bool = false, _ completion: @escaping Completion) {
     if let ending { return completion(.failure(ending)) }
     let head: HPACKHeaders = GRPCCall.head(method, at: authority, overTLS: isSecure)
-    let call: GRPCCall = GRPCCall(head, message, limit: Self.maximumAnswer, isStream: isStream) { [weak self] in
+    let call = GRPCCall(head, message, limit: Self.maximumAnswer, isStream: isStream) { [weak self] in
       self?.handle($1, of: $0)
     }
     pending.append(Pending(call: call, completion: completion))

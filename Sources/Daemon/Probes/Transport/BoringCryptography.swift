@@ -30,7 +30,7 @@ package final class BoringCryptography: LoginCryptography {
   }
 
   package func saltedPassword(_ password: [UInt8], salt: [UInt8], iterations: Int) -> [UInt8] {
-    let wanted: Derivation = Derivation(password: password, salt: salt, iterations: iterations)
+    let wanted = Derivation(password: password, salt: salt, iterations: iterations)
     if let latest, latest.from == wanted { return latest.key }
     let text: [CChar] = password.map(CChar.init(truncatingIfNeeded:))
     let key: [UInt8] = filled(32) {

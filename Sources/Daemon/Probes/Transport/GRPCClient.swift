@@ -90,7 +90,7 @@ final class GRPCClient: ChannelInboundHandler {
     guard !isClosed else { return }
     guard let channel, let multiplexer, isReady else { return waiting.append(call) }
     calls += 1
-    let bound: NIOLoopBound<GRPCCall> = NIOLoopBound(call, eventLoop: channel.eventLoop)
+    let bound = NIOLoopBound<GRPCCall>(call, eventLoop: channel.eventLoop)
     multiplexer.createStreamChannel(promise: nil) { stream in
       stream.eventLoop.makeCompletedFuture {
         // This runs a task later. Nothing would ever close the stream of a connection that has ended meanwhile.

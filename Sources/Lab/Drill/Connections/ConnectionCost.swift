@@ -16,12 +16,12 @@ struct ConnectionCost {
   private static let connections: Int = 10_000
 
   func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let own: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let own = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { own.tearDown() }
     plan.resetsConnections = baseline != nil
-    let other: Bench = try Bench(
+    let other = try Bench(
       agent: baseline ?? agent,
       plan: plan,
       workspace: workspace,
@@ -39,7 +39,7 @@ struct ConnectionCost {
     var loaded: [[Double]] = []
     for bench in [own, other] {
       narrate("connections: processor time with \(Self.connections), for \(window.readable)")
-      let crowd: Crowd = try Crowd(of: Self.connections, to: bench.alpha, in: bench.lab)
+      let crowd = try Crowd(of: Self.connections, to: bench.alpha, in: bench.lab)
       defer { crowd.end() }
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
       loaded += percentages(of: [bench])
@@ -57,7 +57,7 @@ struct ConnectionCost {
     let before: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
     MonotonicClock.sleep(for: window)
     let after: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
-    let span: Double = Double((MonotonicClock.now - began).nanoseconds)
+    let span = Double((MonotonicClock.now - began).nanoseconds)
     return zip(after, before).map { zip($0, $1).map { Double($0 &- $1) / span * 100 } }
   }
 

@@ -65,7 +65,7 @@ package struct ConnectionMeasurement: Sendable {
         smaller = outcome.tally
       }
     }
-    let cost: ConnectionCost = ConnectionCost(
+    let cost = ConnectionCost(
       agent: agent,
       baseline: baseline,
       interval: interval,
@@ -89,14 +89,14 @@ package struct ConnectionMeasurement: Sendable {
     _ narrate: (String) -> Void
   ) throws(DrillError) -> Outcome {
     narrate("connections: \(count) clients of \(agent.name) wait; \(move.rawValue)")
-    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    var plan = ClusterPlan(interval: interval)
     plan.preempt = false
     plan.probes = false
-    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { bench.tearDown() }
     if move == .filteredPowerOff { try Self.dropInvalidPackets(in: bench.lab.clientNamespace) }
     try bench.settle()
-    let crowd: Crowd = try Crowd(of: count, to: bench.alpha, in: bench.lab)
+    let crowd = try Crowd(of: count, to: bench.alpha, in: bench.lab)
     let opened: Instant = MonotonicClock.now
     let resets: Bool = agent.resetsConnections
     let isPlanned: Bool = [.handover, .stop].contains(move)

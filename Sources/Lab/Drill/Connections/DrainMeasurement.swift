@@ -83,13 +83,13 @@ package struct DrainMeasurement: Sendable {
     _ workspace: Workspace,
     _ moves: (Bench) throws(DrillError) -> Void
   ) throws(DrillError) -> Traffic.Outcome {
-    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    var plan = ClusterPlan(interval: interval)
     (plan.preempt, plan.probes, plan.drain, plan.virtualMAC) = (false, false, drain, virtualMAC)
     plan.allowsQuorum = false
     // Other programs on this machine must not cost a host its lease.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let bench: Bench = try Bench(
+    let bench = try Bench(
       agent: agent,
       plan: plan,
       size: hosts,
@@ -98,7 +98,7 @@ package struct DrainMeasurement: Sendable {
     )
     defer { bench.tearDown() }
     try bench.settle()
-    let traffic: Traffic = try Traffic(in: bench.lab)
+    let traffic = try Traffic(in: bench.lab)
     MonotonicClock.sleep(for: Self.pause)
     try moves(bench)
     guard bench.problems.isEmpty else {

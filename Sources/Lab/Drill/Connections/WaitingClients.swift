@@ -19,14 +19,14 @@ final class WaitingClients: Sendable {
   /// What the threads share.
   private final class State: Sendable {
     /// The sockets that have not ended.
-    let open: Mutex<[Int32]> = Mutex([])
-    let ends: Mutex<[Instant]> = Mutex([])
-    let stopping: Atomic<Bool> = Atomic(false)
+    let open = Mutex<[Int32]>([])
+    let ends = Mutex<[Instant]>([])
+    let stopping = Atomic<Bool>(false)
   }
 
   /// Opens the connections. Each has had one answer when this returns.
   init(in namespace: String) throws(DrillError) {
-    let state: State = State()
+    let state = State()
     do throws(DrillError) {
       try Worker(in: namespace) { () throws(DrillError) in try Self.connect(state) }.join()
       watcher = Mutex(try Worker(realtimePriority: Precedence.bystander) { Self.watch(state) })
@@ -112,7 +112,7 @@ final class WaitingClients: Sendable {
   private static func isAnswered(_ descriptor: Int32, by deadline: Instant) -> Bool {
     var entry: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     var buffer: [UInt8] = [UInt8](repeating: 0, count: 1_024)
-    let timeout: Int32 = Int32(max((deadline - MonotonicClock.now).milliseconds, 0))
+    let timeout = Int32(max((deadline - MonotonicClock.now).milliseconds, 0))
     return poll(&entry, 1, timeout) > 0 && recv(descriptor, &buffer, buffer.count, 0) > 0
   }
 }

@@ -26,7 +26,7 @@ package struct FileMeasurement {
 
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     // On a host that the file is for, `check` also compares the file with the host.
-    let lab: Lab = try Lab(workspace: workspace)
+    let lab = try Lab(workspace: workspace)
     defer { lab.tearDown() }
     let host: Host = lab.hosts[0]
     try Tool.run(["ip", "-n", host.namespace, "address", "add", "10.128.0.1/9", "dev", Host.interface(path: 0)])

@@ -34,9 +34,9 @@ package struct MemoryMeasurement: Sendable {
   /// Measures both rounds and the report.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     // Long enough that a busy machine brings no failover into the figures.
-    var plan: ClusterPlan = ClusterPlan(interval: .milliseconds(300))
+    var plan = ClusterPlan(interval: .milliseconds(300))
     (plan.probes, plan.preempt) = (false, false)
-    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { bench.tearDown() }
     try bench.settle()
     let pids: [Int] = bench.lab.hosts.compactMap { try? agent.client(of: $0).status().lease?.agent }
@@ -116,14 +116,14 @@ package struct MemoryMeasurement: Sendable {
 
   /// Writes files that are older than the agent's own, in which the host lets go and takes over each second. How often it does.
   private func fillJournal(of host: Host) throws(DrillError) -> Int {
-    let start: Timestamp = Timestamp.now + .seconds(-7 * 86_400)
+    let start = Timestamp.now + .seconds(-7 * 86_400)
     var count: Int = 0
     for _ in 0..<files {
       let name: String = "\((start + .seconds(count)).milliseconds).jsonl"
       var bytes: [UInt8] = []
       while bytes.count < (1 << 20) - 1_024 {
         for (step, (from, to)) in [("master", "backup"), ("backup", "master")].enumerated() {
-          let record: EventRecord = EventRecord(
+          let record = EventRecord(
             sequence: UInt64(2 * count + step + 1),
             time: start + .milliseconds(1_000 * count + 10 * step),
             level: .notice,

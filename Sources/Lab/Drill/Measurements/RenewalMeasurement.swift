@@ -100,9 +100,9 @@ package struct RenewalMeasurement: Sendable {
   private func settledBench(_ agent: any FailoverAgent, _ interval: Duration, _ workspace: Workspace) throws(DrillError)
     -> Bench
   {
-    var plan: ClusterPlan = ClusterPlan(interval: interval)
+    var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let bench: Bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     do throws(DrillError) {
       try bench.settle()
     } catch {

@@ -28,7 +28,7 @@ package final class Prober: Sendable {
   }
 
   private let attempts = Mutex<[Attempt]>([])
-  private let slowestLate: Mutex<Duration> = Mutex(.zero)
+  private let slowestLate = Mutex<Duration>(.zero)
   private let stopping = Atomic<Bool>(false)
   private let worker = Mutex<Worker?>(nil)
 
@@ -104,11 +104,11 @@ private struct ProbeLoop {
   private var polled: [pollfd] = []
   private var pending: [Pending] = []
   private var finished: [Attempt] = []
-  private(set) var late: LateHandshakes = LateHandshakes()
+  private(set) var late = LateHandshakes()
 
   init(plan: Prober.Plan) {
     self.plan = plan
-    let server: IPAddress = IPAddress(plan.address) ?? IPAddress(v4: 0)
+    let server = IPAddress(plan.address) ?? IPAddress(v4: 0)
     let host: String = server.family == .v4 ? plan.address : "[\(plan.address)]"
     request = Array("GET / HTTP/1.1\r\nHost: \(host)\r\n\r\n".utf8)
     family = server.family == .v4 ? AF_INET : AF_INET6

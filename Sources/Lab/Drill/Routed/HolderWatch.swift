@@ -12,9 +12,9 @@ import Testbed
 /// The counterpart of `ARPWatch` for a routed lab.
 package final class HolderWatch: Sendable {
   /// For each question, a bit for each host that answered in the first round, and in the second.
-  private let rounds: Mutex<[(time: Instant, answers: [UInt8])]> = Mutex([])
-  private let stopping: Atomic<Bool> = Atomic(false)
-  private let worker: Mutex<Worker?> = Mutex(nil)
+  private let rounds = Mutex<[(time: Instant, answers: [UInt8])]>([])
+  private let stopping = Atomic<Bool>(false)
+  private let worker = Mutex<Worker?>(nil)
   private static let period: Duration = .milliseconds(5)
   /// The firewall mark and the routing table that lead to the first host.
   private static let firstMark: Int = 100
@@ -33,7 +33,7 @@ package final class HolderWatch: Sendable {
     }
     try lab.shell(on: lab.router, script.joined(separator: "\n"))
     let count: Int = lab.hosts.count
-    let worker: Worker = try Worker(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
+    let worker = try Worker(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
       [self] () throws(DrillError) in try watch(address, hosts: count)
     }
     self.worker.withLock { $0 = worker }
@@ -51,11 +51,11 @@ package final class HolderWatch: Sendable {
 
   private func watch(_ address: IPAddress, hosts: Int) throws(DrillError) {
     let isIPv4: Bool = address.family == .v4
-    let type: Int32 = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
+    let type = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
     let descriptor: Int32 = socket(isIPv4 ? AF_INET : AF_INET6, type, Int32(isIPv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
     guard descriptor >= 0 else { throw .system("open", "an ICMP socket") }
     defer { close(descriptor) }
-    let name: SocketName = SocketName(address)
+    let name = SocketName(address)
     var buffer: [UInt8] = [UInt8](repeating: 0, count: 256)
     while !stopping.load(ordering: .relaxed) {
       let now: Instant = MonotonicClock.now

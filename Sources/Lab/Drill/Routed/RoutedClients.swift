@@ -23,7 +23,7 @@ final class RoutedClients {
   init(in bench: RoutedBench) throws(DrillError) {
     do throws(DrillError) {
       for address in RoutedLab.virtualAddresses {
-        var plan: Prober.Plan = Prober.Plan()
+        var plan = Prober.Plan()
         plan.address = address
         holders.append(try HolderWatch(of: address, in: bench.lab))
         probers.append(try Prober(in: bench.lab.client.namespace, plan: plan))
@@ -55,7 +55,7 @@ final class RoutedClients {
         throw DrillError("ping", address, "no host ever answered")
       }
       let client: ClientLog = try probers[index].stop().within(window)
-      let lateness: Lateness = Lateness(machine.spans + client.lateness(period: Prober.Plan().period).spans)
+      let lateness = Lateness(machine.spans + client.lateness(period: Prober.Plan().period).spans)
       results.append(
         Result(
           outage: Reading(longestOf: client.outages, lateness: lateness),

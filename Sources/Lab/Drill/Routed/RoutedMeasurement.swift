@@ -50,13 +50,13 @@ package struct RoutedMeasurement: Sendable {
     _ workspace: Workspace
   ) throws(DrillError) -> [RoutedClients.Result] {
     let plan: RoutedPlan = row.plan(interval: interval)
-    let bench: RoutedBench = try RoutedBench(agent: agent, plan: plan, router: router, workspace: workspace)
+    let bench = try RoutedBench(agent: agent, plan: plan, router: router, workspace: workspace)
     defer { bench.tearDown() }
     try bench.startAgents()
     try bench.settle()
     // `settle` may have handed the group over.
     MonotonicClock.sleep(for: row == .drain ? RoutedRow.drainTime : .zero)
-    let clients: RoutedClients = try RoutedClients(in: bench)
+    let clients = try RoutedClients(in: bench)
     defer { clients.end() }
     var begin: Instant = MonotonicClock.now
     MonotonicClock.sleep(for: .milliseconds(300) + phase)
@@ -98,7 +98,7 @@ package struct RoutedMeasurement: Sendable {
     _ workspace: Workspace
   ) throws(DrillError) -> Finding {
     guard other.isInstalled else { return .leftOut(subject, "not installed", budget: "") }
-    let bench: RoutedBench = try RoutedBench(agent: agent, plan: RoutedPlan(), router: router, workspace: workspace)
+    let bench = try RoutedBench(agent: agent, plan: RoutedPlan(), router: router, workspace: workspace)
     defer { bench.tearDown() }
     for host in bench.lab.hosts { try other.start(on: host, in: bench.lab, holdTime: RoutedRow.holdTime) }
     try bench.wait(for: "the standby's routes") {
@@ -107,7 +107,7 @@ package struct RoutedMeasurement: Sendable {
       }
     }
     try bench.awaitRoutes(to: [bench.alpha])
-    let clients: RoutedClients = try RoutedClients(in: bench)
+    let clients = try RoutedClients(in: bench)
     defer { clients.end() }
     let begin: Instant = MonotonicClock.now
     try bench.lab.powerOff(bench.alpha)

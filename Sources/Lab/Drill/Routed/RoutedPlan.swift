@@ -43,7 +43,7 @@ package struct RoutedPlan: Sendable {
 
   /// The router's side of the sessions.
   package func router(in lab: RoutedLab) -> RouterPlan {
-    var plan: RouterPlan = RouterPlan(
+    var plan = RouterPlan(
       neighbors: servers(in: lab).map {
         RouterPlan.Neighbor($0.addresses[peersOverIPv6 ? 1 : 0], autonomousSystem: autonomousSystem)
       }

@@ -48,7 +48,7 @@ package enum RoutedRow: String, CaseIterable, Sendable {
 
   /// Nothing is taken back, so that only one move is measured.
   func plan(interval: Duration) -> RoutedPlan {
-    var plan: RoutedPlan = RoutedPlan()
+    var plan = RoutedPlan()
     (plan.interval, plan.holdTime, plan.group) = (interval, Self.holdTime, ["preempt: false"])
     if self == .drain { plan.group.append("drain: \(Self.drainTime.components.seconds)s") }
     if self == .partition { (plan.size, plan.hasWitness) = (3, true) }

@@ -16,13 +16,13 @@ final class RouterWatch: Sendable {
     func has(_ part: [UInt8]) -> Bool { bytes.firstRange(of: part) != nil }
   }
 
-  private let messages: Mutex<[Message]> = Mutex([])
-  private let stopping: Atomic<Bool> = Atomic(false)
-  private let worker: Mutex<Worker?> = Mutex(nil)
+  private let messages = Mutex<[Message]>([])
+  private let stopping = Atomic<Bool>(false)
+  private let worker = Mutex<Worker?>(nil)
 
   /// Starts watching.
   init(in lab: RoutedLab) throws(DrillError) {
-    let worker: Worker = try Worker(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
+    let worker = try Worker(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
       [self] () throws(DrillError) in try watch()
     }
     self.worker.withLock { $0 = worker }
@@ -50,7 +50,7 @@ final class RouterWatch: Sendable {
   }
 
   private func watch() throws(DrillError) {
-    let type: Int32 = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
+    let type = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
     // A raw socket gets only what is for the router itself, not what it forwards.
     let sockets: [Int32] = [socket(AF_INET, type, Int32(IPPROTO_TCP)), socket(AF_NETLINK, type, 0)]
     defer { for descriptor in sockets { close(descriptor) } }
@@ -67,7 +67,7 @@ final class RouterWatch: Sendable {
       guard poll(&polled, 2, 20) > 0 else { continue }
       for descriptor in sockets {
         while case let count = recv(descriptor, &buffer, buffer.count, 0), count > 0 {
-          let message: Message = Message(
+          let message = Message(
             time: MonotonicClock.now,
             isRoute: descriptor == sockets[1],
             bytes: Array(buffer[..<count])

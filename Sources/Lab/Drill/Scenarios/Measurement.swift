@@ -38,7 +38,7 @@ package struct Measurement: Hashable, Sendable {
   /// The longest that a new connection took, with TCP's retransmissions where the client awaited them.
   package var slowestConnection: Duration
   /// What became of the connections that were open at the fault.
-  package var connections: ConnectionTally = ConnectionTally()
+  package var connections = ConnectionTally()
   /// What did not come about that should have.
   package var problems: [String]
   /// The ends of the agents' logs, where something did not come about.

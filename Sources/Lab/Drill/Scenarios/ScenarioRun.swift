@@ -111,7 +111,7 @@ package struct ScenarioRun {
   private func settleWithClients(_ bench: Bench) throws(DrillError) -> WaitingClients {
     bench.waitForFirst()
     if scenario.isUnannounced, bench.watch.answered(by: [bench.alpha]) {
-      let waiting: WaitingClients = try WaitingClients(in: bench.lab.clientNamespace)
+      let waiting = try WaitingClients(in: bench.lab.clientNamespace)
       do throws(DrillError) {
         try bench.settle()
       } catch {

@@ -34,7 +34,7 @@ package struct Coexistence: Sendable {
 
   /// - Returns: The outcome of each seed.
   package func run(seeds: [UInt64], labs: Int) throws(DrillError) -> [UInt64: Outcome] {
-    let progress: Progress = Progress()
+    let progress = Progress()
     var workers: [Worker] = []
     for _ in 0..<labs {
       let worker: Worker = try Worker { () throws(DrillError) in
@@ -47,11 +47,11 @@ package struct Coexistence: Sendable {
   }
 
   private func outcome(of seed: UInt64) -> Outcome {
-    let files: KeepalivedFiles = KeepalivedFiles(seed: seed)
+    let files = KeepalivedFiles(seed: seed)
     do throws(DrillError) {
-      let workspace: Workspace = try Workspace()
+      let workspace = try Workspace()
       defer { workspace.close() }
-      let lab: Lab = try Lab(workspace: workspace, paths: 2)
+      let lab = try Lab(workspace: workspace, paths: 2)
       do throws(DrillError) {
         return try compare(files, in: lab)
       } catch {
@@ -133,8 +133,8 @@ package struct Coexistence: Sendable {
 
   /// What the labs share.
   private final class Progress: Sendable {
-    private let begun: Atomic<Int> = Atomic(0)
-    private let ended: Mutex<[UInt64: Outcome]> = Mutex([:])
+    private let begun = Atomic<Int>(0)
+    private let ended = Mutex<[UInt64: Outcome]>([:])
 
     var outcomes: [UInt64: Outcome] { ended.withLock { $0 } }
 

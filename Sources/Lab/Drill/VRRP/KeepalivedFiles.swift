@@ -28,7 +28,7 @@ struct KeepalivedFiles {
   var addresses: [String] { advertised + excluded }
 
   init(seed: UInt64) {
-    var dice: SeededGenerator = SeededGenerator(seed: seed)
+    var dice = SeededGenerator(seed: seed)
     isIPv6 = dice.isOne(in: 3)
     let deliveries: [Delivery] = [
       .multicast, .multicast, .otherGroup, .ownGroup, .unicast, .unicastWithSource, .unicastFromSecondAddress,

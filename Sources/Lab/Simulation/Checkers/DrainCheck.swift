@@ -39,7 +39,7 @@ final class DrainCheck {
     var found: [Place: Int64] = [:]
     for group in 0..<world.plan.groups {
       for host in world.draining(group: group) {
-        let place: Place = Place(host: host, group: group)
+        let place = Place(host: host, group: group)
         found[place] = drains[place] ?? world.now
         judgeLength(of: place, since: drains[place] ?? world.now, world)
       }

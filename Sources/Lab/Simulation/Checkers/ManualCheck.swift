@@ -16,7 +16,7 @@ final class ManualCheck {
   func noted(_ event: Event, _ host: Int, _ world: World) {
     guard case .transition(let name, _, let state, _, let reason) = event, let group = world.plan.position(of: name)
     else { return }
-    let place: Place = Place(host: host, group: group)
+    let place = Place(host: host, group: group)
     if case .handedOverTo = reason { handedOverAt[place] = world.now }
     guard state == .master else { return }
     defer { lastMasters[group] = host }

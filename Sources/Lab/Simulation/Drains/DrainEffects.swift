@@ -29,7 +29,7 @@ extension World {
       }
       if let silent { return "\(Plan.names[silent]) does not answer on \(address.interface)" }
     }
-    let own: Set<Int> = Set(connections(of: host, to: forwarding.addresses).map(\.number))
+    let own = Set<Int>(connections(of: host, to: forwarding.addresses).map(\.number))
     return hosts[host].forwarder.install(forwarding, of: group, seed: own) ? nil : "nf_tables: ENOENT"
   }
 

@@ -6,7 +6,7 @@ import Base
 enum AnycastDraw {
   /// Changes the commands of a storm.
   static func mix(into scenario: inout Scenario) {
-    var dice: Dice = Dice(seed: scenario.seed, for: "anycast")
+    var dice = Dice(seed: scenario.seed, for: "anycast")
     let changesMode: Bool = dice.chance(0.3)
     for _ in 0..<dice.number(1...5) {
       let host: Int = dice.number(0...scenario.plan.nodes - 1)

@@ -15,7 +15,7 @@ extension World {
             let back = pingDelay(from: owner, to: host, address)
           else { break }
           delay += there + back
-          let answer: VIPAnswer = VIPAnswer(kind, on: address.interface, askedAt: askedAt, by: Plan.names[owner])
+          let answer = VIPAnswer(kind, on: address.interface, askedAt: askedAt, by: Plan.names[owner])
           schedule(.input(.vipAnswered(group: group, answer), host: host, incarnation: incarnation), in: delay)
         }
       }

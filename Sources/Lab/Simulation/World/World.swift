@@ -37,7 +37,7 @@ package final class World {
   private(set) var intervals: ClosedRange<Duration>
   var hosts: [Host]
   var network: Network
-  var clients: Clients = Clients()
+  var clients = Clients()
   var databases = Databases()
   var routers: Routers
   var queue = EventQueue()

@@ -34,7 +34,7 @@ package struct BGPPasswords: Equatable, Sendable {
   ///
   /// - Throws: What is wrong with each file. No message contains any part of one.
   package static func load(for configuration: NodeConfiguration) throws(ConfigurationErrors) -> BGPPasswords {
-    var result: BGPPasswords = BGPPasswords()
+    var result = BGPPasswords()
     var diagnostics: [Diagnostic] = []
     for path in configuration.bgpPasswordFiles {
       do throws(UnreadableText) {

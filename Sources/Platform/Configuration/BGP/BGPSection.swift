@@ -34,7 +34,7 @@ extension Reader where Value == DraftBGP {
   static func bgp(isShared: Bool) -> Reader {
     let peer: String = "{ address: 192.0.2.1, as: 65000 }"
     let settings: Reader = section("the BGP settings", example: "{ as: 65001, peers: [\(peer)] }") { map in
-      var draft: DraftBGP = DraftBGP(position: map.position)
+      var draft = DraftBGP(position: map.position)
       draft.autonomousSystem = map.optional("as", .autonomousSystem)
       draft.namesAS = map.has("as")
       let peers: Reader<[DraftPeer]> = .list(of: .peer(isShared: isShared), "peer", plural: "peers", count: 1...32)
@@ -66,7 +66,7 @@ extension Reader where Value == DraftPeer {
       let passwordFile: String? = map.optional("password-file", .passwordFile)
       let isMultihop: Bool? = map.optional("multihop", .bool)
       let interface: String? = map.optional("interface", .interface)
-      let own: OwnAddresses = OwnAddresses(map, isShared: isShared)
+      let own = OwnAddresses(map, isShared: isShared)
       guard let address, let number else { return nil }
       own.check(towards: address.value, map.subject)
       if address.value.isLinkLocal, !map.has("interface") {
@@ -76,7 +76,7 @@ extension Reader where Value == DraftPeer {
           "add, for example, `interface: eth0`"
         )
       }
-      var peer: BGPPeer = BGPPeer(address: address.value, autonomousSystem: number)
+      var peer = BGPPeer(address: address.value, autonomousSystem: number)
       (peer.port, peer.isMultihop) = (port ?? peer.port, isMultihop ?? false)
       (peer.passwordFile, peer.interface) = (passwordFile, interface)
       (peer.source, peer.nextHops) = (own.source?.value, own.nextHops.map(\.value))

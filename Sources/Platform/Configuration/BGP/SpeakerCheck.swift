@@ -18,7 +18,7 @@ struct SpeakerCheck {
   func check() {
     let sections: [DraftBGP] = ([draft.bgp] + draft.nodes.map(\.bgp)).compactMap(\.self)
     guard let first: DraftBGP = sections.first else { return reportMissingSection() }
-    let virtual: Set<IPAddress> = Set(draft.groups.flatMap(\.virtualAddresses).map(\.value.address))
+    let virtual = Set<IPAddress>(draft.groups.flatMap(\.virtualAddresses).map(\.value.address))
     for section in sections { checkPeers(section.peers ?? [], besides: virtual) }
     draft.nodes.forEach(checkNode)
     checkRouterIDs()
@@ -114,7 +114,7 @@ struct SpeakerCheck {
           "remove one; a session carries both IPv4 and IPv6 routes"
         )
       }
-      let router: Located<IPAddress> = Located(value: written.peer.address, position: written.position)
+      let router = Located<IPAddress>(value: written.peer.address, position: written.position)
       for address in [router] + written.ownAddresses where virtual.contains(address.value) {
         diagnostics.error(
           at: address.position,

@@ -41,7 +41,7 @@ struct ConsistencyCheck {
     HealthPortCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
     ProviderCheck(draft: draft, diagnostics: diagnostics).check()
-    let speakers: SpeakerCheck = SpeakerCheck(draft: draft, diagnostics: diagnostics)
+    let speakers = SpeakerCheck(draft: draft, diagnostics: diagnostics)
     speakers.check()
     guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
     let nodes = draft.nodes.map { node in

@@ -39,7 +39,7 @@ struct LookAlikeCheck {
     let listed: String = others.prefix(10).map { "\($0)" }.joined(separator: ", ")
     let more: String = others.count > 10 ? " and \(others.count - 10) more" : ""
     let also: String = others.isEmpty ? "" : " (also in \(others.count == 1 ? "line" : "lines") \(listed)\(more))"
-    let digits: String = String(0x10000 + first.value.scalar.value, radix: 16)
+    let digits = String(0x10000 + first.value.scalar.value, radix: 16)
     let escape: String = "\\u" + digits.dropFirst()
     diagnostics.warning(
       at: first.position,
@@ -62,7 +62,7 @@ struct LookAlikeCheck {
         let isBlank: Bool = ["", " ", "\n"].contains(character.replacement)
         // Full-width punctuation belongs in Chinese or Japanese text, but not after ASCII.
         let isMisplaced: Bool = quote == nil && previous.isASCII && character.name.hasPrefix("a full-width")
-        let find: Find = Find(
+        let find = Find(
           character: Located(value: character, position: SourcePosition(line: line, column: index + 1)),
           isSuspicious: isBlank || beginsValue || isMisplaced
         )

@@ -9,7 +9,7 @@ extension ProbeKind {
       let target: Target? = map.optional("mysql", .target(example: "127.0.0.1:3306"))
       let user: String = map.optional("user", .text("the name of a user", example: "baton")) ?? MySQLProbe.defaultUser
       let galera: MySQLProbe.Galera? = map.optional("galera", Reader<MySQLProbe.Galera>.word)
-      let keys: DatabaseKeys = DatabaseKeys(map, target: target)
+      let keys = DatabaseKeys(map, target: target)
       return target.map { target in
         .mysql(
           MySQLProbe(

@@ -9,7 +9,7 @@ extension ProbeKind {
       let target = map.optional("postgres", .target(example: "127.0.0.1:5432"))
       let user = map.optional("user", .text("the name of a user", example: "postgres")) ?? "postgres"
       let database = map.optional("database", .text("the name of a database", example: "shop"))
-      let keys: DatabaseKeys = DatabaseKeys(map, target: target)
+      let keys = DatabaseKeys(map, target: target)
       if !map.has("role"), !map.has("password-file") {
         map.reject(
           ["hold"],

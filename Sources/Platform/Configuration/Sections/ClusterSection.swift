@@ -11,7 +11,7 @@ extension Reader where Value == Draft {
       "a mapping with `cluster`, `key-file`, `nodes` and `groups`",
       example: "cluster: web"
     ) { map in
-      var draft: Draft = Draft(
+      var draft = Draft(
         cluster: map.required("cluster", .name(of: "cluster"), example: "cluster: web"),
         node: map.located("node", .name(of: "node")),
         keyFile: map.required(

@@ -22,7 +22,7 @@ extension Reader where Value == DraftGroup {
       let electionProtocol = map.located("protocol", .electionProtocol)
       if electionProtocol?.value == .vrrp { map.rejectBesidesVRRP() }
       let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
-      let mode: ModeKeys = ModeKeys(map)
+      let mode = ModeKeys(map)
       mode.rejectOthers(in: map, speaksVRRP: electionProtocol?.value == .vrrp, isDirectReturn: isDirectReturn)
       let provider: DraftProvider? = .read(from: map, mode: mode, speaksVRRP: electionProtocol?.value == .vrrp)
       return DraftGroup(

@@ -69,7 +69,7 @@ extension Reader where Value == DraftProvider {
       }
       let addresses: [Located<IPAddress>] =
         map.optional("addresses", .oneOrMore(of: address.located, "address", plural: "addresses", count: 1...64)) ?? []
-      var settings: ProviderSettings = ProviderSettings(arguments: arguments ?? [])
+      var settings = ProviderSettings(arguments: arguments ?? [])
       let span: (String, Int) -> Duration? = { map.optional($0, .duration(in: .milliseconds(100) ... .seconds($1))) }
       settings.addresses = addresses.map(\.value)
       settings.timeout = span("timeout", 600) ?? settings.timeout

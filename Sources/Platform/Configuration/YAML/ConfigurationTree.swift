@@ -32,7 +32,7 @@ package enum ConfigurationTree: Hashable, Sendable {
   }
 
   private static func entries(of bytes: [UInt8]) -> [YAMLNode.Entry]? {
-    let diagnostics: DiagnosticCollector = DiagnosticCollector(file: "")
+    let diagnostics = DiagnosticCollector(file: "")
     guard case .mapping(let entries)? = ConfigurationText.root(of: bytes, diagnostics)?.content, !diagnostics.hasErrors
     else { return nil }
     return entries
@@ -91,7 +91,7 @@ package enum ConfigurationTree: Hashable, Sendable {
     let escaped: [String] = text.unicodeScalars.map { (scalar: Unicode.Scalar) -> String in
       if scalar == "\"" || scalar == "\\" { return "\\\(scalar)" }
       if (0x20..<0x7f).contains(scalar.value) { return String(scalar) }
-      let digits: String = String(scalar.value, radix: 16)
+      let digits = String(scalar.value, radix: 16)
       return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
     }
     return "\"" + escaped.joined() + "\""

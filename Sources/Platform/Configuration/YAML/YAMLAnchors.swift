@@ -29,7 +29,7 @@ struct YAMLAnchors {
 
   private var anchors: [String: Anchor] = [:]
   /// Of everything so far.
-  private(set) var size: Size = Size()
+  private(set) var size = Size()
   /// How many anchors were defined so far.
   private(set) var count: Int = 0
 

@@ -17,7 +17,7 @@ struct YAMLComposer: ~Copyable {
   private let diagnostics: DiagnosticCollector
   /// Whether U+FFFD stands for bytes that were not valid, which only comments may have.
   private let isRepaired: Bool
-  private var anchors: YAMLAnchors = YAMLAnchors()
+  private var anchors = YAMLAnchors()
   /// The last quoted text that went over several lines: where a closing quote is missing, it swallows what follows up
   /// to the next quote, and only there the text stops being YAML.
   private var swallowed: (start: SourcePosition, end: SourcePosition)?
@@ -122,7 +122,7 @@ struct YAMLComposer: ~Copyable {
   }
 
   private mutating func mapping(depth: Int) throws(YAMLSyntaxError) -> (YAMLNode.Content, Int) {
-    var mapping: YAMLMapping = YAMLMapping(diagnostics: diagnostics)
+    var mapping = YAMLMapping(diagnostics: diagnostics)
     var height: Int = 0
     while true {
       let event: Event = try next()

@@ -17,7 +17,7 @@ struct YAMLMapping {
   /// stand, and of several merged mappings the first wins.
   var entries: [YAMLNode.Entry] {
     guard let merge = merged else { return own }
-    var taken: Set<String> = Set(lines.keys)
+    var taken = Set<String>(lines.keys)
     var result: [YAMLNode.Entry] = own
     result.insert(contentsOf: merge.entries.filter { taken.insert($0.key.value).inserted }, at: merge.index)
     return result

@@ -32,7 +32,7 @@ package struct Translation: Hashable, Sendable {
       let clientPort = ports.value(CTA.sourcePort)?.read(UInt16.self, at: 0),
       let port = ports.value(CTA.destinationPort)?.read(UInt16.self, at: 0)
     else { return nil }
-    let flow: Flow = Flow(remote: client, remotePort: UInt16(bigEndian: clientPort), port: UInt16(bigEndian: port))
+    let flow = Flow(remote: client, remotePort: UInt16(bigEndian: clientPort), port: UInt16(bigEndian: port))
     connection = LocalConnection(virtual, flow, kind: .translation, identity: UInt64(entry.number(CTA.id) ?? 0))
     self.target = target
   }

@@ -23,12 +23,12 @@ package struct ContainerLinks {
   package init(except shared: Set<String>) throws(SystemError) {
     let entries: [Entry]
     do throws(Errno) {
-      var socket: NetlinkSocket = try NetlinkSocket()
+      var socket = try NetlinkSocket()
       entries = try socket.dump(Int(RTM_GETLINK), Self.entry)
     } catch {
       throw SystemError("list interfaces", cause: error)
     }
-    let withUplink: Set<Int32> = Set(entries.filter { !$0.isVirtual }.compactMap(\.master))
+    let withUplink = Set<Int32>(entries.filter { !$0.isVirtual }.compactMap(\.master))
     // A tun without a bridge is most often a VPN.
     let local: [Entry] = entries.filter {
       $0.kind == "bridge" ? !withUplink.contains($0.index) : $0.isVirtual && $0.kind != "tun"

@@ -64,13 +64,13 @@ package struct SocketTable: ~Copyable {
     let (id, isV4): (inet_diag_sockid, Bool) = (entry.id, Int32(entry.idiag_family) == AF_INET)
     let (own, peer): (IPAddress, IPAddress) = (address(id.idiag_src, isV4: isV4), address(id.idiag_dst, isV4: isV4))
     let (ownPort, peerPort): (UInt16, UInt16) = (UInt16(bigEndian: id.idiag_sport), UInt16(bigEndian: id.idiag_dport))
-    let cookie: UInt64 = UInt64(id.idiag_cookie.1) << 32 | UInt64(id.idiag_cookie.0)
+    let cookie = UInt64(id.idiag_cookie.1) << 32 | UInt64(id.idiag_cookie.0)
     if addresses.contains(own) {
-      let flow: Flow = Flow(remote: peer, remotePort: peerPort, port: ownPort)
+      let flow = Flow(remote: peer, remotePort: peerPort, port: ownPort)
       found.append(LocalConnection(own, flow, kind: .service, identity: cookie, interface: id.idiag_if))
     }
     if withClients, peer != own, addresses.contains(peer) {
-      let flow: Flow = Flow(remote: own, remotePort: ownPort, port: peerPort)
+      let flow = Flow(remote: own, remotePort: ownPort, port: peerPort)
       found.append(LocalConnection(peer, flow, kind: .client, identity: cookie, interface: id.idiag_if))
     }
   }
@@ -96,7 +96,7 @@ package struct SocketTable: ~Copyable {
 
   /// Why this kernel cannot destroy sockets; nil when it can. It is asked for one that cannot exist.
   package mutating func destructionFault() -> Errno? {
-    let nowhere: IPAddress = IPAddress(v4: 0)
+    let nowhere = IPAddress(v4: 0)
     let none = LocalConnection(nowhere, Flow(remote: nowhere, remotePort: 0, port: 0), kind: .service, identity: 0)
     return destroy([none]).compactMap(\.self).first { $0.code != ENOENT }
   }
@@ -113,7 +113,7 @@ package struct SocketTable: ~Copyable {
     var program: [UInt8] = operation(INET_DIAG_BC_JMP, yes: 4, no: 8)
     for address in addresses {
       // struct inet_diag_hostcond: family, prefix length, padding, any port.
-      let family: UInt8 = UInt8(address.family == .v4 ? AF_INET : AF_INET6)
+      let family = UInt8(address.family == .v4 ? AF_INET : AF_INET6)
       let condition: [UInt8] = [family, UInt8(address.width), 0, 0] + bytes(of: Int32(-1)) + address.bytes
       for code in withClients ? [INET_DIAG_BC_S_COND, INET_DIAG_BC_D_COND] : [INET_DIAG_BC_S_COND] {
         let test: [UInt8] = operation(code, yes: condition.count + 4, no: condition.count + 8) + condition

@@ -17,7 +17,7 @@ package struct TickleSocket: ~Copyable {
     let address: IPAddress = virtual.address
     // With a virtual MAC address it is on another interface than the configured one.
     let holder: String? = address.isLinkLocal ? InterfaceAddress.all().first { $0.address == address }?.interface : nil
-    let scope: Int32 = Int32(bitPattern: if_nametoindex(holder ?? virtual.interface))
+    let scope = Int32(bitPattern: if_nametoindex(holder ?? virtual.interface))
     do throws(Errno) {
       let family: Int32 = address.family == .v4 ? AF_INET : AF_INET6
       let socket = try OwnedDescriptor.socket(
@@ -28,7 +28,7 @@ package struct TickleSocket: ~Copyable {
       [sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 0)].attach(to: socket.number)
       // What waits for a neighbour that is switched off counts against the buffer.
       setSendBuffer(socket.number, bytes: 1 << 20)
-      let name: SocketName = SocketName(address, interface: scope)
+      let name = SocketName(address, interface: scope)
       if (try? name.use(socket.number, bind)) == nil {
         // An address in a VRF is found only through its interface.
         setSocketOption(socket.number, level: SOL_SOCKET, SO_BINDTOIFINDEX, to: scope)
@@ -51,7 +51,7 @@ package struct TickleSocket: ~Copyable {
   /// Why a tickle did not leave this host; nil when it did.
   package func send(_ tickle: Tickle, for flow: Flow) -> Errno? {
     let segment: [UInt8] = tickle.segment(for: flow, of: address)
-    let name: SocketName = SocketName(flow.remote(address.family), interface: scope)
+    let name = SocketName(flow.remote(address.family), interface: scope)
     return name.with { sendto(socket.number, segment, segment.count, 0, $0, $1) } < 0 ? .current : nil
   }
 }

@@ -52,8 +52,8 @@ package final class DrainForwarding: Sendable {
   /// Finds out whether the kernel would forward, which loads its modules, and changes nothing.
   @discardableResult
   package func rehearse() throws(DrainForwardingError) -> ForwardingFeatures {
-    let other: HardwareAddress = HardwareAddress(virtualRouter: 1, .v4)
-    let link: ForwardingPlan.Link = ForwardingPlan.Link(
+    let other = HardwareAddress(virtualRouter: 1, .v4)
+    let link = ForwardingPlan.Link(
       interface: "lo",
       addresses: [],
       hops: [other],
@@ -153,7 +153,7 @@ package final class DrainForwarding: Sendable {
   }
 
   private static func isUnsupported(_ operation: nf_tables_msg_types, _ refusal: NetfilterRefusal) -> Bool {
-    let type: Int32 = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(operation.rawValue)
+    let type = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(operation.rawValue)
     return refusal.first.type == type && [EINVAL, EOPNOTSUPP].contains(refusal.first.cause.code)
   }
 
@@ -200,7 +200,7 @@ package final class DrainForwarding: Sendable {
     let (type, own): (Int32, HardwareAddress) = try query.hardware(of: name)
     guard type == Int32(ARPHRD_ETHER) else { throw Errno(code: EOPNOTSUPP, detail: "it is not Ethernet") }
     // The lowest bit of the first octet marks a group.
-    let others: Set<HardwareAddress> = Set(link.hops.filter { $0.bytes[0] & 1 == 0 }).subtracting(
+    let others = Set<HardwareAddress>(link.hops.filter { $0.bytes[0] & 1 == 0 }).subtracting(
       [.zero, own] + link.virtualMACs
     )
     guard !others.isEmpty, others.count == link.hops.count else {

@@ -53,7 +53,7 @@ struct GateDrain: Hashable, Sendable {
   }
 
   /// ff02::1
-  private static let allNodes: IPAddress = IPAddress(v6: 0xff02 << 112 | 1)
+  private static let allNodes = IPAddress(v6: 0xff02 << 112 | 1)
 
   // MARK: The map
 
@@ -77,7 +77,7 @@ struct GateDrain: Hashable, Sendable {
   }
 
   func replaceSolicitors(in gate: String, _ batch: inout NetfilterBatch) {
-    let table: NetfilterTable = NetfilterTable(name: gate, family: LeaseGateTable.ip6.family)
+    let table = NetfilterTable(name: gate, family: LeaseGateTable.ip6.family)
     let map: String = LeaseGateSet.solicitors.rawValue
     table.clear(map, &batch)
     for (interface, address) in solicitors {

@@ -17,9 +17,9 @@ package struct GuardedAddresses: Hashable, Sendable {
   /// Whether the gate has the rules for `LeaseGate.drain`.
   package var mayDrain: Bool = false
   /// The health ports, which are guarded whatever the address.
-  package var ports: GuardedPorts = GuardedPorts()
+  package var ports = GuardedPorts()
   /// Those that drain while they are held. The gate keeps this itself.
-  var drain: GateDrain = GateDrain()
+  var drain = GateDrain()
   /// All, to look one up among thousands.
   private let known: Set<VirtualAddress>
   /// How many there are of each kind.

@@ -180,7 +180,7 @@ struct LeaseGateChanges {
 
   /// Asks how many packets have renewed something in each of these tables.
   func readCounters(of tables: [LeaseGateTable]) -> NetfilterBatch {
-    var batch: NetfilterBatch = NetfilterBatch()
+    var batch = NetfilterBatch()
     for table in tables { batch.add(NFT_MSG_GETOBJ, family: table.family) { putCounter(into: &$0) } }
     return batch
   }

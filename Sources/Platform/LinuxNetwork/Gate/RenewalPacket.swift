@@ -96,8 +96,8 @@ struct RenewalPacket {
     case .ip6: rule = [.network(7, count: 1), .compare(NFT_CMP_EQ, [code])]
     case .arp: rule = [.network(6, count: 2), .compare(NFT_CMP_EQ, [0, code])]
     }
-    let set: LeaseGateSet = LeaseGateSet(kind)
-    let milliseconds: UInt64 = UInt64(clamping: timeout.nanoseconds / 1_000_000)
+    let set = LeaseGateSet(kind)
+    let milliseconds = UInt64(clamping: timeout.nanoseconds / 1_000_000)
     rule += [.meta(NFT_META_PROTOCOL), .lookup(set.rawValue, isMember: true)]
     // Loaded again, since nft(8) can list a value only where it is used once.
     rule += [.meta(NFT_META_PROTOCOL), .update(set.rawValue, milliseconds: milliseconds)]

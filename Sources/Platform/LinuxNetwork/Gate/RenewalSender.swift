@@ -27,14 +27,14 @@ final class RenewalSender: @unchecked Sendable {
   private var timeouts: RenewalTimeouts?
   /// The tables whose lease matters.
   private var tables: [LeaseGateTable] = []
-  private var question: NetfilterBatch = NetfilterBatch()
+  private var question = NetfilterBatch()
   /// The counters of these tables; nil while there is no valid ticket.
   private var counts: [UInt64]?
   /// The frames for each lease and timeout that has been used.
   private var frames: [Int: [UInt8]] = [:]
   /// The timeouts that the last transactions gave the leases. No packet may ask for more: nft(8) would list an element
   /// that expires later than its timeout, and newer kernels refuse to load a ruleset that was saved like that.
-  private var limits: PerLease<Duration> = PerLease(.zero)
+  private var limits = PerLease<Duration>(.zero)
   /// The low bits of the generation of nf_tables when the counters were last read.
   private(set) var generation: UInt16?
 
@@ -75,7 +75,7 @@ final class RenewalSender: @unchecked Sendable {
   /// Makes all packets void that were sent so far, by one transaction.
   func replaceTicket(_ netfilter: inout NetfilterSocket) throws(NetfilterRefusal) {
     counts = nil
-    let ticket: UInt32 = UInt32.random(in: 1...UInt32.max)
+    let ticket = UInt32.random(in: 1...UInt32.max)
     var batch: NetfilterBatch = changes.replaceTicket(by: ticket)
     try netfilter.commit(&batch)
     // Should the mark not be set, the packets are missed.

@@ -36,7 +36,7 @@ struct VirtualIPv6 {
 
   /// Lets it answer link-local neighbours. The kernel adds that route only with a link-local address of its own making.
   func addLinkLocalRoute(over socket: inout NetlinkSocket) {
-    let link: VirtualAddress = VirtualAddress(address: IPAddress(v6: 0xfe80 << 112), prefixLength: 64, interface: name)
+    let link = VirtualAddress(address: IPAddress(v6: 0xfe80 << 112), prefixLength: 64, interface: name)
     guard let subnet = Subnet(of: link, on: index) else { return }
     // Mostly it is there already.
     try? socket.carryOut(try SubnetRoute(subnet: subnet, source: nil).request(.install(nil)))

@@ -36,7 +36,7 @@ package enum PingFrame {
       return join([HardwareAddress.broadcast.bytes, source.hardwareAddress.bytes, [0x08, 0x06], question])
     }
     // The solicited-node multicast address, RFC 4291, section 2.7.1.
-    let group: IPAddress = IPAddress(v6: UInt128(0xff02) << 112 | 0x1_ff00_0000 | target.number & 0xff_ffff)
+    let group = IPAddress(v6: UInt128(0xff02) << 112 | 0x1_ff00_0000 | target.number & 0xff_ffff)
     let message: [UInt8] = join([[135, 0, 0, 0, 0, 0, 0, 0], target.bytes, [1, 1], source.hardwareAddress.bytes])
     return icmp(message, from: source, to: group, at: join([[0x33, 0x33], Array(group.bytes.suffix(4))]), hops: 255)
   }

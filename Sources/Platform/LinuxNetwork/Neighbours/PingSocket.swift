@@ -65,7 +65,7 @@ package struct PingSocket: Sendable {
     func pass(_ length: Int) -> sock_filter {
       sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: UInt32(length))
     }
-    let identifier: UInt32 = UInt32(PingFrame.identifier)
+    let identifier = UInt32(PingFrame.identifier)
     return [
       load(BPF_W, at: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)), jump(if: UInt32(PACKET_HOST), 0, else: 17),
       // An ARP reply.

@@ -66,7 +66,7 @@ struct HostRouting: Sendable {
   var news: [RoutingNews] = []
 
   /// When a refresh may compare everything with the kernel's tables again.
-  private var nextComparison: Instant = Instant(nanoseconds: .min)
+  private var nextComparison = Instant(nanoseconds: .min)
 
   /// Whether there is nothing to do, now or later.
   var isIdle: Bool { groups.isEmpty }
@@ -117,7 +117,7 @@ struct HostRouting: Sendable {
     while isHeld: (VirtualAddress) -> Bool
   ) {
     if isRefresh, BootClock.now >= nextComparison { return review(over: &socket, while: isHeld) }
-    let concerned: Set<VirtualAddress> = Set(addresses)
+    let concerned = Set<VirtualAddress>(addresses)
     let entries: [RoutingEntry] = wanted(groups.filter { $0.addresses.contains(where: concerned.contains) }, isHeld)
     install(entries.compactMap(\.asRoute), isCompared: false, over: &socket)
     // A new rule may belong before those of other groups.
@@ -145,7 +145,7 @@ struct HostRouting: Sendable {
     var taken: [Int] = routes.indices.filter { outcomes[$0]?.code == EEXIST && !installed.contains(.route(routes[$0])) }
     if !taken.isEmpty {
       let added: [VirtualRoute] = routes.indices.filter { outcomes[$0] == nil }.map { routes[$0] }
-      let own: Set<VirtualRoute.Place> = Set((installed.compactMap(\.asRoute) + added).map(\.place))
+      let own = Set<VirtualRoute.Place>((installed.compactMap(\.asRoute) + added).map(\.place))
       taken.removeAll { own.contains(routes[$0].place) }
       let left: [Errno?] = Self.delete(taken.map { routes[$0] }, over: &socket)
       let free: [Int] = zip(taken, left).filter { $0.1 == nil }.map(\.0)
@@ -163,7 +163,7 @@ struct HostRouting: Sendable {
     let believed: [Int] = routes.indices.filter {
       outcomes[$0]?.code == EEXIST && installed.contains(.route(routes[$0]))
     }
-    let query: InterfaceQuery = InterfaceQuery(socket: socket.descriptor)
+    let query = InterfaceQuery(socket: socket.descriptor)
     for (family, numbers) in Dictionary(grouping: believed, by: { routes[$0].family }) {
       guard let listed = try? InstalledRoute.tagged(family, over: &socket) else { continue }
       let places: [VirtualRoute.Place: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)

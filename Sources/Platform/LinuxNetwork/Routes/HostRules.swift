@@ -23,7 +23,7 @@ enum HostRules {
       return rules.map { _ in error }
     }
     let wanted: [InstalledRule] = rules.map { InstalledRule($0) }
-    var known: Set<InstalledRule> = Set(listed)
+    var known = Set<InstalledRule>(listed)
     let missing: [Int] = wanted.indices.filter { known.insert(wanted[$0]).inserted }
     var outcomes: [Errno?] = Array(repeating: Errno(code: EEXIST), count: rules.count)
     var present: [InstalledRule] = listed
@@ -42,7 +42,7 @@ enum HostRules {
     _ present: [InstalledRule],
     toMatch wanted: [InstalledRule]
   ) -> (stale: [InstalledRule], tail: [InstalledRule]) {
-    let common: Set<InstalledRule> = Set(present).intersection(wanted)
+    let common = Set<InstalledRule>(present).intersection(wanted)
     let actual: [InstalledRule.Slot: [InstalledRule]] = Dictionary(
       grouping: present.filter(common.contains),
       by: \.slot
@@ -55,7 +55,7 @@ enum HostRules {
       // Of two copies of a rule the first would be deleted, so none of the list can stay then.
       var kept: Int = found.count == goal.count ? goal.indices.first(where: { found[$0] != goal[$0] }) ?? 0 : 0
       // Nor where a deletion could take a narrower rule with the same table in place of the one that is meant.
-      let tables: Set<UInt32> = Set(found.prefix(kept).map(\.table))
+      let tables = Set<UInt32>(found.prefix(kept).map(\.table))
       if found.dropFirst(kept).contains(where: { tables.contains($0.table) }) { kept = 0 }
       stale += found.dropFirst(kept)
       tail += goal.dropFirst(kept)
@@ -69,7 +69,7 @@ enum HostRules {
   static func remove(_ rules: [VirtualRule], over socket: inout NetlinkSocket) -> [Errno?] {
     guard !rules.isEmpty else { return [] }
     let unwanted: [InstalledRule] = rules.map { InstalledRule($0) }
-    let all: Set<InstalledRule> = Set(unwanted)
+    let all = Set<InstalledRule>(unwanted)
     var removed: Set<InstalledRule> = []
     var failures: [InstalledRule: Errno] = [:]
     do throws(Errno) {

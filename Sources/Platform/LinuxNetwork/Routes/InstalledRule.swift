@@ -65,7 +65,7 @@ struct InstalledRule: Hashable, Sendable {
     header.rtm_src_len = UInt8(from?.prefixLength ?? 0)
     header.rtm_table = RoutingRequest.shortTable(table)
     header.rtm_type = UInt8(FR_ACT_TO_TBL)
-    let request: RouteRequest = try RouteRequest(type, flags, header)
+    let request = try RouteRequest(type, flags, header)
     var isComplete: Bool = request.put(Int32(FRA_TABLE), table) && request.put(Int32(FRA_PRIORITY), slot.priority)
     isComplete = isComplete && request.put(Int32(FRA_PROTOCOL), [InstalledAddress.batonTag])
     if let from { isComplete = isComplete && request.put(Int32(FRA_SRC), from.address.bytes) }

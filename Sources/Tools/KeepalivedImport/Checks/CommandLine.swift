@@ -84,7 +84,7 @@ struct ShellLine {
     // keepalived does start a shell for a command that begins with a redirection.
     lacksShell = !namesShell && !text.hasPrefix("<")
     stoppedKeepalived = line != whole
-    let shell: ShellTokens = ShellTokens(line)
+    let shell = ShellTokens(line)
     let tokens: [ShellTokens.Token] = Self.essence(of: shell.tokens)
     let isPortable: Bool = Self.name(of: arguments.first ?? "") == "bash" || !namesShell || !Program.needsBash(line)
     let hasQuotedOperator: Bool = tokens.contains {
@@ -103,7 +103,7 @@ struct ShellLine {
 
   /// A lone `&` and parentheses do not count: URLs and patterns have them, and keepalived passes them on.
   private static func hasShellSyntax(_ text: String) -> Bool {
-    let shell: ShellTokens = ShellTokens(text)
+    let shell = ShellTokens(text)
     return shell.substitutes || ["[[", "!"].contains(shell.tokens.first?.text)
       || shell.tokens.contains { $0.isOperator && !["&", "(", ")"].contains($0.text) }
   }

@@ -24,7 +24,7 @@ enum KeepalivedControl {
   /// What the programs of a host do with keepalived, as far as their text can be read.
   static func findings(in file: HostFile, readScript: (String) -> String?) -> [Finding] {
     let trackers: [Tracker] = file.instances.flatMap(\.trackers) + file.syncGroups.flatMap(\.trackers)
-    let tracked: Set<String> = Set(trackers.filter { $0.kind == .script }.map(\.name))
+    let tracked = Set<String>(trackers.filter { $0.kind == .script }.map(\.name))
     let members: [VirtualServer.Member] = file.virtualServers.flatMap(\.members)
     let notifications: [Notifications] = file.instances.map(\.notifications) + file.syncGroups.map(\.notifications)
     var uses: [Use] = file.checks.filter { $0.kind == .script && tracked.contains($0.name) }.map {

@@ -63,7 +63,7 @@ struct ClusterBuilder {
   /// A group speaks as one virtual router. As several groups, the members would end up on different hosts.
   private mutating func refuseSyncGroups(_ files: [HostFile]) {
     for file in files {
-      let names: Set<String> = Set(file.instances.map(\.name))
+      let names = Set<String>(file.instances.map(\.name))
       for group in file.syncGroups where Set(group.members).count(where: names.contains) > 1 {
         findings.append(
           Finding(

@@ -115,7 +115,7 @@ struct ProbeBuilder {
 
   /// Compares what the checks become, so that no setting is overlooked.
   private mutating func compare(_ probe: ProbeText, with first: Known, on host: Int) {
-    let others: Set<Setting> = Set(probe.settings).symmetricDifference(first.settings)
+    let others = Set<Setting>(probe.settings).symmetricDifference(first.settings)
     guard !others.isEmpty else { return }
     let keys: String = alternatives(Set(others.map(\.key)).sorted(), "and")
     findings.append(

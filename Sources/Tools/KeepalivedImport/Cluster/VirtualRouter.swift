@@ -101,7 +101,7 @@ struct Bundle {
     var result: [Bundle] = []
     var waiting: [IPAddress.Family: [[Int: Behaviour]: ArraySlice<Int>]] = [:]
     for bundle in bundles {
-      let families: Set<IPAddress.Family> = Set(bundle.routers.flatMap(\.addresses).map(\.family))
+      let families = Set<IPAddress.Family>(bundle.routers.flatMap(\.addresses).map(\.family))
       if bundle.syncGroups.isEmpty, families.count == 1, let family = families.first, let router = bundle.routers.first
       {
         let behaviour: [Int: Behaviour] = router.members.mapValues(Behaviour.init)

@@ -16,7 +16,7 @@ struct BlockReader {
   /// Hands every statement that keepalived knows here, and that counts, to `body`.
   mutating func read(_ statements: [Statement], _ body: (inout BlockReader, Statement) -> Void) {
     var isAmongStrays = false
-    let screening: Screening = Screening(statements, in: section, level: level)
+    let screening = Screening(statements, in: section, level: level)
     findings += screening.findings
     for statement in screening.statements {
       guard let fate = KnownWords.fate(of: statement.name, in: section) else {

@@ -185,7 +185,7 @@ extension HostFile {
 
   /// The other hosts. Some people list their own one as well.
   var peers: [IPAddress] {
-    let own: Set<IPAddress> = Set(ownAddresses)
+    let own = Set<IPAddress>(ownAddresses)
     return instances.flatMap(\.peers).uniqued().filter { !own.contains($0) }
   }
 }

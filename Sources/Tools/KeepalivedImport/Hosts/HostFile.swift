@@ -15,7 +15,7 @@ struct HostFile {
   var defaultInterface: String?
   var isRealtime = false
   /// What holds for the advertisements of an instance that does not say it.
-  var packets: PacketWords = PacketWords()
+  var packets = PacketWords()
   var startupDelay: Duration?
   var carrierDelay: Duration?
   var announcement = Announcement()
@@ -29,7 +29,7 @@ struct HostFile {
   var serverGroups: [String: [BalancedTraffic]] = [:]
   /// Where balancers tell each other of connections.
   var syncInterface: String?
-  var mail: MailAlerts = MailAlerts()
+  var mail = MailAlerts()
   var findings: [Finding] = []
 }
 
@@ -57,7 +57,7 @@ struct Instance {
   /// Whether keepalived starts it as backup in spite of `state MASTER`.
   var isStateOverruled: Bool = false
   var advertInterval: Duration = .seconds(1)
-  var packets: PacketWords = PacketWords()
+  var packets = PacketWords()
   var addresses: [Address] = []
   var routes: [VirtualRoute] = []
   var rules: [VirtualRule] = []

@@ -28,7 +28,7 @@ struct LooseEnds {
         warn(group.place, "vrrp_sync_group", "\(quoted(group.name)) has no members, and is left out", "add `group`")
       }
     }
-    let used: Set<String> = Set(file.virtualServers.compactMap(\.group))
+    let used = Set<String>(file.virtualServers.compactMap(\.group))
     for block in statements where block.name == "virtual_server_group" && !used.contains(block.value ?? "") {
       let text: String = "no `virtual_server` uses \(quoted(block.value ?? "")), so it is left out"
       warn(block.place, block.name, text, "add `virtual_server group NAME` if it was meant to count")

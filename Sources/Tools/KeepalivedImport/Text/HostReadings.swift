@@ -10,8 +10,8 @@ struct HostReadings {
 
   init(_ files: [SourceFile], _ options: ImportOptions, _ findIncluded: @escaping FindIncluded) {
     for (index, file) in files.enumerated() {
-      let search: IncludeSearch = IncludeSearch(main: file, hasCompany: files.count > 1, find: findIncluded)
-      let first: LineReader = LineReader(search, identity: nil, limits: options.limits)
+      let search = IncludeSearch(main: file, hasCompany: files.count > 1, find: findIncluded)
+      let first = LineReader(search, identity: nil, limits: options.limits)
       let isConditional: Bool = !first.hasStopped && !first.identities.isEmpty
       let names: [String?] = isConditional ? identities(first, file, index, files.count, options.nodes) : [nil]
       for name in names {
@@ -37,7 +37,7 @@ struct HostReadings {
     _ nodes: [GivenNode]
   ) -> [String?] {
     let named: [String] = reader.identities.map(\.name)
-    let known: Set<String> = Set(named.map { $0.lowercased() })
+    let known = Set<String>(named.map { $0.lowercased() })
     let names: [String] = named + nodes.map(\.name).filter { !known.contains($0.lowercased()) }
     guard count > 1 else { return names }
     let candidates: Set<String> = HostNames.candidates(of: HostFile(path: file.path))
@@ -53,7 +53,7 @@ struct HostReadings {
   }
 
   private mutating func noteOtherHosts() {
-    let read: Set<String> = Set(readers.compactMap(\.reader.identity))
+    let read = Set<String>(readers.compactMap(\.reader.identity))
     for (name, place) in readers.flatMap(\.reader.identities) where !read.contains(name) {
       let text: String = "lines depend on the host \(quoted(name)), and no file is read for that host"
       let advice: String = "if it is a node of the cluster, import its file too"
@@ -62,7 +62,7 @@ struct HostReadings {
   }
 
   private mutating func noteUnusedVariables() {
-    let used: Set<String> = Set(readers.flatMap(\.reader.variables.used))
+    let used = Set<String>(readers.flatMap(\.reader.variables.used))
     for (_, reader) in readers {
       for (name, place) in reader.variables.places.sorted(by: { $0.key < $1.key }) where !used.contains(name) {
         findings.append(Finding(.dropped, at: place, word: "$" + name, "no line uses the variable"))

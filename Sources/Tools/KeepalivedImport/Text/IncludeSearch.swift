@@ -50,7 +50,7 @@ struct IncludeSearch {
     var result: [(directory: String, pattern: String)] = []
     // A whole tree, as in `lb1/etc/keepalived`, or the file in its own place.
     if ("/" + main.directory).hasSuffix(Self.usualDirectory) {
-      let root: String = String(main.directory.dropLast(Self.usualDirectory.count))
+      let root = String(main.directory.dropLast(Self.usualDirectory.count))
       result.append(
         main.directory == Self.usualDirectory ? ("", include.pattern) : (root, parts.joined(separator: "/"))
       )

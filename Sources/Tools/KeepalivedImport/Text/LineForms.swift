@@ -13,7 +13,7 @@ enum Comment {
 
   /// Works on bytes as keepalived does: a comment in GBK may begin with what looks like an accent on the `#`.
   static func removed(from line: some Sequence<UInt8>) -> Rest {
-    let backslash: UInt8 = UInt8(ascii: "\\")
+    let backslash = UInt8(ascii: "\\")
     var result: [UInt8] = []
     var isQuoted: Bool = false
     var isEscaped: Bool = false

@@ -17,7 +17,7 @@ struct LineReader {
   private(set) var identities: [(name: String, place: Place)] = []
   /// The files that an absolute path has led to, with the line that includes each.
   private(set) var absoluteIncludes: [String: Place] = [:]
-  private(set) var variables: Variables = Variables()
+  private(set) var variables = Variables()
   /// The files that are being read, the outermost first.
   private var openFiles: [SourceFile] = []
   private var depth: Int = 0
@@ -40,14 +40,14 @@ struct LineReader {
       variables.values["_PWD"] = outer
       openFiles.removeLast()
     }
-    let top: Place = Place(file: file.path, line: 1)
+    let top = Place(file: file.path, line: 1)
     if file.text.hasPrefix("{\\rtf") { return stop(top, "this file was saved as rich text", "save it as plain text") }
     guard spend(file.text.utf8.count, top) else { return }
     var named: Set<Unicode.Scalar> = []
     var number: Int = 0
     for line in file.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
       number += 1
-      let place: Place = Place(file: file.path, line: number)
+      let place = Place(file: file.path, line: number)
       let text: String = plain(Comment.removed(from: line), place, &named)
       if hasStopped { return }
       if variables.continueDefinition(with: text) || text.isEmpty { continue }
@@ -115,7 +115,7 @@ struct LineReader {
   private mutating func meant(_ text: String, _ place: Place) -> String? {
     let isReversed: Bool = text.hasPrefix("@^")
     let rest: Substring = text.dropFirst(isReversed ? 2 : 1)
-    let name: String = String(rest.prefix { !$0.isWhitespace })
+    let name = String(rest.prefix { !$0.isWhitespace })
     if !identities.contains(where: { $0.name == name }) { identities.append((name, place)) }
     if identities.count > limits.hosts {
       stop(place, "lines with `@` name more hosts than the limit of \(limits.hosts)", "keep those of one cluster")

@@ -86,7 +86,7 @@ struct StatementParser {
   private static func pieces(of line: String) -> [String] {
     var pieces: [String] = []
     var piece: [UInt8] = []
-    var quotes: Quotes = Quotes()
+    var quotes = Quotes()
     for byte in line.utf8 {
       if !quotes.take(byte), byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}") {
         pieces += [Comment.trimmed(piece), String(Unicode.Scalar(byte))]

@@ -92,7 +92,7 @@ struct Quotes {
 
   /// The line without what is quoted.
   static func outside(_ line: String) -> String {
-    var quotes: Quotes = Quotes()
+    var quotes = Quotes()
     return String(decoding: line.utf8.filter { !quotes.take($0) }, as: UTF8.self)
   }
 }

@@ -43,7 +43,7 @@ struct Variables {
   /// - Parameter limit: Replacing stops once it has made more bytes than this, which the caller then refuses.
   mutating func expand(_ text: String, limit: Int) -> Expansion? {
     guard text.utf8.contains(UInt8(ascii: "$")) else { return nil }
-    var expansion: Expansion = Expansion()
+    var expansion = Expansion()
     var result: String = ""
     var rest: Substring = text[...]
     var size: Int = 0

@@ -33,7 +33,7 @@ package final class ShellSession {
   /// Our end of the shell's standard input and output, which a second thread keeps from falling silent.
   private final class Channel: Sendable {
     let descriptor: OwnedDescriptor
-    private let sending: Mutex<Void> = Mutex(())
+    private let sending = Mutex<Void>(())
 
     init(_ number: Int32) { descriptor = OwnedDescriptor(owning: number) }
 

@@ -29,9 +29,9 @@ struct ApplyPlanner {
     localKey: StoredKeys? = nil,
     leaving leftStopped: Set<String> = []
   ) throws(RolloutError) -> [Round] {
-    let route: Route = Route(cluster: cluster, target: target)
+    let route = Route(cluster: cluster, target: target)
     try SafetyRules(cluster: cluster, target: target).check()
-    var planner: ApplyPlanner = ApplyPlanner(
+    var planner = ApplyPlanner(
       cluster: cluster,
       target: target,
       keys: try KeyDistribution(cluster, target, localKey: localKey),
@@ -105,7 +105,7 @@ struct ApplyPlanner {
     if isCurrent, key == nil, host.disk?.file.bytes == file.bytes(for: host) { return nil }
     // After an edit on every host, only the daemon knows what it runs.
     let asksForRestart: Bool = host.daemon?.needsRestart == true && host.disk?.content?.shared == file.shared
-    var step: Step = Step(
+    var step = Step(
       host: host,
       action: host.canReload && !asksForRestart ? .reload : .restart,
       file: file,
@@ -132,7 +132,7 @@ struct ApplyPlanner {
     // It may be a new machine, which lacks the address that an older file has for it.
     let wanted: NodeSettings? = target.node(host.node)
     guard let wanted, file.node(host.node)?.addresses == wanted.addresses else { return nil }
-    var step: Step = Step(host: host, action: .start, file: file, key: try key(for: host, file))
+    var step = Step(host: host, action: .start, file: file, key: try key(for: host, file))
     step.peers = running.union(SafetyRules(cluster: cluster, target: target).skippedAlive).intersection(file.names)
     if let key = step.key { step.note = host.keyFiles[key.path] == nil ? "with the key" : "its key is replaced" }
     running.insert(host.node)

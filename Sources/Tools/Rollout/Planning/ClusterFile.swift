@@ -21,7 +21,7 @@ package struct ClusterFile: Sendable {
 
   /// - Parameter name: For messages, and for finding a relative `key-file`.
   package init(_ bytes: [UInt8], name: String = UsualPaths.configuration) throws(RolloutError) {
-    let tree: ConfigurationTree = ConfigurationTree(bytes: bytes) ?? .empty
+    let tree = ConfigurationTree(bytes: bytes) ?? .empty
     configuration = try Self.parse(bytes, name: name, node: tree["nodes"]?.entries.first?.key)
     (self.bytes, self.tree, fingerprint) = (bytes, tree, configuration.fingerprint)
     shared = Self.setNode(nil, in: bytes, tree)
@@ -74,7 +74,7 @@ package struct ClusterFile: Sendable {
     let hasLine: Bool = tree["node"] != nil
     var lines: [Substring] = DecodedText(bytes).text.split(separator: "\n", omittingEmptySubsequences: false)
     if let place = ConfigurationTree.position(of: hasLine ? "node" : "cluster", in: bytes), place.line <= lines.count {
-      let indentation: String = String(repeating: " ", count: place.column - 1)
+      let indentation = String(repeating: " ", count: place.column - 1)
       let line: [Substring] = node.map { ["\(indentation)node: \(ConfigurationTree.quote($0))"] } ?? []
       lines.replaceSubrange(place.line - 1..<place.line - (hasLine ? 0 : 1), with: line)
       let edited: [UInt8] = Array(lines.joined(separator: "\n").utf8)

@@ -8,7 +8,7 @@ import Wire
 
 /// Where a host keeps its part in a cluster.
 package struct Place: Hashable, Sendable {
-  static let server: Place = Place(
+  static let server = Place(
     path: UsualPaths.configuration,
     runtimeDirectory: ControlSocket.defaultRuntimeDirectory
   )

@@ -17,7 +17,7 @@ struct RotationPlanner {
   func plan(using generator: inout some RandomNumberGenerator) throws(RolloutError) -> (rounds: [Round], id: UInt8) {
     try check()
     let inUse: [StoredKeys] = try KeyDistribution.keysInUse(cluster).map(\.keys)
-    let fresh: SharedKey = SharedKey(id: try freeID(inUse), using: &generator)
+    let fresh = SharedKey(id: try freeID(inUse), using: &generator)
     let new: SharedKey = try begun(inUse) ?? fresh
     let slowest: StoredKeys? = inUse.min { Self.rounds(in: $0, of: new) < Self.rounds(in: $1, of: new) }
     let old: [SharedKey] = slowest?.keys.filter { $0.id != new.id } ?? []
@@ -87,7 +87,7 @@ struct RotationPlanner {
   }
 
   private func freeID(_ files: [StoredKeys]) throws(RolloutError) -> UInt8 {
-    let used: Set<UInt8> = Set(files.flatMap(\.keys).map(\.id))
+    let used = Set<UInt8>(files.flatMap(\.keys).map(\.id))
     let highest: UInt8 = used.max() ?? 0
     guard let id = (1...UInt8.max).map({ highest &+ $0 }).first(where: { !used.contains($0) }) else {
       throw RolloutError(.failed, "all 256 key IDs are in use", hint: "remove old keys from the key files")

@@ -35,11 +35,11 @@ struct Route {
   }
 
   func stages() throws(RolloutError) -> [Stage] {
-    let last: Stage = Stage(file: target, title: "the new file")
+    let last = Stage(file: target, title: "the new file")
     guard let origin else { return [last] }
     let isSuspended: Bool = origin.isIntermediate && !origin.settings.hasQuorum && target.settings.arbiter != nil
     guard changesArbiter(origin) || isSuspended else { return try voterStages(from: origin) + [last] }
-    let change: Stage = Stage(file: try withoutQuorum(target), title: "the change, still without quorum")
+    let change = Stage(file: try withoutQuorum(target), title: "the change, still without quorum")
     if isSuspended { return [change, last] }
     return [Stage(file: try withoutQuorum(origin), title: "suspend the quorum, for the arbiter's sake"), change, last]
   }
@@ -97,7 +97,7 @@ struct Route {
   /// One node more or less. Those that serve leave last, when their successors are there.
   private func next(after current: ClusterFile) -> Set<String> {
     let leaving: [NodeSettings] = current.settings.nodes.filter { !target.names.contains($0.name) }
-    let addresses: Set<IPAddress> = Set(target.settings.nodes.flatMap(\.addresses))
+    let addresses = Set<IPAddress>(target.settings.nodes.flatMap(\.addresses))
     let isDown = { (node: NodeSettings) -> Bool in cluster.hosts[node.name]?.daemon == nil }
     let early: NodeSettings? =
       leaving.first(where: isDown) ?? leaving.first { $0.isWitness || !addresses.isDisjoint(with: $0.addresses) }

@@ -30,7 +30,7 @@ package struct ApplyRun {
       throw RolloutError(.failed, "the file has changed since this run began", hint: "look at it, and run this again")
     }
     let rounds: [Round] = try ApplyPlanner.plan(cluster, to: target, localKey: localKey)
-    let runner: StepRunner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
+    let runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
     let hasSteps: Bool = rounds.contains { !$0.steps.isEmpty }
     if hasSteps {
       PlanText(cluster: cluster, rounds: rounds).lines(to: target, lost: fleet.lost).forEach(console.say)
@@ -161,7 +161,7 @@ package struct ApplyRun {
         notes.append("yours is kept as \(path) on \(host.node)")
       }
       let cluster: ClusterState = try fleet.survey(for: old)
-      let stopped: Set<String> = Set(before.hosts.filter { $0.value.daemon == nil }.keys)
+      let stopped = Set<String>(before.hosts.filter { $0.value.daemon == nil }.keys)
       var rounds: [Round] = try ApplyPlanner.plan(cluster, to: old, leaving: stopped)
       // The host that has failed goes first, if nothing forbids it: a master may still be spared a failover.
       if rounds.count == 1, rounds[0].steps.allSatisfy({ $0.action == .reload }) {

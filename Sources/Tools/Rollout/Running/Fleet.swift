@@ -123,7 +123,7 @@ private struct HostSurvey {
     let hasWitnessFile: Bool = try host.missing([witness.path]).isEmpty
     let isWitness: Bool = isOwn(voter) || !isOwn(server) && target.node(node)?.isWitness ?? hasWitnessFile
     let (place, daemon): (Place, DaemonState?) = isWitness ? (witness, voter) : (.server, server)
-    var state: HostState = HostState(node: node, hostName: try host.hostName(), place: place)
+    var state = HostState(node: node, hostName: try host.hostName(), place: place)
     if target.names.contains(node) { try checkIdentity(state.hostName, daemon) }
     // Under another node's name the host is none of this node's business.
     guard daemon == nil || isOwn(daemon) || target.names.contains(node) else { return state }

@@ -17,11 +17,11 @@ package struct RotationRun {
   package func run() throws(RolloutError) {
     let cluster: ClusterState = try fleet.survey(for: file)
     try fleet.checkNames(in: file)
-    var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+    var generator = SystemRandomNumberGenerator()
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
     guard try options.mayBegin("Replace the key?", console) else { return }
-    var runner: StepRunner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
+    var runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
     var begun: [(step: Step, round: Int)] = []
     do throws(RolloutError) {
       try runner.run(rounds) { begun.append(($0, $1)) }

@@ -92,7 +92,7 @@ struct StepRunner {
     if let key = step.key { written = try host.write(key.bytes, to: key.path, mode: 0o600) }
     if let file = step.file { written = try host.write(file.bytes(for: step.host), to: place.path, mode: options.mode) }
     guard step.action != .write else { return }
-    let verification: StepVerification = StepVerification(
+    let verification = StepVerification(
       step: step,
       before: former,
       written: written,

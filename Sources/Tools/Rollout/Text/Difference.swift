@@ -42,8 +42,8 @@ struct Difference {
   private var merged: [Line] {
     let start: Int = zip(old, new).prefix { $0 == $1 }.count
     let end: Int = zip(old[start...].reversed(), new[start...].reversed()).prefix { $0 == $1 }.count
-    var removed: Set<Int> = Set(start..<old.count - end)
-    var inserted: Set<Int> = Set(start..<new.count - end)
+    var removed = Set<Int>(start..<old.count - end)
+    var inserted = Set<Int>(start..<new.count - end)
     if removed.count + inserted.count <= Self.mostCompared {
       (removed, inserted) = ([], [])
       for change in new[start..<new.count - end].difference(from: old[start..<old.count - end]) {

@@ -85,7 +85,7 @@ struct PlanText {
       }
     }
     let before: [String: GroupSettings] = Dictionary(old.groups.map { ($0.name, $0) }) { $1 }
-    let kept: Set<VirtualAddress> = Set(target.settings.groups.flatMap(\.virtualAddresses))
+    let kept = Set<VirtualAddress>(target.settings.groups.flatMap(\.virtualAddresses))
     var lines: [String] = []
     for group in old.groups {
       let gone: [VirtualAddress] = group.virtualAddresses.filter { !kept.contains($0) }

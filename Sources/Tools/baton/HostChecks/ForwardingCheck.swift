@@ -12,7 +12,7 @@ enum ForwardingCheck {
   static func problems(of groups: [GroupSettings], cluster: String) -> [(message: String, suggestion: String)] {
     let draining: [GroupSettings] = groups.filter { $0.drain != nil && !$0.isRouted }
     guard !draining.isEmpty else { return [] }
-    let quiet: Set<String> = Set(InterfaceAddress.quiet().values)
+    let quiet = Set<String>(InterfaceAddress.quiet().values)
     let links: [(String, String)] = draining.flatMap { group in
       group.virtualAddresses.map(\.interface).uniqued().filter(quiet.contains).map { interface in
         (

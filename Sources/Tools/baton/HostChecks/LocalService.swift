@@ -32,7 +32,7 @@ package struct LocalService: Hashable, Sendable {
       return LocalService(program: program, port: listener.port)
     }
     // With Raft, Patroni has a second port.
-    let api: LocalService = LocalService(program: patroni, port: patroniPort)
+    let api = LocalService(program: patroni, port: patroniPort)
     var known: Set<String> = found.contains(api) ? [patroni] : []
     return found.uniqued().filter { $0 == api || known.insert($0.program).inserted }
   }

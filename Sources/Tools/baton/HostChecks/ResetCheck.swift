@@ -13,7 +13,7 @@ enum ResetCheck {
 
   private static func kernel() -> (String, String)? {
     do throws(SystemError) {
-      var table: SocketTable = try SocketTable()
+      var table = try SocketTable()
       _ = try table.connections(of: [], withClients: false)
       // Only root may destroy a socket, and the kernel says nothing else to others.
       guard let cause = table.destructionFault(), cause.code == EOPNOTSUPP else { return nil }

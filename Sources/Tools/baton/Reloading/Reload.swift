@@ -5,7 +5,7 @@ import Control
 
 /// `baton reload [--check] [--json]`
 struct Reload: ParsableCommand {
-  static let configuration: CommandConfiguration = CommandConfiguration(
+  static let configuration = CommandConfiguration(
     abstract: "Reload the configuration and the key, and wait for the daemon's verdict.",
     discussion: """
       The daemon applies all of the files or nothing. If it refuses them, the old configuration stays in force, and the \

@@ -17,7 +17,7 @@ struct SignalledReload {
   func ofFormerRelease(check: Bool) throws(ControlError) -> ReloadReport {
     let status: StatusReport = try client.status()
     let path: String = LocalConfiguration.path(of: status)
-    var report: ReloadReport = ReloadReport(configuration: status.configuration)
+    var report = ReloadReport(configuration: status.configuration)
     let fingerprint: String
     do throws(ConfigurationErrors) {
       fingerprint = try NodeConfiguration.load(path: path, hostName: HostName.current).fingerprint

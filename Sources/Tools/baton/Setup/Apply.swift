@@ -9,7 +9,7 @@ import System
 
 /// `baton apply [FILE]`
 struct Apply: ParsableCommand {
-  static let configuration: CommandConfiguration = CommandConfiguration(
+  static let configuration = CommandConfiguration(
     abstract: "Bring a configuration into force on all nodes, over ssh.",
     discussion: """
       Shows the difference and what will move, checks the file on every host, and then changes one host at a time, \
@@ -29,7 +29,7 @@ struct Apply: ParsableCommand {
     try rollout.run { (source: RolloutSource, given: RolloutOptions, console: any Console) throws(RolloutError) in
       var options: RolloutOptions = given
       options.skipped = Set(skip)
-      let run: ApplyRun = ApplyRun(source.file, options: options, console: console) { (path: String) in
+      let run = ApplyRun(source.file, options: options, console: console) { (path: String) in
         (try? FileContent(path: path, limit: KeyFile.maximumSize))?.bytes
       }
       try run.run { source.isUnchanged }
@@ -39,7 +39,7 @@ struct Apply: ParsableCommand {
 
 /// `baton rotate-key [FILE]`
 struct RotateKey: ParsableCommand {
-  static let configuration: CommandConfiguration = CommandConfiguration(
+  static let configuration = CommandConfiguration(
     abstract: "Replace the cluster's key on all nodes, over ssh.",
     discussion: """
       Generates a key, and has all nodes accept it, then sign with it, and then forget the old one. No heartbeat is \
@@ -100,13 +100,13 @@ struct RolloutArguments: ParsableArguments {
   }
 
   func run(_ body: (RolloutSource, RolloutOptions, any Console) throws(RolloutError) -> Void) throws {
-    let console: TerminalConsole = TerminalConsole(
+    let console = TerminalConsole(
       ssh: SSH(destinations: destinations, user: user),
       asks: !yes && isatty(STDIN_FILENO) == 1
     )
     do throws(RolloutError) {
-      let source: RolloutSource = try RolloutSource(file)
-      var options: RolloutOptions = RolloutOptions()
+      let source = try RolloutSource(file)
+      var options = RolloutOptions()
       (options.isDryRun, options.isForced, options.mode) = (dryRun, force, source.isPrivate ? 0o600 : 0o644)
       options.named = Set(destinations.keys)
       options.owner = "process \(getpid()) on \(HostName.current)"

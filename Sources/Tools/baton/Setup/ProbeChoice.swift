@@ -38,7 +38,7 @@ struct ProbeChoice {
     // HEAD, since nobody knows how large the first page is.
     let request: String = "HEAD / HTTP/1.1\r\nHost: \(service.port == 80 ? "127.0.0.1" : endpoint)\r\n"
     guard let answer: String = trial(request + "User-Agent: baton\r\n\r\n", service.port)?.lowercased(),
-      answer.hasPrefix("http/1."), let status: Int = Int(answer.dropFirst(9).prefix(3)),
+      answer.hasPrefix("http/1."), let status = Int(answer.dropFirst(9).prefix(3)),
       (200...499).contains(status), status != 400
     else { return nil }
     let options: [String] = ["method: HEAD"] + (status < 400 ? [] : ["expect-status: 200-499"])

@@ -5,7 +5,7 @@ import Control
 
 /// The reporting node's sessions; without rows where it has no routers. An error that is over appears only if `verbose`.
 func sessionTable(_ report: StatusReport, verbose: Bool) -> Table {
-  var table: Table = Table("BGP ROUTER", ">AS", "SESSION", "FOR", ">ANNOUNCED", ">HOLD TIME", "FAMILIES")
+  var table = Table("BGP ROUTER", ">AS", "SESSION", "FOR", ">ANNOUNCED", ">HOLD TIME", "FAMILIES")
   guard let bgp = report.bgp else { return table }
   if !verbose { table.hide("HOLD TIME") }
   for session in bgp.sessions {

@@ -77,7 +77,7 @@ private func addressTable(_ group: GroupReport, on node: String) -> Table {
 }
 
 private func providerTable(_ provider: ProviderReport, at now: Timestamp) -> Table {
-  var table: Table = Table("CLOUD ADDRESS", "POINTS", "CREDENTIALS", ">REPAIRS", "NOW")
+  var table = Table("CLOUD ADDRESS", "POINTS", "CREDENTIALS", ">REPAIRS", "NOW")
   let age: (Timestamp?) -> String = { $0.map { ", \((now - $0).readable) ago" } ?? "" }
   let view: String = (provider.holder.map { "at \($0)" } ?? provider.view.rawValue) + age(provider.seen)
   let isGood: Bool = provider.credentials == .good

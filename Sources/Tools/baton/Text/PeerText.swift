@@ -4,7 +4,7 @@ import Control
 
 /// Each peer's part in each group. Without `verbose`, a master or standby without probes is left to the table of groups.
 func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
-  var table: Table = Table("PEER", "GROUP", "ROLE", "PROBES")
+  var table = Table("PEER", "GROUP", "ROLE", "PROBES")
   var hasProbes: Bool = false
   for peer in report.nodes where !peer.isHere {
     for group in report.groups {

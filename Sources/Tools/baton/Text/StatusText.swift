@@ -18,7 +18,7 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !moves.isEmpty { blocks.append(moves) }
   if report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
   let reset: [ConnectionsReport] = report.groups.compactMap(\.connections)
-  let total: ConnectionsReport = ConnectionsReport(
+  let total = ConnectionsReport(
     listed: 0,
     aborted: reset.reduce(0) { $0 &+ $1.aborted },
     tickled: reset.reduce(0) { $0 &+ $1.tickled },
@@ -109,7 +109,7 @@ private func leaseLines(_ lease: LeaseReport, verbose: Bool, _ canvas: Canvas) -
 
 private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
   var table = Table("NODE", "STATE", "PATH", "", ">RTT", ">LOSS IN", ">LOSS OUT", "LAST SEEN", "KEYS", "VERSION")
-  let keys: Set<Int> = Set(report.nodes.flatMap { $0.keyIDs ?? [] })
+  let keys = Set<Int>(report.nodes.flatMap { $0.keyIDs ?? [] })
   if keys.count < (verbose ? 1 : 2) { table.hide("KEYS") }
   if !verbose {
     let paths: [PathReport] = report.nodes.flatMap(\.paths)

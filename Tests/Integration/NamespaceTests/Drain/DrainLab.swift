@@ -16,7 +16,7 @@ struct DrainLab {
 
   /// Longer than any wait of a test, so that the deadline ends no drain by accident.
   static var plan: DaemonPlan {
-    var plan: DaemonPlan = DaemonPlan()
+    var plan = DaemonPlan()
     plan.virtualAddresses = [addresses[0] + "/24", addresses[1] + "/64"]
     (plan.preempt, plan.drain, plan.priorities) = (false, "60s", [200, 100, 50])
     return plan
@@ -25,7 +25,7 @@ struct DrainLab {
   /// Gives a lab without daemons to a test.
   static func empty(size: Int = 2, paths: Int = 1, _ body: (DrainLab) throws -> Void) throws {
     try DaemonPair.inLab(paths: paths, size: size) { pair in
-      let lab: DrainLab = DrainLab(pair: pair)
+      let lab = DrainLab(pair: pair)
       for (number, namespace) in (pair.lab.hosts.map(\.namespace) + [lab.client]).enumerated() {
         try lab.shell(
           namespace,

@@ -82,7 +82,7 @@ struct DrainPacketTests {
   @Test("Under load, moves break no connection and lose no SYN", arguments: DrainLab.addresses, [nil, 51] as [Int?])
   func load(address: String, virtualRouter: Int?) throws {
     try DrainLab.settled(size: 3, { $0.virtualRouter = virtualRouter }) { lab in
-      let traffic: Traffic = try Traffic(to: address, in: lab.pair.lab)
+      let traffic = try Traffic(to: address, in: lab.pair.lab)
       let masters: [Host] = [0, 1, 2, 0, 2, 1, 0, 1, 0, 2, 0].map { lab.pair.lab.hosts[$0] }
       for (move, (master, successor)) in zip(masters, masters.dropFirst()).enumerated() {
         // At first drains overlap. Later each successor begins without the VIPs.

@@ -102,10 +102,10 @@ struct DrainTests {
     try DrainLab.settled { lab in
       try lab.pair.startServices()
       // Only the old master has the file. At the rate of /slow/ it takes some seconds.
-      let content: String = String(repeating: "0123456789", count: 1_000)
+      let content = String(repeating: "0123456789", count: 1_000)
       try Files.write(content, to: lab.alpha.directory + "/large")
       let file: String = lab.pair.lab.directory + "/download"
-      let curl: ChildProcess = try ChildProcess(
+      let curl = try ChildProcess(
         ["curl", "--disable", "--noproxy", "*", "-sSN", "-o", file, "http://\(Lab.virtualAddress)/slow/large"],
         in: lab.client,
         logPath: file + ".log",

@@ -26,7 +26,7 @@ struct AnycastTests {
     try Self.serving(size: 4, router: router) { bench in
       let others: [Host] = bench.lab.hosts.filter { $0 != bench.beta }
       let sessions: [Set<String>] = bench.lab.hosts.map(bench.sessions)
-      let client: PingingClient = try PingingClient(in: bench)
+      let client = try PingingClient(in: bench)
       try bench.baton(bench.beta, "maintenance", "on", "--wait")
       #expect(try !bench.lab.shell(on: bench.beta, "ip address show lo").contains(RoutedLab.virtualAddresses[0]))
       try bench.awaitSpread(over: others)
@@ -93,7 +93,7 @@ struct AnycastTests {
     holdTime: Duration? = nil,
     _ body: (RoutedBench) throws -> Void
   ) throws {
-    var plan: RoutedPlan = RoutedPlan()
+    var plan = RoutedPlan()
     // A lease that a busy machine lets expire would close the sessions.
     plan.interval = .seconds(1)
     (plan.size, plan.holdTime, plan.priorities, plan.group) = (size, holdTime, [], ["mode: anycast", RoutedPlan.probe])
@@ -113,7 +113,7 @@ extension RoutedBench {
       // One of four hosts misses all of 80 connections once in ten billion times.
       let url: String = "http://\(address.contains(":") ? "\\[\(address)\\]" : address)/?[1-80]"
       let curl: String = "curl --noproxy '*' -sSf -m 5 --fail-early -H 'Connection: close' -w '\\n' '\(url)'"
-      let names: Set<String> = Set(try lab.shell(on: lab.client, curl).split(separator: "\n").map(String.init))
+      let names = Set<String>(try lab.shell(on: lab.client, curl).split(separator: "\n").map(String.init))
       #expect(names == Set(hosts.map(\.name)), "at \(address)", sourceLocation: sourceLocation)
     }
   }

@@ -8,7 +8,7 @@ import Testing
 extension RoutedPlan {
   /// With heartbeats slow enough that a busy machine does not make a living daemon look dead.
   static var patient: RoutedPlan {
-    var plan: RoutedPlan = RoutedPlan()
+    var plan = RoutedPlan()
     plan.interval = BatonTests.interval
     return plan
   }
@@ -21,9 +21,9 @@ extension RoutedBench {
     router: RoutingDaemon.Kind? = .bird,
     _ body: (RoutedBench) throws -> Void
   ) throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    let agent: Baton = try Baton(directory: BatonTests.programs)
+    let agent = try Baton(directory: BatonTests.programs)
     try body(try RoutedBench(agent: agent, plan: plan, router: router, workspace: workspace))
   }
 

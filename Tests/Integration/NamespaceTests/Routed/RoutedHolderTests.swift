@@ -116,7 +116,7 @@ struct RoutedHolderTests {
       try bench.lab.shell(on: bench.lab.router, "nft '\(rules); add rule inet f c udp dport 7112 drop'")
       try bench.awaitService(by: bench.beta)
       // Without a witness both hold the VIP, which also shows that the watch can see two holders.
-      let watch: HolderWatch = try HolderWatch(of: RoutedLab.virtualAddresses[0], in: bench.lab)
+      let watch = try HolderWatch(of: RoutedLab.virtualAddresses[0], in: bench.lab)
       MonotonicClock.sleep(for: .milliseconds(200))
       #expect(try watch.stop().twoHosts > .zero)
 
@@ -147,9 +147,9 @@ struct RoutedHolderTests {
 
   @Test("Each row of the drill keeps its budget", arguments: RoutingDaemon.Kind.allCases)
   func drill(router: RoutingDaemon.Kind) throws {
-    let workspace: Workspace = try Workspace()
+    let workspace = try Workspace()
     defer { workspace.close() }
-    var measurement: RoutedMeasurement = RoutedMeasurement(agent: try Baton(directory: BatonTests.programs))
+    var measurement = RoutedMeasurement(agent: try Baton(directory: BatonTests.programs))
     (measurement.routers, measurement.interval, measurement.slack) = ([router], BatonTests.interval, BatonTests.slack)
     if router == .frr { measurement.rows = [.powerOff, .drain, .routerRestart] }
     measurement.giveUp = .seconds(1)

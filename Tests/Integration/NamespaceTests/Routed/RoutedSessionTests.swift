@@ -83,7 +83,7 @@ struct RoutedSessionTests {
       let far: Host = bench.lab.client
       var theirs: RouterPlan = bench.plan.router(in: bench.lab)
       for index in theirs.neighbors.indices { theirs.neighbors[index].isMultihop = true }
-      let server: RoutingDaemon = try RoutingDaemon(
+      let server = try RoutingDaemon(
         kind,
         configuration: theirs.text(for: kind),
         on: far,

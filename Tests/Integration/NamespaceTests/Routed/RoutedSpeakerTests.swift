@@ -38,7 +38,7 @@ struct RoutedSpeakerTests {
       let interface: String = bench.lab.routerInterface(to: bench.alpha)
       try bench.lab.shell(on: bench.lab.router, "ip address add fe80::1/64 dev \(interface) nodad")
       try bench.lab.shell(on: bench.alpha, "for n in 9 a b; do ip address add fe80::$n/64 dev eth0 nodad; done")
-      var neighbor: RouterPlan.Neighbor = RouterPlan.Neighbor("fe80::a")
+      var neighbor = RouterPlan.Neighbor("fe80::a")
       (neighbor.options, neighbor.password) = (["interface \"\(interface)\""], "sesame")
       try bench.startRouter(.bird, RouterPlan(neighbors: [neighbor]))
       try Files.write("sesame\n", to: bench.alpha.directory + "/secret", mode: 0o600)

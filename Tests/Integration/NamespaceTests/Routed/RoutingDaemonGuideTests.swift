@@ -60,8 +60,8 @@ struct RoutingDaemonGuideTests {
     isAnycast: Bool,
     _ body: (RoutedBench, [RoutingDaemon]) throws -> Void
   ) throws {
-    let guide: Guide = try Guide("RoutingDaemons.md")
-    var plan: RoutedPlan = RoutedPlan()
+    let guide = try Guide("RoutingDaemons.md")
+    var plan = RoutedPlan()
     // The longest interval at which the VIPs still have their shortest lifetime.
     (plan.announces, plan.interval) = (false, .milliseconds(750))
     try RoutedBench.run(plan, router: nil) { bench in

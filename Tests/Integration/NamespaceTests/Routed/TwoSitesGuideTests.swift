@@ -82,10 +82,10 @@ private struct Sites {
 
   /// Gives a lab to a test in which alpha serves.
   static func inLab(_ body: (Sites) throws -> Void) throws {
-    var plan: RoutedPlan = RoutedPlan()
+    var plan = RoutedPlan()
     (plan.size, plan.hasWitness, plan.virtualAddresses) = (5, true, [RoutedLab.virtualAddresses[0]])
     try RoutedBench.run(plan) { bench in
-      let sites: Sites = Sites(bench: bench, guide: try Guide("TwoSites.md"))
+      let sites = Sites(bench: bench, guide: try Guide("TwoSites.md"))
       for host in bench.lab.hosts { try sites.write(on: host, isWestActive: false) }
       try bench.startAgents()
       try sites.awaitEverybody()

@@ -34,11 +34,11 @@ struct SmallCluster {
   }
 
   var hosts: [Host] = []
-  private(set) var now: Instant = Instant(nanoseconds: 1_000_000_000)
-  private var dice: Dice = Dice(seed: 1)
+  private(set) var now = Instant(nanoseconds: 1_000_000_000)
+  private var dice = Dice(seed: 1)
   private var inputs: [(host: Int, input: Input)] = []
 
-  static let group: WireID = WireID(name: "web")
+  static let group = WireID(name: "web")
 
   static func mac(of host: Int) -> HardwareAddress { HardwareAddress(bytes: [2, 0, 0, 0, 0, UInt8(host)]) ?? .zero }
 
