@@ -34,7 +34,7 @@ struct ProcessContext {
 package final class Daemon {
   private let process: ProcessContext
   private let files: ConfigurationFiles
-  private let errands = Errands()
+  private let requests = RequestQueue()
   private let membership: Membership
   private var stops = StopOrders(own: getpid())
   private var isStopping: Bool = false
@@ -91,7 +91,7 @@ package final class Daemon {
         ? try loop.submit { NIOLoopBound(SharedSockets(on: loop), eventLoop: loop) }.wait() : nil
     )
     self.files = files
-    membership = Membership(process, errands)
+    membership = Membership(process, requests)
     // From this very loop, so that the watchdog notices when it hangs.
     if let interval = manager.watchdogInterval {
       loop.scheduleRepeatedTask(initialDelay: .zero, delay: TimeAmount(interval)) { _ in manager.alive() }
@@ -106,7 +106,7 @@ package final class Daemon {
       }
     }
     try membership.start(found)
-    files.watch { [errands] in errands.post(.look) }
+    files.watch { [requests] in requests.post(.look) }
     // The guardian may be another one than the service manager started.
     if let guardian = process.guardian { process.manager.mainProcess(guardian.pid) }
     reportReady()
@@ -132,7 +132,7 @@ package final class Daemon {
       process.manager.reloading()
       review(only: nil, applies: true)
       reportReady()
-    case .wake: for errand in errands.take() { run(errand) }
+    case .wake: for request in requests.take() { run(request) }
     case .stop(let sender):
       switch stops.note(from: sender, at: BootClock.now) {
       case .first:
@@ -145,8 +145,8 @@ package final class Daemon {
     }
   }
 
-  private func run(_ errand: Errands.Errand) {
-    switch errand {
+  private func run(_ request: RequestQueue.Request) {
+    switch request {
     case .look: if !isStopping { review(only: nil, applies: false) }
     case .reload(let cluster, let check, let all, let reply):
       guard !isStopping else { return reply(.failure(Failure(.refused, "batond is stopping"))) }

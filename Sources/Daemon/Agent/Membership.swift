@@ -16,10 +16,10 @@ final class Membership {
   /// By the names of their clusters.
   private(set) var members: [String: ClusterMember] = [:]
   private let process: ProcessContext
-  private let errands: Errands
+  private let requests: RequestQueue
   private let remaining = Remaining()
 
-  init(_ process: ProcessContext, _ errands: Errands) { (self.process, self.errands) = (process, errands) }
+  init(_ process: ProcessContext, _ requests: RequestQueue) { (self.process, self.requests) = (process, requests) }
 
   /// Joins the clusters of the start.
   ///
@@ -87,8 +87,8 @@ final class Membership {
     for warning in loaded.configuration.warnings { process.logger.warning("\(warning)") }
     let cluster: String = loaded.cluster
     do {
-      members[cluster] = try ClusterMember(loaded, process) { [errands] check, all, reply in
-        errands.post(.reload(cluster: cluster, check: check, all: all, reply: reply))
+      members[cluster] = try ClusterMember(loaded, process) { [requests] check, all, reply in
+        requests.post(.reload(cluster: cluster, check: check, all: all, reply: reply))
       } didLeave: { [remaining] in
         if remaining.count.subtract(1, ordering: .relaxed).newValue == 0 { Signals.finish() }
       }
@@ -107,23 +107,23 @@ final class Membership {
 }
 
 /// What other threads leave for the main thread, which waits for signals.
-final class Errands: Sendable {
-  enum Errand: Sendable {
+final class RequestQueue: Sendable {
+  enum Request: Sendable {
     /// The files may have changed.
     case look
     /// The request `reload`, on the control socket of a cluster.
     case reload(cluster: String, check: Bool, all: Bool, reply: @Sendable (Response) -> Void)
   }
 
-  private let waiting = BatchQueue<Errand>()
+  private let waiting = BatchQueue<Request>()
 
-  func post(_ errand: Errand) {
-    _ = waiting.add(errand)
+  func post(_ request: Request) {
+    _ = waiting.add(request)
     Signals.wake()
   }
 
   /// All that are waiting, oldest first.
-  func take() -> [Errand] { waiting.takeAll() }
+  func take() -> [Request] { waiting.takeAll() }
 }
 
 extension UnappliedFile {

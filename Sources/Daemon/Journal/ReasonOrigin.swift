@@ -54,7 +54,7 @@ extension Ineligibility {
   fileprivate var origin: OutageCause.Origin {
     switch self {
     case .notParticipating, .leaving, .maintenance, .awaitsOperator: .people
-    case .probePending, .probeFailing, .addressFailure, .selfDoubt, .promotionRefused, .superseded: .software
+    case .probePending, .probeFailing, .addressFailure, .holdDown, .promotionRefused, .superseded: .software
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .linkFading: .environment
     case .addressBarred, .heldElsewhere: .unknown
     }

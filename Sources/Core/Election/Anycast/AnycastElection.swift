@@ -86,7 +86,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
     _ context: Context,
     _ alarms: inout Alarms
   ) -> Course {
-    guard let cause = ineligibility, cause != .selfDoubt else {
+    guard let cause = ineligibility, cause != .holdDown else {
       withdrawnAt = nil
       return .serve
     }

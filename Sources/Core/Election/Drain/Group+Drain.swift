@@ -186,7 +186,7 @@ extension Group {
 
   /// Why the other nodes must not wait for this one while there is no master; nil when they should.
   private func obstacleToTakingBack(_ context: Context) -> String? {
-    if let unfitness = unfitness(context), unfitness != .selfDoubt { return unfitness.description }
+    if let unfitness = unfitness(context), unfitness != .holdDown { return unfitness.description }
     let unaware: Int? = peers.indices.first {
       peers.eligibleRank(of: $0, context) != nil && !context.peers[$0].knowsDrains
     }

@@ -82,11 +82,11 @@ package struct Context: Sendable {
   /// Until when a node listens that began to then, as long as it has not heard everybody. What it could not hear is no
   /// evidence, so the time counts from when its own addresses answer. Should they never come, it serves all the same.
   func listeningEnds(since start: Instant) -> Instant {
-    let latest = start + Self.longestDeafness
+    let latest = start + Self.ownAddressTimeout
     return max(start + startupDelay, min(reachSince ?? latest, latest) + listeningTime)
   }
   /// How long a node waits for its own addresses.
-  package static let longestDeafness: Duration = .seconds(60)
+  package static let ownAddressTimeout: Duration = .seconds(60)
   /// The time between repeats of a phase.
   package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, speakingTime), .milliseconds(100))) }
 }

@@ -139,7 +139,7 @@ extension Group {
       }
       return true
     }
-    if takeBackInSickness(current, context, &outbox) { return true }
+    if reclaimWhileUnhealthy(current, context, &outbox) { return true }
     if current != former {
       state = .fault(current)
       reason = .ineligible(current)

@@ -177,7 +177,7 @@ extension Group {
   /// Takes back what nobody has accepted since this node let go of it, once all others are as sick: the last of them may have
   /// fallen ill while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were
   /// asked for anything else end with a fault.
-  mutating func takeBackInSickness(_ sickness: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool {
+  mutating func reclaimWhileUnhealthy(_ sickness: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
       peers.incumbent(context) == nil,
       mayStay(though: sickness, context)

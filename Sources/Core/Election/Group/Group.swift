@@ -143,7 +143,7 @@ package struct Group: Hashable, Codable, Sendable {
       return .linkFading(interface: interface)
     }
     if context.isInMaintenance { return .maintenance }
-    if context.isHeldDown { return .selfDoubt }
+    if context.isHeldDown { return .holdDown }
     if let refusal = promotion.permits.pause.refusal { return .promotionRefused(refusal.cause) }
     return awaitsOperator(context) ? .awaitsOperator : nil
   }

@@ -32,7 +32,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// The node is in maintenance.
   case maintenance
   /// The agent was late, and doubts itself.
-  case selfDoubt
+  case holdDown
   /// The hook before a promotion refused it not long ago.
   case promotionRefused(String)
   /// The node gets the group only by a manual handover, and nothing else forbids it.
@@ -43,7 +43,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .ownAddressLost, .vrrpUnavailable, .linkDown, .addressBarred, .addressFailure: true
     case .leaving, .notParticipating, .linkFading, .probePending, .probeFailing, .heldElsewhere, .maintenance,
-      .selfDoubt, .promotionRefused, .awaitsOperator, .superseded:
+      .holdDown, .promotionRefused, .awaitsOperator, .superseded:
       false
     }
   }
@@ -53,7 +53,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     switch self {
     case .probePending, .probeFailing: true
     case .leaving, .notParticipating, .ownAddressLost, .linkDown, .linkFading, .addressBarred, .addressFailure,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
+      .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       false
     }
   }
@@ -68,7 +68,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .maintenance: .maintenance
     case .notParticipating: .operator
     case .ownAddressLost, .linkDown, .linkFading, .addressBarred, .probePending, .probeFailing, .addressFailure,
-      .heldElsewhere, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
+      .heldElsewhere, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       .probe
     }
   }
@@ -76,7 +76,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// Whether it makes a fault; a node in maintenance or self-doubt, say, is a backup that does not take over.
   var isFault: Bool {
     switch self {
-    case .linkFading, .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: false
+    case .linkFading, .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: false
     case .notParticipating, .leaving, .ownAddressLost, .linkDown, .addressBarred, .probePending, .probeFailing,
       .addressFailure, .vrrpUnavailable, .superseded:
       true
@@ -101,7 +101,7 @@ extension Ineligibility: CustomStringConvertible {
     case .heldElsewhere(let node): "\(node) serves the VIPs in a differently named group"
     case .maintenance: "the node is in maintenance"
     case .promotionRefused(let cause): "hook before-promote refused: \(cause)"
-    case .selfDoubt: "hold-down after the agent woke up late"
+    case .holdDown: "hold-down after the agent woke up late"
     case .awaitsOperator: "this node takes the group only by `baton handover`"
     }
   }
@@ -122,7 +122,7 @@ extension Ineligibility: CustomStringConvertible {
     case .heldElsewhere(let node): "\(node) no longer serves the VIPs in a differently named group"
     case .maintenance: "maintenance ended"
     case .promotionRefused: "retrying after hook before-promote refused"
-    case .selfDoubt: "the hold-down after a late wake-up ended"
+    case .holdDown: "the hold-down after a late wake-up ended"
     case .awaitsOperator: "the operator has asked for a handover"
     }
   }

@@ -150,7 +150,7 @@ extension Reason: CustomStringConvertible {
       case .probeFailing: 24
       case .addressFailure: 25
       case .maintenance: 26
-      case .selfDoubt: 27
+      case .holdDown: 27
       case .promotionRefused: 28
       case .addressBarred: 29
       case .heldElsewhere: 30

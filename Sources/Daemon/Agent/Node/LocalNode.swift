@@ -36,7 +36,7 @@ final class LocalNode {
 
   /// Starts, with what the kernel says of links and addresses; a witness is told nothing.
   func start(on opened: OpenedHost?) {
-    if let memory = opened?.guardian.program.memory, FlightRecorder.bears(driver.settings) {
+    if let memory = opened?.guardian.program.memory, FlightRecorder.supports(driver.settings) {
       driver.recorder = FlightRecorder(descriptor: memory, groups: driver.settings.groups.count, on: driver.eventLoop)
       FlightLog.warmUp()
     }
@@ -86,7 +86,7 @@ final class LocalNode {
     host?.healthPorts.configure(new.ports)
     if let loss = host?.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     effects.reconfigure(settings, keys)
-    if !FlightRecorder.bears(settings) { driver.recorder = nil }
+    if !FlightRecorder.supports(settings) { driver.recorder = nil }
     driver.handleTogether([.host(.keys(keys.tags)), .reconfigure(settings, fingerprint: new.fingerprint)])
     host?.drains.configure(settings, for: driver)
     host?.routers.closeRemoved(settings)

@@ -22,7 +22,7 @@ package final class FlightRecorder {
 
   /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
   /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
-  package static func bears(_ settings: ClusterSettings) -> Bool {
+  package static func supports(_ settings: ClusterSettings) -> Bool {
     settings.groups.count <= 200 && settings.addressCount <= 2000
   }
 

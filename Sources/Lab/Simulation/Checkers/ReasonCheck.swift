@@ -214,7 +214,7 @@ final class ReasonCheck {
     case .probePending: return world.plan.hasProbes ? nil : "there is no probe"
     case .superseded: return world.plan.followsPrimary ? nil : "the group follows no database"
     case .notParticipating, .addressBarred, .heldElsewhere, .vrrpUnavailable: return nil
-    case .linkFading, .maintenance, .selfDoubt, .promotionRefused, .awaitsOperator: return "that does not make a fault"
+    case .linkFading, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: return "that does not make a fault"
     }
   }
 
@@ -231,7 +231,7 @@ final class ReasonCheck {
       return service.state == .ill && service.seen.isEmpty ? "the service is ill, and has been" : nil
     case .leaving: return "who leaves does not come back"
     case .notParticipating, .ownAddressLost, .linkFading, .addressBarred, .addressFailure, .probePending,
-      .heldElsewhere, .maintenance, .selfDoubt, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
+      .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       return nil
     }
   }
