@@ -17,19 +17,8 @@ let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
 let nioHTTPTypes: Target.Dependency = .product(name: "NIOHTTPTypes", package: "swift-nio-extras")
-// swift-configuration has a module of the same name as one here. async-http-client brings it into the package graph whatever
-// Hummingbird's traits are, and an alias reaches it only through the trait ConfigurationSupport, which is on for that reason.
-let aliases = ["Configuration": "SwiftConfiguration"]
-let hummingbird: Target.Dependency = .product(
-  name: "HummingbirdCore",
-  package: "hummingbird",
-  moduleAliases: aliases
-)
-let hummingbirdTLS: Target.Dependency = .product(
-  name: "HummingbirdTLS",
-  package: "hummingbird",
-  moduleAliases: aliases
-)
+let hummingbird: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
+let hummingbirdTLS: Target.Dependency = .product(name: "HummingbirdTLS", package: "hummingbird")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
 /// A folder of targets.
@@ -94,11 +83,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
     .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
     .package(url: "https://github.com/apple/swift-nio-extras", exact: "1.35.2"),
-    .package(
-      url: "https://github.com/hummingbird-project/hummingbird",
-      exact: "2.28.1",
-      traits: ["ConfigurationSupport"]
-    ),
+    .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
   ],
   targets: [
     // Core decides, and is pure: time, randomness and I/O are handed in.
@@ -126,7 +111,7 @@ let package = Package(
     platform.library("System", ["Base", "CLinux", logging]),  // POSIX wrappers
     platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "System"]),
     platform.library(
-      "Configuration",
+      "ConfigFile",
       [
         "Balancing", "Base", "BGP", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "Sodium", "System",
         "VRRP", "Wire",
@@ -146,25 +131,25 @@ let package = Package(
       "Guardian",
       ["Base", "CLinux", "Control", "Election", "LinuxNetwork", "Supervision", "System", "VRRP", logging]
     ),
-    daemon.library("Helper", ["Base", "CLinux", "Configuration", "Health", "Settings", "System"]),
+    daemon.library("Helper", ["Base", "CLinux", "ConfigFile", "Health", "Settings", "System"]),
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Guardian",
+        "Balancing", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
         "Health", "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "ControlServer",
       [
-        "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Health", "Journal", "Probes",
+        "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Health", "Journal", "Probes",
         "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "BGP", "CLinux", "Cloud", "Configuration", "Connections", "Control", "ControlServer",
+        "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
         "Election", "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings",
         "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
@@ -173,7 +158,7 @@ let package = Package(
     daemon.program(
       "batond",
       [
-        "Agent", "Base", "CLinux", "Configuration", "Control", "Guardian", "Helper", "LinuxNetwork", "Probes", "Sodium",
+        "Agent", "Base", "CLinux", "ConfigFile", "Control", "Guardian", "Helper", "LinuxNetwork", "Probes", "Sodium",
         "Speaker", "System", logging,
       ]
     ),
@@ -183,22 +168,22 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Balancing", "Base", "BGP", "Configuration", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rollout",
+        "Balancing", "Base", "BGP", "ConfigFile", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rollout",
         "Settings", "Sodium", "System", argumentParser,
       ]
     ),
     tools.library(
       "StatusServer",
       [
-        "Base", "Configuration", "Control", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS, logging,
+        "Base", "ConfigFile", "Control", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS, logging,
         nioCore, nioHTTPTypes, nioPosix, nioSSL,
       ],
       embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
-    tools.library("Rollout", ["Base", "Configuration", "Control", "Health", "Settings", "System", "Wire"]),
+    tools.library("Rollout", ["Base", "ConfigFile", "Control", "Health", "Settings", "System", "Wire"]),
     tools.program(
       "baton-web",
-      ["Base", "Configuration", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
+      ["Base", "ConfigFile", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
     ),
 
     // Lab drills, simulates and fuzzes. Nothing of it is shipped.
@@ -211,13 +196,13 @@ let package = Package(
     ),
     lab.library(
       "Simulation",
-      ["Base", "Configuration", "Election", "Etcd", "Health", "Settings", "Supervision", "Wire"]
+      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Settings", "Supervision", "Wire"]
     ),
     lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "BGP", "Cloud", "Configuration", "Connections", "Control", "Election", "Etcd", "Guardian",
+        "Agent", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Etcd", "Guardian",
         "Health", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings",
         "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
@@ -230,7 +215,7 @@ let package = Package(
     unit.tests(
       "CompatibilityTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Cloud", "Configuration", "Connections", "Control", "Election",
+        "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "Election",
         "Guardian", "Journal", "Probes", "StatusServer", "System", "Wire",
       ],
       exclude: ["Inputs", "Releases", "keep-release"]
@@ -238,39 +223,39 @@ let package = Package(
     unit.tests(
       "ConfigurationTests",
       [
-        "Balancing", "Base", "BGP", "Configuration", "Election", "Health", "Protocols", "Settings", "System", "VRRP",
+        "Balancing", "Base", "BGP", "ConfigFile", "Election", "Health", "Protocols", "Settings", "System", "VRRP",
         "Wire",
       ]
     ),
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
-    unit.tests("ControlTests", ["Base", "baton", "Configuration", "Control", "Settings", "System", argumentParser]),
+    unit.tests("ControlTests", ["Base", "baton", "ConfigFile", "Control", "Settings", "System", argumentParser]),
     unit.tests(
       "DocumentTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Cloud", "Configuration", "Connections", "Control", "ControlServer",
+        "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
         "Election", "Guardian", "Health", "Journal", "Probes", "System", "Wire",
       ]
     ),
     unit.tests(
       "ElectionTests",
-      ["Base", "Configuration", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]
+      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]
     ),
     unit.tests("EtcdTests", ["Base", "Etcd"]),
     unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
     unit.tests("HealthTests", ["Base", "Health", "Protocols"]),
     unit.tests(
       "KeepalivedImportTests",
-      ["Base", "Configuration", "KeepalivedImport"],
+      ["Base", "ConfigFile", "KeepalivedImport"],
       exclude: ["Samples", "words-in-use.tsv"]
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("RolloutTests", ["Base", "Configuration", "Control", "Rollout", "Settings", "System", "Wire"]),
+    unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System", "Wire"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(
       "StatusServerTests",
-      ["Base", "Configuration", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
+      ["Base", "ConfigFile", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),
@@ -283,7 +268,7 @@ let package = Package(
     integration.tests(
       "AgentTests",
       [
-        "Agent", "Balancing", "Base", "BGP", "CLinux", "Configuration", "Control", "ControlServer", "Election", "Etcd",
+        "Agent", "Balancing", "Base", "BGP", "CLinux", "ConfigFile", "Control", "ControlServer", "Election", "Etcd",
         "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Speaker", "System",
         "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]

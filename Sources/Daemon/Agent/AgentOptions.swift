@@ -1,6 +1,6 @@
 // What the daemon is given, and how it says that it could not begin.
 
-import Configuration
+import ConfigFile
 
 /// Where the daemon finds and keeps things.
 package struct AgentOptions: Sendable {

@@ -1,7 +1,7 @@
 // This host's part in one cluster: a node, its files and its control socket. A serving node has a host as well; a witness has none.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import ControlServer
 import Election

@@ -3,7 +3,7 @@
 
 import Base
 import CLinux
-import Configuration
+import ConfigFile
 import Glibc
 import NIOCore
 import Synchronization

@@ -8,7 +8,7 @@
 // has five: heartbeats, control, disk, configuration and main.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import Logging

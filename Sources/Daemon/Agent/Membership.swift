@@ -1,7 +1,7 @@
 // The clusters that a process is a member of, and what the files on disk mean for each. A serving node has one, a witness any number.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Logging
 import Synchronization

@@ -1,7 +1,7 @@
 // A new configuration for a running agent: all of it comes into force, or nothing does.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Election
 import Settings

@@ -8,7 +8,7 @@
 // All of them share a thread of their own, so that nothing that a person asks can hold up a heartbeat. Hooks have another one: a
 // promotion may wait for a hook, and must not wait for those who read the status.
 
-import Configuration
+import ConfigFile
 import Control
 import ControlServer
 import Election

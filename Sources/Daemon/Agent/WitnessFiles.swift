@@ -1,7 +1,7 @@
 // The configurations in which this host is a witness: one file, or all in a directory.
 
 import Base
-import Configuration
+import ConfigFile
 
 /// The clusters that were read. A mistake in one cluster's file is no reason to leave the others without a vote.
 struct ConfigurationSet: Sendable {

@@ -1,6 +1,6 @@
 // Decides on requests that bring the action token in place of root's credentials.
 
-import Configuration
+import ConfigFile
 import Control
 import Journal
 import Synchronization

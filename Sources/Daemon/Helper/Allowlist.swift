@@ -5,7 +5,7 @@
 // allowed for as long as this helper runs.
 
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import Health
 import Settings

@@ -4,7 +4,7 @@
 // Each request has a connection and a thread. What was started for a connection ends with it, so nothing outlives its agent.
 
 import CLinux
-import Configuration
+import ConfigFile
 import Glibc
 import Synchronization
 import System

@@ -1,6 +1,6 @@
 // The helper of a witness opens its configurations and their keys for reading, and does nothing else.
 
-import Configuration
+import ConfigFile
 import Glibc
 import System
 

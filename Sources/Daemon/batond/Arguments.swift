@@ -3,7 +3,7 @@
 
 import Agent
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import Guardian

@@ -1,7 +1,7 @@
 // The files that an operator writes: the configuration and the keys.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import KeepalivedImport
 import Wire

@@ -2,7 +2,7 @@
 // what an operator could have written.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Health
 import Settings

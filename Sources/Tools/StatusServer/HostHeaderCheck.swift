@@ -2,7 +2,7 @@
 // The browser still sends that site's name as `Host`, and so it is refused.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 
 /// Admits localhost, IP literals and the configured names, on any port: a tunnel may have another one.

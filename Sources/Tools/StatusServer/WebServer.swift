@@ -1,7 +1,7 @@
 // The status over HTTP: a reader of the control socket that other programs and people can ask. It has no right to change anything, and nobody
 // misses anything but the answers when it is gone.
 
-import Configuration
+import ConfigFile
 import HummingbirdCore
 import HummingbirdTLS
 import Logging

@@ -1,7 +1,7 @@
 // What a bug report needs, as one text that its sender can read. What others must not know is left out.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import System

@@ -1,7 +1,7 @@
 // `baton diagnose`: looks for the usual mistakes by trying, and packs what a bug report needs.
 
 import ArgumentParser
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import System

@@ -1,7 +1,7 @@
 // What is found when everything is looked at, in the order in which a person would look: this host, the others, the groups.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 
 /// What was found.

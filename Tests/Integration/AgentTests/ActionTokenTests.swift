@@ -1,6 +1,6 @@
 // The action token: its file, and what it permits.
 
-import Configuration
+import ConfigFile
 import Control
 import ControlServer
 import Foundation

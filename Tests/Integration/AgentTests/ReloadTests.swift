@@ -1,7 +1,7 @@
 // What a reload may change, and what it must refuse.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Election
 import Etcd

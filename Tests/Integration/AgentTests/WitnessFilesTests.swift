@@ -1,6 +1,6 @@
 // Which files make a host a witness, as people copy them there and as a service manager hands them over.
 
-import Configuration
+import ConfigFile
 import Foundation
 import Testing
 

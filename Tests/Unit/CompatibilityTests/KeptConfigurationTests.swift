@@ -6,7 +6,7 @@ import Election
 import Foundation
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 
 extension Release {
   func configuration(_ name: String, node: String = "alpha") throws -> NodeConfiguration {

@@ -1,7 +1,7 @@
 // Datagrams that went between two hosts of an earlier release.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Foundation
 import Testing

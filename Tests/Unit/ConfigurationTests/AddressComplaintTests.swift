@@ -1,7 +1,7 @@
 // What is said about addresses: of nodes, of paths, and virtual ones.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 private let badNodes: [BadFile] = [

@@ -5,7 +5,7 @@ import Settings
 import Testing
 import VRRP
 
-@testable import Configuration
+@testable import ConfigFile
 
 private func file(
   addresses: String = "192.0.2.10/24",

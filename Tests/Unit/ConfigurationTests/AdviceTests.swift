@@ -1,7 +1,7 @@
 // Warnings: what is allowed but probably not meant, and that sensible files get none.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 private func file(

@@ -1,6 +1,6 @@
 // Anchors, aliases and merge keys: what they mean, where messages point, and the limits of the reader.
 
-import Configuration
+import ConfigFile
 import Testing
 
 @Suite("YAML aliases")

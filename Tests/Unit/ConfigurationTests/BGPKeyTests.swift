@@ -2,7 +2,7 @@
 
 import BGP
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

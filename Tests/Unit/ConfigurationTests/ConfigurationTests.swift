@@ -1,7 +1,7 @@
 // The good file: every key arrives where it belongs, and what it leaves out has the documented default.
 
 import Base
-import Configuration
+import ConfigFile
 import Health
 import Settings
 import Testing

@@ -1,6 +1,6 @@
 // The examples in etc/examples: each is read, on either host, without a single warning.
 
-import Configuration
+import ConfigFile
 import Testing
 
 private let directory = "\(#filePath)/../../../../etc/examples"

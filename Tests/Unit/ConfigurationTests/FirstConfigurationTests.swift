@@ -1,7 +1,7 @@
 // The file that `baton init` writes is one that Baton takes without a word.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @Suite struct FirstConfigurationTests {

@@ -1,6 +1,6 @@
 // `health-port`: what it comes to, and where it is refused.
 
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

@@ -1,7 +1,7 @@
 // `ride-through` and `heartbeat.timeout`: their defaults, where they are refused, and what is advised.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

@@ -1,6 +1,6 @@
 // `hooks:` as typed values, and what is said about mistakes in it.
 
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

@@ -1,7 +1,7 @@
 // What a host contradicts in the file that is meant for it.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @Suite struct HostAdviceTests {

@@ -1,6 +1,6 @@
 // What is said of the files that a configuration names, on the host that it is for.
 
-import Configuration
+import ConfigFile
 import Glibc
 import Testing
 

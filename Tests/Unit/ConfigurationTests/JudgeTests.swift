@@ -1,6 +1,6 @@
 // Rules over probes, and the rhythm of probes, as the file says them.
 
-import Configuration
+import ConfigFile
 import Health
 import Testing
 

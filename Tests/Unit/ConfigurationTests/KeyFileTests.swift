@@ -1,6 +1,6 @@
 // Key files: the format, the permissions, and that no message gives a secret away.
 
-import Configuration
+import ConfigFile
 import Glibc
 import Testing
 import Wire

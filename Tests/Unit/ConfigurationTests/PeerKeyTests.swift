@@ -1,6 +1,6 @@
 // `peers`: the services that other nodes ask as well.
 
-import Configuration
+import ConfigFile
 import Health
 import Testing
 

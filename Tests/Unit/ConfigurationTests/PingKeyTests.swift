@@ -1,6 +1,6 @@
 // `ping-vip` is on by default, each node's own, and warned of where it could do nothing.
 
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

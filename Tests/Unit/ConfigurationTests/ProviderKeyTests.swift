@@ -1,7 +1,7 @@
 // `provider:` in its two forms, groups without a local address, and what is refused beside it.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

@@ -1,7 +1,7 @@
 // What `baton check` says follows from a file.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Settings
 import Testing

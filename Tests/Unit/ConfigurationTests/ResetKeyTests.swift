@@ -1,6 +1,6 @@
 // `reset-connections` is on by default, and refused where it could do nothing.
 
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

@@ -1,6 +1,6 @@
 // What a probe of a database's role implies for its group, and what is said of probes that harm MySQL.
 
-import Configuration
+import ConfigFile
 import Health
 import Settings
 import Testing

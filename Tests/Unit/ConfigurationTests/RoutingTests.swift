@@ -1,7 +1,7 @@
 // Routes and rules as people write them, and what is said about mistakes in them.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @Test(arguments: [

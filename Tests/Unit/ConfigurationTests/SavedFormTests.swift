@@ -1,7 +1,7 @@
 // Files as editors, Windows and web pages leave them: each gives the same result, or a message that names the cause.
 
 import Base
-import Configuration
+import ConfigFile
 import System
 import Testing
 

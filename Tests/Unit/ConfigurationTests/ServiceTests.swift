@@ -2,7 +2,7 @@
 
 import Balancing
 import Base
-import Configuration
+import ConfigFile
 import Health
 import Settings
 import Testing

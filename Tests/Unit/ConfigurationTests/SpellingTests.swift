@@ -1,6 +1,6 @@
 // Keys that have a standard spelling beside the one of release 0.1.0.
 
-import Configuration
+import ConfigFile
 import Testing
 
 /// A key, and a file in which `KEY` stands for its entry.

@@ -5,7 +5,7 @@ import Health
 import Protocols
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 
 @Suite struct StreamKeyTests {
   private static func probe(_ text: String) throws -> ProbeSpecification.Kind {

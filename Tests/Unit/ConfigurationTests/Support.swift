@@ -1,6 +1,6 @@
 // What the tests share: a good file to start from, and the way to look at what is said about a bad one.
 
-import Configuration
+import ConfigFile
 import Testing
 
 /// A small configuration that is right; tests break it in one place each.

@@ -5,7 +5,7 @@ import Settings
 import Testing
 import VRRP
 
-@testable import Configuration
+@testable import ConfigFile
 
 /// One host beside routers that are none of its cluster.
 private func file(_ lines: String..., nodes: String = "{ alpha: { address: 192.0.2.11 } }") -> String {

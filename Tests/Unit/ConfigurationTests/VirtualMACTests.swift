@@ -1,7 +1,7 @@
 // `virtual-mac` and `virtual-router` of a group.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

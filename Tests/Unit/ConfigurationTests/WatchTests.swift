@@ -4,7 +4,7 @@ import Base
 import Health
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 
 private func kind(_ probe: String) throws -> ProbeSpecification.Kind? {
   let file = goodFile(replacing: "tcp: 127.0.0.1:5432", by: probe)

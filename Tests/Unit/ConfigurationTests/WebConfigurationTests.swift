@@ -3,7 +3,7 @@
 import Base
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 
 @Suite("Options of baton-web")
 struct WebConfigurationTests {

@@ -1,6 +1,6 @@
 // Files as a whole: those that cannot be read, those that hold nothing, and those with more than one mistake.
 
-import Configuration
+import ConfigFile
 import Glibc
 import Testing
 

@@ -1,7 +1,7 @@
 // What `baton init` writes on the host of a database.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import Testing
 

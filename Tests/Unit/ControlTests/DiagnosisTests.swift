@@ -5,7 +5,7 @@ import Base
 import Control
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 @testable import baton
 
 @Suite("Diagnosis")

@@ -1,7 +1,7 @@
 // What `baton init` makes of options, of what the host shows, and of a person's answers.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @testable import baton

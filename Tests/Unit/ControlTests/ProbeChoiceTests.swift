@@ -1,7 +1,7 @@
 // The probe that `baton init` writes for each service that it may find.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @testable import baton

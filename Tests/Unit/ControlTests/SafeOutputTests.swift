@@ -1,7 +1,7 @@
 // What must not reach a reader: arguments of programs unless the reader is root, and control characters.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Testing
 

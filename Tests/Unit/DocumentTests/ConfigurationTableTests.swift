@@ -5,7 +5,7 @@
 import Base
 import Testing
 
-@testable import Configuration
+@testable import ConfigFile
 
 @Suite("Documents: configuration")
 struct ConfigurationTableTests {

@@ -1,6 +1,6 @@
 // The paths and options of baton-web, as Docs/Reference/API.md lists them.
 
-import Configuration
+import ConfigFile
 import Foundation
 import Testing
 

@@ -1,7 +1,7 @@
 // Who serves an anycast group, and in which order a node leaves it.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Health
 import Settings

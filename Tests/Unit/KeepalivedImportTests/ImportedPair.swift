@@ -1,7 +1,7 @@
 // The import of two small files that differ in a few lines. `§` stands for a line break.
 
 import Base
-import Configuration
+import ConfigFile
 import KeepalivedImport
 import Testing
 

@@ -1,7 +1,7 @@
 // Each sample becomes the file and the report beside it. To keep what comes out, run the tests with BATON_KEEP_SAMPLES=1, and
 // look at what has changed before you commit it.
 
-import Configuration
+import ConfigFile
 import Foundation
 import KeepalivedImport
 import Testing

@@ -1,7 +1,7 @@
 // Virtual servers of keepalived as Baton's services: what belongs together, and what has no like.
 
 import Base
-import Configuration
+import ConfigFile
 import KeepalivedImport
 import Testing
 

@@ -1,6 +1,6 @@
 // Hosts in memory, with daemons that refuse what the real one refuses. After every change it checks what must hold at all times.
 
-import Configuration
+import ConfigFile
 import Control
 import Settings
 import System

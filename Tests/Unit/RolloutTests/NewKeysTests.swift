@@ -1,7 +1,7 @@
 // A rollout names the host that is too old for a key.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Testing
 

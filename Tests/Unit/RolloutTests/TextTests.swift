@@ -1,6 +1,6 @@
 // Files are rewritten without a change of their meaning, and compared line by line.
 
-import Configuration
+import ConfigFile
 import Testing
 
 @testable import Rollout

@@ -1,7 +1,7 @@
 // Under which names the server answers.
 
 import Base
-import Configuration
+import ConfigFile
 import Testing
 
 @testable import StatusServer

@@ -1,7 +1,7 @@
 // The host as a serving node finds it at the start: what the last agent left is reported and removed, and the kernel's tables are read.
 
 import Base
-import Configuration
+import ConfigFile
 import Journal
 import LinuxNetwork
 import Logging

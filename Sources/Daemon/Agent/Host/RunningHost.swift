@@ -1,6 +1,6 @@
 // What a serving node has and a witness does without, as the main thread sees it: the guardian, the probes and the kernel's thread.
 
-import Configuration
+import ConfigFile
 import Election
 import Guardian
 import Health

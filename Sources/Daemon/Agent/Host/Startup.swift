@@ -5,7 +5,7 @@
 // Nothing on the host has been touched yet.
 
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import Guardian
 import Logging

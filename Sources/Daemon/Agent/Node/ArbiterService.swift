@@ -2,7 +2,7 @@
 // need the key, and etcd's bytes never reach a process that has it.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Election
 import Etcd

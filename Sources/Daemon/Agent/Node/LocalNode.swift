@@ -1,7 +1,7 @@
 // The node of this host with all that it needs on the heartbeat loop. Whoever is on another thread reaches it through that loop.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import ControlServer
 import Election

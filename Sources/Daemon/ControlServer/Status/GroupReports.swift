@@ -1,7 +1,7 @@
 // The groups, who holds them, and their probes, as reports show them.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Election
 import Health

@@ -2,7 +2,7 @@
 // which addresses were Baton's business, so that one that was dropped from the configuration meanwhile is not left behind.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import FoundationEssentials
 import Glibc

@@ -19,7 +19,7 @@
 // well: the network, the clocks, the kernels, hooks, services, and every agent that runs.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Settings
 

@@ -5,7 +5,7 @@
 // what a scenario's commands do in `World+Commands.swift`, and what it expects in `World+Expectations.swift`.
 
 import Base
-import Configuration
+import ConfigFile
 import Election
 import Settings
 import Wire

@@ -1,6 +1,6 @@
 // A host's requests as lines of bash. They use coreutils, systemctl, and need no more of `baton` than 0.1.0 has.
 
-import Configuration
+import ConfigFile
 import Control
 import FoundationEssentials
 import System

@@ -2,7 +2,7 @@
 // ones are started last, because nodes that are missing from each other's files do not hear each other, and could both serve.
 
 import Base
-import Configuration
+import ConfigFile
 import Health
 import Settings
 

@@ -1,7 +1,7 @@
 // A valid configuration file. All hosts get the same bytes, but for a `node:` line where a host needs one.
 
 import Base
-import Configuration
+import ConfigFile
 import FoundationEssentials
 import Settings
 import System

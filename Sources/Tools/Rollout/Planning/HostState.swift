@@ -1,7 +1,7 @@
 // What a host has on disk and in force. Plans are made from this alone, so a run needs to know nothing of an earlier one.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import System
 import Wire

@@ -1,7 +1,7 @@
 // The keys that a daemon of an earlier release refuses. `baton check` on its host cannot tell: the package may be newer than the daemon.
 
 import Base
-import Configuration
+import ConfigFile
 
 /// Finds the keys of a file that are too new for a node.
 enum NewKeys {

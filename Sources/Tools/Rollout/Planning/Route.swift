@@ -2,7 +2,7 @@
 // arbiter changes while no majority is needed (Docs/Design/Quorum.md#changing-the-configuration).
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 
 /// The way to a configuration. From any point on it, it is the rest of the same way.

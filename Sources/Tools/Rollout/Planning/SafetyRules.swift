@@ -1,7 +1,7 @@
 // Changes that no order of steps makes safe, and clusters of which too little is known to change them.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 
 /// Refuses a plan before it is made.

@@ -1,7 +1,7 @@
 // `baton apply` from its start to its end: survey, plan, check on every host, steps, and the way back if one fails.
 
 import Base
-import Configuration
+import ConfigFile
 import Control
 import Health
 import Settings

@@ -1,7 +1,7 @@
 // The hosts of a run: connects to them, locks them, and asks each what it has.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 import System
 

@@ -1,7 +1,7 @@
 // What an operator reads before agreeing: the difference, what will move, and the steps.
 
 import Base
-import Configuration
+import ConfigFile
 import Settings
 
 /// A plan in words. Pure.

@@ -3,7 +3,7 @@
 // be told with certainty is not mentioned.
 
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import LinuxNetwork
 import Settings

@@ -1,7 +1,7 @@
 // What in the kernel's settings and its packet filter keeps heartbeats or clients away.
 
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import LinuxNetwork
 import Settings

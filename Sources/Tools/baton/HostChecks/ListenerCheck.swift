@@ -1,7 +1,7 @@
 // A probe of 127.0.0.1 or of a Unix socket passes while the service is bound to other addresses than the VIP, and every client is refused.
 
 import Base
-import Configuration
+import ConfigFile
 import Health
 import LinuxNetwork
 import Settings

@@ -3,7 +3,7 @@
 import BGP
 import Balancing
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import LinuxNetwork
 import Settings

@@ -1,7 +1,7 @@
 // Whether this host's interfaces can carry another MAC address besides their own.
 
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import LinuxNetwork
 import Settings

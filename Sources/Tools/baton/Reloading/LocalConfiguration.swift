@@ -1,6 +1,6 @@
 // Which file is this host's configuration: a witness has it in another place than a node that serves.
 
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import System

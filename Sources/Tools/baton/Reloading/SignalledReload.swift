@@ -1,7 +1,7 @@
 // A reload by SIGHUP, for the daemons that cannot be asked: one of release 0.1.0 that an upgrade has left running, and one that
 // waits for its host name and has no control socket yet.
 
-import Configuration
+import ConfigFile
 import Control
 import Glibc
 import System

@@ -1,7 +1,7 @@
 // What `baton init` knows before it asks: the options, and the host.
 
 import Base
-import Configuration
+import ConfigFile
 
 /// An answer that is missing or will not do.
 struct AnswerError: Error, Equatable {

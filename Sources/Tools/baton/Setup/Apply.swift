@@ -2,7 +2,7 @@
 
 import ArgumentParser
 import Base
-import Configuration
+import ConfigFile
 import Glibc
 import Rollout
 import System

@@ -2,7 +2,7 @@
 // order. What is found out is proposed to a person, and taken where nobody can be asked.
 
 import Base
-import Configuration
+import ConfigFile
 
 /// Puts a first configuration together.
 struct Interview {

@@ -1,7 +1,7 @@
 // `baton keygen`: the secret that makes a heartbeat believable.
 
 import ArgumentParser
-import Configuration
+import ConfigFile
 import Glibc
 
 /// `baton keygen [FILE]`

@@ -1,7 +1,7 @@
 // What `baton init` says in the end: what it has written, and the command that follows, to be copied as it is.
 
 import Base
-import Configuration
+import ConfigFile
 
 /// The way from the first files to a running cluster.
 struct NextSteps {

@@ -4,7 +4,7 @@
 // `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close it
 // when it stops in order.
 
-import Configuration
+import ConfigFile
 
 /// Chooses the probe for a service of this host that `DatabaseChoice` does not know.
 struct ProbeChoice {
