@@ -2,7 +2,7 @@
 
 import Etcd
 
-/// Who decides from outside of the cluster.
+/// The tie-breaking voter outside the cluster.
 package struct ArbiterSettings: Hashable, Codable, Sendable {
   /// What it keeps of this cluster is below this: two nodes that look in different places have two arbiters.
   package var prefix: String

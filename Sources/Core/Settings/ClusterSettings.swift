@@ -56,7 +56,7 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var startupDelay: Duration = .zero
   /// How long an interface may be without a carrier before that counts.
   package var carrierDelay: Duration = .zero
-  /// Who decides from outside of the cluster where the nodes alone are no majority; nil for nobody.
+  /// Breaks the tie where the nodes alone are no majority.
   package var arbiter: ArbiterSettings?
   /// How hosts tell each other of the connections that virtual services have; nil for not at all.
   package var serviceSync: ServiceSync?

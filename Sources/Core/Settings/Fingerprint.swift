@@ -1,5 +1,5 @@
-// What must be equal on all nodes, as one number: two nodes with different ones are told so. Whoever adds a setting adds it
-// here as well, unless it is each node's own; a test asks for it.
+// A hash of the settings that must match on all nodes; a mismatch is reported. Add each new setting here unless it is
+// per node. A test checks that.
 
 import BGP
 import Base

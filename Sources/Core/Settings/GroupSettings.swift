@@ -36,7 +36,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var services: [ServiceSpecification] = []
   /// Those of the addresses whose network is never reached through their interface on their account.
   package var withoutPrefixRoute: Set<VirtualAddress> = []
-  /// The MAC address at which neighbours find the addresses, whoever has them; nil for that of each host.
+  /// The MAC address at which neighbours find the addresses, on any master; nil for that of each host.
   package var virtualMAC: VirtualMAC?
   /// Each node's priority, 1 to 254, in the order of `ClusterSettings.nodes`; nil for a node that takes no part.
   package var priorities: [Int?]
@@ -127,7 +127,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isInCloud: Bool { provider != nil || healthPort != nil }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
-  /// Whether connections are reset. Those of `direct-return` stay with their real servers, whoever is master. With anycast,
+  /// Whether connections are reset. Those of `direct-return` stay with their real servers across a move. With anycast,
   /// another node may carry a connection on.
   package var isResetting: Bool { resetsConnections && !isDirectReturn && !isAnycast && !virtualAddresses.isEmpty }
   /// Routes and rules, in the order in which they are added.

@@ -24,7 +24,7 @@ package struct Pacer: Hashable, Codable, Sendable {
   package static let mostAtOnce: Int = 1000
   /// Moves for so much are made at once.
   private static let burst: Duration = .milliseconds(100)
-  /// Those that wait go together, in one round of datagrams and one request to the kernel.
+  /// Waiting groups go together, in one round of datagrams and one request to the kernel.
   private static let batch: Duration = .milliseconds(25)
 
   /// How long the last of such groups waits.

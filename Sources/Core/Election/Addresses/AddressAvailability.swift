@@ -1,5 +1,4 @@
-// Which of a group's addresses this host can serve. Most hosts can serve all of them. One that cannot is the worse choice, and
-// still better than nobody.
+// Which of a group's VIPs this host can serve. A host that lacks some ranks lower, but may still be master.
 
 import Base
 import Settings

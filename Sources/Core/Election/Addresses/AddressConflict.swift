@@ -1,5 +1,5 @@
-// A host outside the cluster answers for a VIP: somebody configured it by hand, or it is a leftover. Only a person can tell who is
-// right, so the operator chooses beforehand, with `on-conflict`.
+// A host outside the cluster answers for a VIP: it was configured by hand, or it is a leftover. Only a person can tell
+// who is right, so the operator chooses beforehand, with `on-conflict`.
 
 import Base
 import Settings

@@ -1,4 +1,4 @@
-// What bars a host from an address: facts of the host, known before its kernel is asked for anything.
+// Why a host cannot have an address: facts of the host, known before its kernel is asked for anything.
 
 /// Why a host cannot have a virtual address, or cannot serve it reliably.
 package enum AddressFault: Hashable, Codable, Sendable {

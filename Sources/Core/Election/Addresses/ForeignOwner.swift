@@ -8,8 +8,8 @@ import Settings
 struct ForeignOwner: Hashable, Codable, Sendable {
   /// What the configuration said when it was heard.
   private let rule: ConflictRule
-  /// The nodes that had not been heard then. One that had is not suspected: two nodes would pass the group back and forth beside a
-  /// real owner.
+  /// The nodes that had not been heard then. A node that had been heard is not suspected: two nodes would pass the
+  /// group back and forth beside a real owner.
   private let unheard: Set<String>
   /// When it is asked next, and how many questions are unanswered. They are counted, since an agent that was away has asked nothing.
   private var askAt: Instant

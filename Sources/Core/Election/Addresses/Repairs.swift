@@ -14,7 +14,7 @@ struct Repairs: Hashable, Codable, Sendable {
   /// The addresses that were put back, and how that went.
   private var fights: [VirtualAddress: Fight] = [:]
 
-  /// Somebody removes an address as often as it is put back.
+  /// Another program removes an address as often as it is restored.
   private struct Fight: Hashable, Codable {
     var repairedAt: Instant
     /// How often in a row it was removed soon after it had been put back.

@@ -1,5 +1,5 @@
-// In an anycast group nobody is elected: each node decides from its own health whether it serves, and the routers spread the clients.
-// Peers' reports matter only for whether another node serves. Docs/Design/Election.md, "Anycast".
+// In an anycast group no master is elected: each node decides from its own health whether it serves, and the routers
+// spread the clients. Peers' reports matter only for whether another node serves. Docs/Design/Election.md, "Anycast".
 
 import Base
 import Settings

@@ -1,9 +1,9 @@
 // In which group each address is while the nodes' configurations disagree, as during a rolling reload: a group has been renamed on
 // one host, or an address has been moved to another group.
 //
-// 1. An address that is answered for is in the group in which it is answered for. So nobody takes it under another name.
-// 2. One that nobody answers for is where the node with the greatest address has it.
-// 3. Whoever answers for an address moves it as its own configuration says, once all others say the same.
+// 1. A served address stays in the group that serves it, so no node takes it under another name.
+// 2. An unserved address belongs where the node with the greatest address has it.
+// 3. The node that serves an address moves it as its own configuration says, once all others say the same.
 //
 // Every node comes to the same result from the same reports, so the groups can be elected as ever.
 
@@ -63,7 +63,7 @@ struct Assignment {
     var strays: [WireID: [VirtualAddress]] = [:]
     for group in file.groups {
       let home = WireID(name: group.name)
-      // One whose address only a cloud knows stays in force without any.
+      // A group whose address only the cloud provider knows stays in force without VIPs.
       if group.virtualAddresses.isEmpty { members[home] = members[home] ?? [] }
       var notes = DisagreementNotes(group.name)
       for virtual in group.virtualAddresses {
@@ -113,14 +113,14 @@ struct Assignment {
     return (first.isLeaving && held.contains(first.group) ? home : first.group, nil)
   }
 
-  /// Whether an address that is answered for here can go where the configuration has it: all others have it there, and whoever
-  /// holds that group takes it.
+  /// Whether an address that is served here can go where the configuration has it: all others have it there, and that
+  /// group's master takes it.
   private func mayMove(_ address: IPAddress, to home: WireID, _ others: [AssignedPeer.Place]) -> Bool {
     others.allSatisfy { $0.isLeaving != ($0.group == home) }
       && (held.contains(home) || peers.allSatisfy { !$0.holds(home) || $0.place(of: address) != nil })
   }
 
-  /// Groups that the configuration has no more, and that have addresses all the same. Nobody asks their probes.
+  /// Groups that the configuration has no more, and that have addresses all the same. Their probes do not run.
   private func retained(_ members: [WireID: [VirtualAddress]]) -> [GroupSettings] {
     let present = Set(file.groups.map { WireID(name: $0.name) })
     return former.groups.compactMap { group in
@@ -158,7 +158,7 @@ extension ClusterSettings {
     }
   }
 
-  /// By which names former groups go on: one that is gone by that of the first new group that continues it.
+  /// The new ids of the former groups. A removed group takes the id of the first new group that continues it.
   func names(of former: [GroupSettings], origins: [Int?]) -> [WireID] {
     var ids = former.map { WireID(name: $0.name) }
     var isNamed = [Bool](repeating: false, count: former.count)

@@ -72,7 +72,7 @@ extension Node {
     let served = heartbeat.groups.lazy.filter { $0.priority > 0 }
     // A new name is news.
     if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
-    // Who has the same file and names no addresses has just the groups of that file.
+    // A peer that has the same file and names no addresses has just the groups of that file.
     let isSettled =
       heartbeat.fingerprint == settingsIndex.fingerprint
       && served.contains { record in

@@ -9,7 +9,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   /// One of its groups.
   struct Entry: Hashable, Codable, Sendable {
     var addresses: AddressSpans
-    /// Those that its configuration has in another group.
+    /// The addresses that the peer's configuration has in another group.
     var leaving: AddressSpans
     var isMaster: Bool
     /// When it was last reported.
@@ -73,7 +73,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     let entry = Entry(
       addresses: record.addresses,
       leaving: record.leaving,
-      // What is on its way to a successor is not free.
+      // Addresses in mid-handover are not free.
       isMaster: record.state == .master || record.handover == .release,
       reportedAt: now
     )

@@ -1,4 +1,4 @@
-// What is told of a drain: to the peers, to the journal, and to whoever asks for the status.
+// How a drain is reported to the peers, in the journal and in the status.
 
 import Base
 

@@ -138,7 +138,7 @@ extension Group {
     return !settings.isRouted && current.isEmpty && !forwardsForOlderDrain(context) ? .finished : nil
   }
 
-  /// Ends a drain that is running: what is left of its connections is reset.
+  /// Ends a running drain, and resets its remaining connections.
   mutating func endDrain(
     _ end: DrainEnd,
     sparing staying: Set<VirtualAddress> = [],

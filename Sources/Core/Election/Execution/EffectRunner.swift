@@ -1,6 +1,6 @@
-// What may still be done, and in which order: the one interpreter of a node's effects, for the daemon and the simulator. It
-// does nothing itself. Whoever drives it asks for the next effect, carries that out, says how it went, and asks again; the
-// process may be stopped, late or killed between any two of these.
+// The only interpreter of a node's effects, for the daemon and the simulator. It does nothing itself. The caller asks
+// for the next effect, carries that out, says how it went, and asks again; the process may be stopped, late or killed
+// between any two of these.
 //
 //     var runner = EffectRunner(node.handle(input, at: now, using: &generator))
 //     while let step = runner.next(at: clock.now) {
@@ -28,7 +28,6 @@ package struct EffectRunner: Sendable {
   /// `Input.leaseLost`, before any other.
   package private(set) var loss: LeaseLoss?
 
-  /// - Parameter effects: What the node wants done, in order.
   package init(_ effects: [Effect] = []) { rest = effects[...] }
 
   /// Whether nothing is left to be run.

@@ -17,13 +17,13 @@ package struct GateChange: Hashable, Sendable {
     case done(LeaseLoss?)
   }
 
-  /// Whether a lease that the kernel calls over was ended by somebody else, such as a firewall that has loaded a saved copy of
-  /// the gate. It may go on then.
+  /// Whether a lease that the kernel calls over was ended by another program, such as a firewall that has loaded a
+  /// saved copy of the gate. It may go on then.
   ///
   /// - Parameters:
   ///   - rest: What is left of it by the node's clock.
   ///   - tick: What the kernel counts in.
-  ///   - isUndisturbed: Whether nobody else has changed anything since it was last renewed.
+  ///   - isUndisturbed: Whether no other program has changed anything since it was last renewed.
   ///   - isIntact: Whether the gate is still the one that was put up.
   package static func wasEndedByOthers(
     rest: Duration,
@@ -76,9 +76,9 @@ package struct GateChange: Hashable, Sendable {
     }
   }
 
-  /// The kernel has done what it was asked for. If that took too long for the lease to end when it should, it is asked again;
-  /// one that takes longer each time is believed in the end, for the node is late then and will find that out. Where no
-  /// earlier lease vouches for this one, or the kernel took its time over it, the clock decides.
+  /// The kernel has done what it was asked for. If that took too long for the lease to end when it should, it is asked
+  /// again; if each attempt is slower, the last is accepted, since the node is late then and will find that out. Where
+  /// no earlier lease vouches for this one, or the kernel took its time over it, the clock decides.
   package mutating func answered(at now: Instant) {
     let took = askedAt.map { now - $0 } ?? .zero
     if attempts < Self.most, took > reckoned + Timing.gateDelay {

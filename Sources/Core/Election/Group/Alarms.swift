@@ -1,5 +1,4 @@
-// When a group would conclude something by itself: each moment that it waits for has a name, so that whoever looks at a
-// late or restless group sees which alarm rang.
+// A group's timers. They have names, to show which one fired when a group is late or wakes too often.
 
 import Base
 

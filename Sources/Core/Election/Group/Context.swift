@@ -1,4 +1,4 @@
-// What a group's state machine is told of the node around it, and where it puts its conclusions.
+// The inputs from the node to a group's state machine, and its outputs.
 
 import Base
 import Settings
@@ -9,7 +9,7 @@ package struct Context: Sendable {
   package var now: Instant
   /// The nodes, and which of them this one is.
   package var members: Members
-  /// How each node stands as a peer, by its position; this one is nobody's peer.
+  /// Each node's status, by position. This node's own entry is no peer.
   package var peers: [PeerStatus]
   /// The time spans of this node's interval.
   package var timing: Timing
@@ -27,7 +27,7 @@ package struct Context: Sendable {
   package var startupDelay: Duration
   /// The worst recent round trip to any peer.
   package var roundTrip: Duration
-  /// How long it takes to ask about all groups and to read the answers. Whoever asks again sooner only makes them wait longer.
+  /// How long it takes to ask about all groups and to read the answers. Asking sooner only adds delay.
   package var speakingTime: Duration
   /// How long a group may have to wait for others to move first.
   package var pacing: Duration
@@ -43,7 +43,7 @@ package struct Context: Sendable {
   package var isLeaving: Bool
   /// The node is in maintenance.
   package var isInMaintenance: Bool
-  /// Until when the agent doubts itself after it was late.
+  /// The end of the hold-down after the agent was late.
   package var holdDownUntil: Instant?
   /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
   package var catchUpUntil: Instant?
@@ -73,14 +73,13 @@ package struct Context: Sendable {
   package var ids: [WireID] { members.ids }
   package var addresses: [IPAddress] { members.addresses }
 
-  /// Whether the agent doubts itself.
   package var isHeldDown: Bool { holdDownUntil.map { now < $0 } ?? false }
   /// How long a starting node listens before it takes part.
   package var listeningTime: Duration {
     max(timing.detectionTime(), formerLeaseEnds.map { $0 - now } ?? .zero)
   }
-  /// Until when a node listens that began to then, as long as it has not heard everybody. What it could not hear is no
-  /// evidence, so the time counts from when its own addresses answer. Should they never come, it serves all the same.
+  /// When listening ends if some peer stays unheard. Silence is no evidence while this node is unreachable, so the time
+  /// counts from when its own addresses answer. Should they never come, it serves all the same.
   func listeningEnds(since start: Instant) -> Instant {
     let latest = start + Self.ownAddressTimeout
     return max(start + startupDelay, min(reachSince ?? latest, latest) + listeningTime)

@@ -1,6 +1,6 @@
-// After a refusal nothing is tried again for a while, and for longer after each further one in a row: a kernel or a hook that
-// says no will mostly say it again, and another node can hold the group meanwhile. Where none can, nobody answers until this one has
-// tried again: it does so much sooner.
+// After a refusal nothing is tried again for a while, and for longer after each further one in a row: a kernel or a
+// hook that says no will mostly say it again, and another node can hold the group meanwhile. Where none can, the VIPs
+// are down until this one has tried again: it does so much sooner.
 
 import Base
 

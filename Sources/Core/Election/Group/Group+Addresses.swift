@@ -197,7 +197,7 @@ extension Group {
       guard case .handOver(let successor, _) = next else {
         return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
       }
-      // The old master goes on serving: what may be gone already is put back.
+      // The old master goes on serving: VIPs that may already be removed are restored.
       drain = nil
       failOffer(to: successor, because: failure, context, &outbox)
       return state.enter(.acquiring(operation: acquire(&outbox)))
@@ -248,11 +248,11 @@ extension Group {
   // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports to be master all
   // the same: the peers must not wait with it.
 
-  /// Lets another node serve when the kernel has kept this one waiting for too long. What the kernel does late is taken back
-  /// at once, since the removal stands right behind it. Whether this node has let go.
+  /// Lets another node serve when the kernel has kept this one waiting for too long. A late addition is undone at once,
+  /// since the removal is queued right behind it. Whether this node has let go.
   mutating func considerSilentKernel(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard case .master(let mastership) = state else { return false }
-    // What the kernel did while this agent was away has not been read yet.
+    // Kernel replies that arrived while this agent was stalled are still unread.
     let isCatchingUp = context.catchUpUntil.map { context.now < $0 } ?? false
     let since = isCatchingUp ? context.now : mastership.waitsSince ?? context.now
     state.updateMastership { $0.waitsSince = since }

@@ -59,7 +59,7 @@ extension Group {
     return false
   }
 
-  /// Takes over what nobody holds, when it is this node's turn. Whether it did.
+  /// Takes over a group without a master when it is this node's turn. Returns whether it did.
   private mutating func considerTakeover(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard case .backup(var backup) = state else { return false }
     let isFirstLook = backup.masterlessSince == nil
@@ -70,7 +70,7 @@ extension Group {
     guard handover?.phase != .release, election.ping?.holdsBack != true else { return false }
     if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
-    // Whoever could have taken the group by then does not, whatever it says. The best of those who find that is the first.
+    // After the timeout, stop waiting for nodes that could have taken over. The backups time out in order of rank.
     let better = isDraining ? [] : peers.contenders(above: ownRank(context), in: settings, context)
     // For as long as this node could not take over itself, it has not waited for anybody.
     backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
@@ -92,7 +92,7 @@ extension Group {
     let begin = max(start + handoverTimeout(context), able, backup.contest.since)
     if alarms.wait(for: .rankDelay, until: begin + delay * contenders.count, context) {
       promotion.permits.stopAskingPeers(&outbox)
-      // One that has been heard again may not be a better one after all.
+      // A contender that is heard again may not outrank this node after all.
       if peers.lacksReport(
         context,
         from: { node, peer, _ in peer.record == nil && contenders.contains { $0.node == node } }
@@ -115,7 +115,7 @@ extension Group {
       promotion.permits.drop(&outbox)
       return false
     }
-    // One that needs votes waits when it asks for them.
+    // With a quorum, the node waits for its slot when it asks for votes.
     if !needsMajority, !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
     return promote(
       term: terms.next,
@@ -127,8 +127,8 @@ extension Group {
     )
   }
 
-  /// How long other live nodes are waited for at most, to take a group or to say how they stand: longer than all of them need one
-  /// after the other, with their hooks. One that neither takes the group nor lets it go has lost its mind.
+  /// How long other live nodes are waited for at most, to take a group or to say how they stand: longer than all of
+  /// them need one after the other, with their hooks. A node that neither takes the group nor lets it go is faulty.
   package func timeout(_ context: Context) -> Duration {
     max(.seconds(10), (context.timing.rankDelay * 2 + settings.hookTimeout) * peers.count)
   }
@@ -157,14 +157,15 @@ extension Group {
     guard let former = handovers.lastMaster, !settings.followsPrimary else { return .zero }
     let timeout = Timing.handoverTimeout + context.roundTrip * 2
     let status = context.peers[former]
-    // One that has left had handed over before, if it could.
+    // A master that shut down has already handed over, if it could.
     guard status.isAlive else { return status.death == .farewell ? timeout : .zero }
-    // A release names the next term; whoever gives way in another manner keeps its own.
+    // A release names the next term; a master that gives way in another manner keeps its own.
     return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? timeout : .zero
   }
 
-  /// Whether this node, in maintenance or waiting for the operator, has just handed the group over: should the successor fail at once, it is
-  /// better served from here than not at all. Whoever handed it to the same node before that does not count: the term tells.
+  /// Whether this node, in maintenance or waiting for the operator, has just handed the group over: should the
+  /// successor fail at once, it is better served from here than not at all. The term rules out nodes that handed it to
+  /// the same successor earlier.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
     guard ineligibility?.allowsTakingBack == true, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
@@ -176,8 +177,8 @@ extension Group {
     }
   }
 
-  /// The better nodes that are waited for. Whoever has come up since this node asked a hook is not: it has heard that somebody
-  /// claims the group, and lets it finish.
+  /// The higher-ranked nodes to wait for. A node that came up after the hook started is left out: it has heard this
+  /// node's claim and lets it finish.
   private func contenders(among better: [Contender], _ known: [Contender], isFirstLook: Bool) -> [Contender] {
     guard promotion.permits.hook != nil, !isFirstLook else { return better }
     return better.filter { one in known.contains { $0.node == one.node && $0.rank != nil } }
@@ -210,7 +211,7 @@ extension Group {
     if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
       addresses.missing == nil, isElectable(context), context.peers[master].isTwoWay
     {
-      // Who may not vote yet could not say yes to the offer before that has ended.
+      // This node could not accept the offer until it may vote.
       let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)
       isDue = !alarms.wait(for: .damping, until: ready, context)
     }

@@ -25,7 +25,7 @@ extension Group {
     switch state {
     case .master: context.now - since < Timing.echo
     case .backup(let backup):
-      // One that has just begun to take part, and found no master, has missed no move.
+      // A node that has just begun to take part, and found no master, has missed no move.
       backup.masterlessSince.map { start in
         !(start == since && [.listened, .peersHeard].contains(reason)) && context.now - start < Timing.echo
       } ?? true
@@ -33,8 +33,8 @@ extension Group {
     }
   }
 
-  /// Whether this node gives way to another host that has an address. Without an own address it cannot hear the others, and whoever
-  /// answers may be one of them. With VRRP, advertisements alone decide.
+  /// Whether this node gives way to another host that has an address. Without an own address it cannot hear the others,
+  /// and the host that answers may be one of them. With VRRP, advertisements alone decide.
   func yields(_ context: Context) -> Bool {
     settings.vrrp == nil && (settings.onConflict == .yield || context.reachSince == nil)
   }
@@ -53,8 +53,8 @@ extension Group {
     outbox.effects.append(.notifyHook(group: id, transition))
   }
 
-  /// Asks the neighbours whether anybody has the addresses, while this node listens or waits anyway. One that keeps them whoever
-  /// answers asks when it has them.
+  /// Checks for duplicate addresses while this node listens or waits anyway. A node that would not yield checks once it
+  /// holds the VIPs.
   func askForOwners(_ context: Context, _ outbox: inout Outbox) {
     if yields(context), !settings.isRouted {
       outbox.effects.append(.askForOwners(group: id, settings.virtualAddresses))

@@ -1,4 +1,5 @@
-// What follows from the facts. Each pass looks at all of them; a pass that changes the state is followed by another.
+// Derives a group's state from the facts. Each pass looks at all of them; a pass that changes the state is followed by
+// another.
 
 import Base
 
@@ -106,7 +107,7 @@ extension Group {
     if !allHeard, let contact, alarms.wait(for: .contact, until: contact, context) { return false }
     let ineligibility = ineligibility(context)
     if case .probePending? = ineligibility { return false }
-    // It becomes a candidate only now, and those who have long been may be about to act.
+    // This node becomes a candidate only now, and earlier candidates may be about to act.
     promotion.stand(with: nil, at: context.now)
     if let ineligibility, ineligibility.isFault {
       become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
@@ -128,8 +129,8 @@ extension Group {
     }
     guard let current = ineligibility(context), current.isFault else {
       switch former {
-      // What was not heard while the link was down is no evidence: the node listens like one that starts. So does one that has
-      // left the addresses to another host, to hear whether that still has them.
+      // Silence while the link was down is no evidence: the node listens as at startup. So does a node that has left
+      // the addresses to another host, to hear whether that still has them.
       case .ownAddressLost, .linkDown, .vrrpUnavailable,
         .addressFailure where yields(context):
         let listening = State.initial(until: context.now + context.listeningTime, cleaning: nil)
@@ -175,9 +176,9 @@ extension Group {
     let rank = ineligibility(context) == nil ? ownRank(context) : nil
     guard rank != promotion.candidacy?.rank else { return }
     if rank?.lacking != promotion.candidacy?.rank.lacking { outbox.isDirty = true }
-    // One that listens has asked when it began to.
+    // In the init state, the node already asked when it began to listen.
     if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(context, &outbox) }
-    // Who refused what this node could have kept has not answered whether it takes what this node must give up.
+    // A peer that declined an optional handover may accept one that is now necessary.
     if rank == nil { peers.forgetRefusals() }
     promotion.stand(with: rank, at: context.now)
   }

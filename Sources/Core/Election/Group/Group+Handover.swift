@@ -46,7 +46,7 @@ extension Group {
     case .release:
       let isAlive = context.peers[handover.peer].isAlive
       if isAlive, let record, record.state == .master, record.term >= terms.current { return endHandover(&outbox) }
-      // What it refused before it heard of the release, which names a new term, was the offer.
+      // A refusal with a term older than the release's refers to the offer.
       if !isAlive || answer == .refuse && record.map({ $0.term >= terms.current }) ?? false {
         return releaseFailed(to: handover.peer, context, &outbox)
       }
@@ -133,7 +133,7 @@ extension Group {
       &alarms,
       &outbox
     )
-    // What the node answered to an earlier offer is no answer to this one.
+    // Discard the successor's answer to an earlier offer.
     peers[successor].record?.handover = .none
     outbox.journal(.handoverBegan(group: settings.name, to: context.names[successor], cause: cause))
     return true
@@ -147,7 +147,7 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     abandonMove()
-    // One that has died meanwhile is asked anew when it is heard again.
+    // A successor that has died meanwhile is asked anew when it is heard again.
     if context.peers[successor].isAlive { peers[successor].refusedUntil = context.now + .seconds(10) }
     outbox.isDirty = true
     outbox.journal(.handoverFailed(group: settings.name, to: context.names[successor], cause: cause))
@@ -165,7 +165,7 @@ extension Group {
     let mayTakeBack =
       switch state {
       case .backup where isDraining: mayTakeBackDrained(context)
-      // What it has just read may be older than what it has just sent.
+      // In hold-down, the reports just read may predate this node's release.
       case .backup: (ineligibility?.allowsTakingBack ?? true) && !context.isHeldDown
       case .fault: ineligibility.map { mayStay(though: $0, context) } ?? false
       case .initial, .master: false
@@ -174,9 +174,9 @@ extension Group {
     return true
   }
 
-  /// Takes back what nobody has accepted since this node let go of it, once all others are as sick: the last of them may have
-  /// fallen ill while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were
-  /// asked for anything else end with a fault.
+  /// Takes back a released group that no node accepted, once all peers are unhealthy too: the last may have failed
+  /// while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were asked
+  /// for anything else end with a fault.
   mutating func reclaimWhileUnhealthy(_ sickness: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
       peers.incumbent(context) == nil,
@@ -189,7 +189,7 @@ extension Group {
       guard promotion.permits.pause.refusal == nil, !context.isHeldDown,
         addresses.availability.fadingLink(settings, context) == nil
       else { return false }
-      // One that was well may have taken it meanwhile.
+      // A healthy node may have taken the group meanwhile.
       if peers.lacksReport(context, from: { _, peer, _ in !peer.hasSpoken(since: release.at) }) {
         peers.request.send(context, &alarms, &outbox)
         return false
@@ -227,7 +227,7 @@ extension Group {
     if record.handover == .release, !terms.isOpen(record.term) { return refuseOffers(context, &outbox) }
     if handover?.phase == .ready, handover?.peer == master { return }
     if !isElectable(context) { return refuseOffers(context, &outbox) }
-    // Without a vote of its own, it might wait for a majority while nobody answers.
+    // Without a vote of its own, it might wait for a majority while the VIPs are down.
     if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
     let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)

@@ -50,7 +50,7 @@ extension Group {
     return false
   }
 
-  /// Takes the end of a hook. One that nobody waits for any more says nothing.
+  /// Handles the end of a hook. The result is ignored if it is no longer awaited.
   mutating func hookFinished(operation: UInt64, refusal: String?, _ context: Context, _ outbox: inout Outbox) {
     hooks.finish(operation)
     if releaseHook?.operation == operation {
@@ -76,7 +76,7 @@ extension Group {
 
   // MARK: The last word
 
-  /// Has a master run its hook again, at this time or later. One that has not run it yet is about to.
+  /// Has a master run its hook again, at this time or later. A master that has not run it yet is about to.
   mutating func repeatMasterHook(from start: Instant = Instant(nanoseconds: 0)) {
     guard settings.hooks[.master] != nil else { return }
     state.updateMastership { mastership in
@@ -102,7 +102,7 @@ extension Group {
   /// Takes that the program of `master` or `before-promote` has ended here.
   mutating func hookEnded(_ context: Context, _ outbox: inout Outbox) {
     hooks.endedAt = context.now
-    // What comes of a question that still stands is reported anyway.
+    // The result of a hook that is still awaited is reported anyway.
     if !isMaster, promotion.permits.hook == nil { outbox.isDirty = true }
   }
 

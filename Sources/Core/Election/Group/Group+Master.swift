@@ -11,7 +11,7 @@ extension Group {
       return considerYielding(context, &outbox) || considerSilentKernel(context, &outbox)
     case .releasing(_, let next, let retryAt):
       if let retryAt, !alarms.wait(for: .removalRetry, until: retryAt, context) { release(next: next, &outbox) }
-      // Who hands over serves until the addresses are gone, unless another node has come to serve meanwhile.
+      // In a handover the master serves until the addresses are gone, unless another node has come to serve meanwhile.
       if case .handOver = next { return considerYielding(context, &outbox) }
       return considerSilentKernel(context, &outbox)
     case .holding(var holding):
@@ -101,12 +101,12 @@ extension Group {
     }
   }
 
-  /// Whether the group stays where it is although this node's service is sick: another node is heard, and none of them
-  /// may hold the group, or will once it has listened. A node that hears nobody cannot tell a sickness of all from an
-  /// isolation of its own, and lets go; one that keeps the group already has heard that the others are sick.
+  /// Whether the group stays here although this node's service is unhealthy: peers are heard, and each is ineligible or
+  /// still in init. A node that hears no peer cannot tell a common failure from its own isolation, and releases the
+  /// group, unless it already keeps it because the peers were unhealthy too.
   func mayStay(though ineligibility: Ineligibility, _ context: Context) -> Bool {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
-    // A node that drains is well, and takes the group back even in maintenance.
+    // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
     let isKept: Bool = state.mastership?.keptThough != nil
     let others = peers.liveMembers(of: settings, context)
@@ -133,7 +133,7 @@ extension Group {
       settings.isRouted && sessionGrace.wait(context, &alarms) || settings.followsPrimary
       || rideThrough.standIn.isProvisional
     for node in peers.indices where context.peers[node].isAlive {
-      // What was wanted in an earlier term is settled, even if its end was not heard.
+      // A request from an earlier term is settled, even if its end was not heard.
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:

@@ -49,7 +49,7 @@ extension Group {
     handovers.begin(demand, context, &alarms, &outbox)
   }
 
-  /// Who gets the group when the operator names nobody.
+  /// The successor when the operator names none.
   private func defaultSuccessor(_ context: Context) -> Int? {
     equalSuccessor(context) ?? peers.bestManualSuccessor(context) ?? peers.bestSuccessor(context)
   }

@@ -7,7 +7,7 @@ extension Group {
   /// Whether this node is about to take the group, and has the peers leave it alone.
   var isClaiming: Bool { promotion.permits.isClaiming }
 
-  /// Whether another node asks for permits and goes before this one: whoever began, and of two that ask the better.
+  /// Whether another node's claim takes precedence: the first claimant wins, or the higher-ranked if both claim.
   func isOutbid(_ context: Context) -> Bool {
     guard let rank = peers.bestClaimant(context) else { return false }
     return !isClaiming || rank > ownRank(context)
@@ -17,7 +17,7 @@ extension Group {
   /// did.
   ///
   /// - Parameters:
-  ///   - start: Since when those who handed the group on have been master; nil when nobody did.
+  ///   - start: When the predecessors by handover became master; nil without a handover.
   ///   - oldMaster: The node that has lost the group, in a takeover.
   mutating func promote(
     term: UInt64,
@@ -102,10 +102,10 @@ extension Group {
   /// Whether a master needs a majority.
   package var needsMajority: Bool { settings.safety == .quorum && voting.activation != .incomplete }
 
-  /// What this node needs to know to vote; nil where a master needs nobody.
+  /// Nil unless the group has `safety: quorum`.
   func quorum(_ context: Context) -> QuorumContext? { settings.safety == .quorum ? context.quorum : nil }
 
-  /// Whether enough voters are heard for this node to be master. One that asks without them would only keep votes from others.
+  /// Whether enough voters are heard for this node to be master. Asking without them would only keep votes from others.
   func hearsMajority(_ context: Context) -> Bool { !needsMajority || context.quorum?.hearsMajority(context) ?? true }
 
   /// Whether this node could be master now, as far as that is for others to say: voters, and the arbiter where it is needed.
@@ -139,7 +139,7 @@ extension Group {
     if readySince == nil, let end = promotion.permits.withdrawnUntil, alarms.wait(for: .vote, until: end, context) {
       return false
     }
-    // What is handed over has waited for its slot on the old master.
+    // A group that is handed over has waited for its slot on the old master.
     if promotion.permits.askedAt == nil, peers.offerer(context) == nil, waitForSlot(of: .takeover, context, &outbox) {
       return false
     }

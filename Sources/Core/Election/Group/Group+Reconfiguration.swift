@@ -1,4 +1,4 @@
-// A group under a new configuration: whoever serves goes on.
+// A group under a new configuration: the master keeps serving.
 
 import Base
 import Settings
@@ -34,7 +34,7 @@ extension Group {
     }
     if old != new { announcer.outdate() }
     if old.vrrp != new.vrrp || old.isAnycast != new.isAnycast { changeProtocol(host, context, &outbox) }
-    // Who serves goes on, and needs a majority once all voters know that they are asked.
+    // The master keeps serving, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { voting.activation = .incomplete }
     if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&outbox) }
     // The causes of pauses may be gone.
@@ -45,8 +45,8 @@ extension Group {
     }
   }
 
-  /// Goes on under another name. What was under way under the old one is not waited for: its end would be reported to a group
-  /// that is gone.
+  /// Goes on under another name. Operations begun under the old name are not awaited: their end would be reported to a
+  /// group that is gone.
   ///
   /// - Parameters:
   ///   - isCopy: Whether the group goes on besides, and this is a part of it.
@@ -65,7 +65,7 @@ extension Group {
     voting.releaseArbiter()
     state.forgetPlannedRelease()
     cancelUnneededHooks(&outbox)
-    // What the others say of a group with other addresses is about another group.
+    // If the addresses differ, the peers' reports are about another group.
     if settings.virtualAddresses != new.virtualAddresses { peers.reset() }
     id = WireID(name: new.name)
     primary.outdate()
@@ -94,7 +94,7 @@ extension Group {
     return operation
   }
 
-  /// Follows the nodes that are referred to by position; what concerns one that is gone has failed.
+  /// Updates the nodes' positions. A handover with a removed node fails.
   private mutating func movePeers(_ outbox: inout Outbox, to position: (Int) -> Int?) {
     if let handover, position(handover.peer) == nil { abandonMove() }
     if case .releasing(let operation, .handOver(let peer, let cause), let retryAt) = phase {

@@ -1,4 +1,4 @@
-// What a group reports: to the other nodes, to whoever asks for its status, and to its node's counters.
+// A group's reports for the peers, the status and the node's counters.
 
 import Base
 
@@ -172,7 +172,7 @@ extension Group {
   /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
   var nextActivation: QuorumActivation? { voting.nextActivation(peers, isDefault: settings.isSafetyDefault) }
 
-  /// Who lets this node, at that position, have the group.
+  /// The voters that grant the group to this node, whose position is `here`.
   func support(of here: Int) -> Support { voting.support(of: here, peers) }
 
   /// What is counted of the group's votes on the node at that position.

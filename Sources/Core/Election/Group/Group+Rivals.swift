@@ -1,8 +1,8 @@
 // Two masters of one group, after a partition or a pause: one of them yields, and the other sees to it that terms and
 // neighbours agree.
 //
-// Both must come to the same. What decides is therefore the same on both sides, such as ranks, or the better one of the two
-// decides alone and the other one waits for what it says.
+// Both must reach the same verdict. So either the criterion is the same on both sides, such as ranks, or the better one
+// of the two decides alone and the other one waits for what it says.
 
 import Base
 
@@ -29,8 +29,9 @@ extension Group {
     // The winner's term must stand above every term that anybody held, even if that was only heard of while this node was
     // adding the addresses.
     if terms.ofMasters >= terms.current { raiseTerm(above: terms.ofMasters, context, &outbox) }
-    // Somebody remembers a term that this node does not, such as one from before its memory was lost. But a term from another master that
-    // lives, and is cut off from this one alone, is left to that one: the two would outbid each other, and take turns with the neighbours.
+    // A peer remembers a term that this node does not, such as one from before its memory was lost. But a term from
+    // another master that lives, and is cut off from this one alone, is left to that one: the two would outbid each
+    // other, and take turns with the neighbours.
     let highest: UInt64 = peers.highestOrphanedTerm(context)
     if highest > terms.current { raiseTerm(above: highest, context, &outbox) }
     if case .master(let mastership) = state, mastership.hasRival, !addresses.isContested, peers.masters(context).isEmpty
@@ -39,7 +40,7 @@ extension Group {
       announceAnew(context)
       return true
     }
-    // What is to be announced anew is due now.
+    // A new term makes announcements due now.
     return terms.current != former
   }
 
@@ -81,7 +82,7 @@ extension Group {
     return record.isEligible == isAble ? rank > ownRank(context) : record.isEligible
   }
 
-  // MARK: Who has served longer
+  // MARK: Seniority
 
   /// Whether a better master is about to decide who has served longer: it says so as long as it may yield.
   private func isJudged(by rival: Int, _ context: Context) -> Bool {
@@ -114,7 +115,7 @@ extension Group {
     guard terms.raise(above: other) else { return }
     keepTerm(&outbox)
     outbox.isDirty = true
-    // Somebody was master whom this node may never have heard say so, and neighbours may know that one's address.
+    // Another node was master, perhaps unheard, and neighbours may have cached its MAC address.
     announceAnew(context)
     repeatMasterHook()
   }

@@ -1,16 +1,18 @@
-// A group whose master VRRP elects, among this host and routers that may be no nodes of the cluster. What a group does with its
-// addresses, probes and hooks is the same. Only who is master is another matter: `VirtualRouter` says when a backup has waited for
-// long enough, and who outranks a master.
+// A group whose master VRRP elects, among this host and routers that may be no nodes of the cluster. What a group does
+// with its addresses, probes and hooks is the same. Only the election differs: `VirtualRouter` says when a backup has
+// waited for long enough, and who outranks a master.
 //
-// VRRP knows no handover and no answer. Who gives a group up lets go of the addresses, says so, and another router takes them.
+// VRRP knows no handover and no answer. A master that gives up removes the addresses, says so, and another router takes
+// them.
 
 import Base
 import Settings
 import VRRP
 
 extension Group {
-  /// What this host advertises. In maintenance, or without some of the addresses, it serves only if no better router does. A master
-  /// that is about to give up for that keeps its priority, so that nobody takes the group while `before-release` runs.
+  /// The advertised priority. In maintenance, or without some of the addresses, it serves only if no better router
+  /// does. A master that is about to give up for that keeps its priority, so that no router takes the group while
+  /// `before-release` runs.
   private func routerPriority(_ context: Context) -> Int {
     let priority: Int = max(probes.health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
     if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
@@ -33,7 +35,7 @@ extension Group {
     let meaning: VirtualRouter.Meaning?? = election.updateVRRP {
       $0.router.hear(advertisement, from: source, to: own, priority: priority, preempts: preempts, at: context.now)
     }
-    // What a lesser master said before it heard of this one may still arrive.
+    // Advertisements that a lower-priority master sent before it heard this one may still arrive.
     guard meaning == .rival, case .master(let mastership) = state, context.now - since >= Timing.echo else { return }
     // The neighbours have heard from it as well.
     announceAnew(context)
@@ -127,7 +129,7 @@ extension Group {
       if let successor = peers.bestSuccessor(context) { warnOfLoss(to: successor, context, &outbox) }
       release(next: .fault(fault), &outbox)
       return true
-    // It stays where nobody else took it.
+    // The group stays if no other router took it.
     case .maintenance? where mastership.keptThough != .maintenance && !wouldLoseAddresses(context):
       return giveUp(for: .maintenance, context, &outbox)
     case nil where mastership.keptThough != nil && mastership.keptThough != gap:

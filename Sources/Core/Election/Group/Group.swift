@@ -1,4 +1,4 @@
-// One group of virtual addresses on one node: who holds it, and what this node does about that.
+// One group of virtual addresses on one node: its state and its election.
 //
 // The machine works by facts: inputs only change facts (what peers say, probes, links, completions), and `evaluate`
 // looks at all of them and draws the conclusions, again and again until none is left. So it does not matter in which

@@ -1,4 +1,4 @@
-// What belongs to a state and ends with it: nobody has to reset it by hand.
+// Data that belongs to one state and ends with it, so it needs no reset.
 
 import Base
 
@@ -27,7 +27,7 @@ package struct Backup: Hashable, Codable, Sendable {
 package struct Mastership: Hashable, Codable, Sendable {
   /// How far it is.
   package internal(set) var phase: Phase
-  /// Since when this node has been master, or whoever handed the group to it without a gap.
+  /// When this node became master, or its predecessors did in an unbroken chain of handovers.
   let since: Instant
   /// Since when the kernel's answer has been waited for; nil before anybody has looked.
   var waitsSince: Instant?

@@ -1,4 +1,4 @@
-// What makes a node ineligible: it may not hold a group, for a reason that people can read.
+// The reasons why a node may not hold a group.
 
 import Base
 import Health
@@ -15,7 +15,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case vrrpUnavailable(String)
   /// An interface of the group's addresses has no carrier or is missing.
   case linkDown(interface: String)
-  /// The same, and the carrier may be back in a moment: a master goes on, and nobody begins.
+  /// The same, and the carrier may be back in a moment: a master goes on, and a backup does not take over.
   case linkFading(interface: String)
   /// This host cannot have an address of the group.
   case addressBarred(VirtualAddress, AddressFault)
@@ -31,7 +31,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case heldElsewhere(node: String)
   /// The node is in maintenance.
   case maintenance
-  /// The agent was late, and doubts itself.
+  /// The agent was recently late.
   case holdDown
   /// The hook before a promotion refused it not long ago.
   case promotionRefused(String)
@@ -48,7 +48,6 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether it is the service that is sick, or may be.
   var isOfProbe: Bool {
     switch self {
     case .probePending, .probeFailing: true
@@ -73,7 +72,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether it makes a fault; a node in maintenance or self-doubt, say, is a backup that does not take over.
+  /// Whether it makes a fault; a node in maintenance or hold-down, say, is a backup that does not take over.
   var isFault: Bool {
     switch self {
     case .linkFading, .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: false

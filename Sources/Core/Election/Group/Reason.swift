@@ -26,7 +26,7 @@ package enum Reason: Hashable, Codable, Sendable {
   case masterSilent(node: String, silence: Duration)
   /// The router that was master by VRRP has a lower priority.
   case tookPrecedence(over: String)
-  /// This node gave the group up, to whoever VRRP elects.
+  /// This node gave the group up, and VRRP elects the successor.
   case givenUp(HandoverCause)
   /// The master's agent restarted.
   case masterRestarted(node: String)

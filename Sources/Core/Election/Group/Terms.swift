@@ -29,8 +29,8 @@ package struct Terms: Hashable, Codable, Sendable {
   /// How far a term may lie above what is known. Each change of masters adds one, so no cluster gets there.
   package static let longestJump: UInt64 = 1 << 32
 
-  /// Whether changes of masters can have led to a term, as far as is known here. One that is out of reach comes from a
-  /// defect or a damaged state file, and would spread to all nodes and use the numbers up.
+  /// Whether changes of masters can have led to a term, as far as is known here. A term that is out of reach comes from
+  /// a defect or a damaged state file, and would spread to all nodes and use the numbers up.
   package func isInReach(_ term: UInt64) -> Bool {
     let known = max(current, heard)
     return term <= known || term - known <= Self.longestJump
@@ -76,8 +76,8 @@ package struct Terms: Hashable, Codable, Sendable {
   /// Whether a release with this term has neither been accepted nor refused.
   package func isOpen(_ release: UInt64) -> Bool { release > max(accepted, refused) }
 
-  /// The term with which a release is accepted. The old master names it; should a greater one have been heard meanwhile, or
-  /// somebody else have been master with this one, it must still grow.
+  /// The term with which a release is accepted. The old master names it; should a greater one have been heard
+  /// meanwhile, or another node have been master with this one, it must still grow.
   package func accepting(_ release: UInt64) -> UInt64 {
     release >= current && release > ofMasters ? release : next
   }

@@ -9,8 +9,8 @@
 //                ◄────────────  master, with the next term
 //
 // Each side repeats its phase every few milliseconds until the other's next one is seen, and gives up after half a
-// second. Giving up always ends with an ordinary election between nodes that know of each other. For the last part of that
-// time a release is withdrawn: it names nobody any more, and whoever has accepted it till then can still be heard.
+// second. Giving up always ends with an ordinary election between nodes that know of each other. For the last part of
+// that time a release is withdrawn: it names no successor any more, and an acceptance already sent can still be heard.
 
 import Base
 import Settings

@@ -37,8 +37,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var grants = false
   /// Whether the sender hears a master other than the receiver, from which it may have the term.
   package var hearsMaster = false
-  /// Since when the sender, or whoever handed the group to it, has been master, by the sender's clock. Only a master says so
-  /// that gives way to one that has served longer; nil once it has found that the receiver has not.
+  /// When the sender, or its predecessors by handover, became master, by the sender's clock. Sent only by a master that
+  /// yields to a longer-serving one; nil once it has found that the receiver has not served longer.
   package var masterSince: Instant?
   /// When the program of `master` or `before-promote` last ended on the sender, by its clock. A master does not say so.
   package var hookEndedAt: Instant?
@@ -52,7 +52,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var drainLoss: DrainLoss?
   /// The step of a handover that the sender is at.
   package var handover: HandoverPhase
-  /// Whom that step addresses; nobody when there is none, or for a release that is withdrawn.
+  /// The addressee of that step; `.none` without a step, or for a withdrawn release.
   package var handoverPeer: WireID
   /// Why a handover was begun; meaningful with `handover`.
   package var cause: HandoverCause

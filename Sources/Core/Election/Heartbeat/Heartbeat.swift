@@ -7,7 +7,6 @@ import Base
 package struct Heartbeat: Hashable, Codable, Sendable {
   /// The hash of the cluster's name.
   package var cluster: UInt64
-  /// Who sends.
   package var sender: WireID
   /// To whom.
   package var receiver: WireID

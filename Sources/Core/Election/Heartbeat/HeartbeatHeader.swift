@@ -3,7 +3,6 @@
 
 import Base
 
-/// Who sends a heartbeat to whom, and which one it is.
 package struct HeartbeatHeader: Hashable, Sendable {
   package let cluster: UInt64
   package let sender: WireID

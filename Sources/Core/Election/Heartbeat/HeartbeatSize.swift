@@ -1,5 +1,5 @@
-// How much one heartbeat can say. What a record takes depends on what it says, so this is a question of bytes. The target
-// Wire writes them, and its tests compare the sizes.
+// How much one heartbeat can say. Records vary in size, so this is a question of bytes. The target Wire writes them,
+// and its tests compare the sizes.
 
 import Base
 

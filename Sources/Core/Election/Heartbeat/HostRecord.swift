@@ -44,7 +44,7 @@ package struct HookSet: Hashable, Codable, Sendable {
 
   package init(_ hooks: some Sequence<Hook>) { bits = hooks.reduce(0) { $0 | Self.bit(of: $1) } }
 
-  /// Those that this version knows.
+  /// The hooks that this version knows.
   package var hooks: [Hook] { Hook.allCases.filter { bits & Self.bit(of: $0) != 0 } }
   package var isEmpty: Bool { bits == 0 }
   /// The group's provider has a bit beside the hooks.

@@ -85,8 +85,7 @@ struct HookLedger: Hashable, Codable, Sendable {
   /// Forgets the hooks that run for the group of which this one is a copy.
   mutating func disown() { awaited = [] }
 
-  /// Cancels the hooks that nobody waits for any more, whatever took their reason away: one that fences a host must not
-  /// go on when that host is heard again.
+  /// Cancels the hooks that are no longer awaited. A fencing hook must not go on once its target is heard again.
   mutating func cancel(allBut needed: [UInt64?], of group: WireID, _ outbox: inout Outbox) {
     for operation in awaited.sorted() where !needed.contains(operation) {
       outbox.effects.append(.cancelHook(group: group, operation: operation))

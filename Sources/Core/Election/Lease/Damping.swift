@@ -1,6 +1,7 @@
-// A node that loses its lease again and again, because its agent or its kernel is late, serves badly: each time that it gets
-// a group back, nobody answers until the next node has noticed. So it asks for none back before it has been in time for a
-// while, longer with each loss (RFC 2439 calls it damping). It still takes what nobody else holds, or an operator gives it.
+// A node that loses its lease again and again, because its agent or its kernel is late, serves badly: each time that it
+// gets a group back, the VIPs are down until the next node has noticed. So it asks for none back before it has been in
+// time for a while, longer with each loss (RFC 2439 calls it damping). It still takes a group that has no master, or
+// that an operator gives it.
 
 import Base
 
@@ -20,7 +21,7 @@ package struct Damping: Hashable, Codable, Sendable {
   /// Whether the node has been in time for as long as its losses cost.
   func isPaid(at now: Instant) -> Bool { latest.map { now - $0 >= time } ?? true }
 
-  /// Takes note of a loss. One that comes after a quiet time begins a new row.
+  /// Records a lease loss. The count restarts after a quiet period.
   mutating func note(at now: Instant) {
     if let latest, now - latest >= time + Self.longest { losses = 0 }
     losses += 1

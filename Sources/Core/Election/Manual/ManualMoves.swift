@@ -17,7 +17,7 @@ struct ManualMoves: Hashable, Codable, Sendable {
   private(set) var pending: PendingMove?
   private var pendingSince: Instant?
 
-  // MARK: Who may take the group
+  // MARK: Eligibility
 
   mutating func observeMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
     if isHere { return last = Tenure(node: context.ids[context.here], term: terms.current) }
@@ -31,8 +31,8 @@ struct ManualMoves: Hashable, Codable, Sendable {
     last == Tenure(node: context.ids[node], term: terms.current)
   }
 
-  /// Whether nobody has had the group since this node, so that taking it is no move. After a restart that takes a peer's word: the state
-  /// file cannot tell what has happened meanwhile.
+  /// Whether no other node has held the group since this node, so that taking it is no move. After a restart that takes
+  /// a peer's word: the state file cannot tell what has happened meanwhile.
   func mayResume(_ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     guard peers.incumbent(context) == nil else { return false }
     return wasLastMaster(context.here, terms, context)
@@ -58,7 +58,7 @@ struct ManualMoves: Hashable, Codable, Sendable {
 
   // MARK: Telling the operator
 
-  /// Notes which move waits. One that ends in a moment, as while agents start, is not told.
+  /// Records the pending move. A short-lived one, as while agents start, is not journaled.
   mutating func note(
     _ move: PendingMove?,
     of group: String,

@@ -16,7 +16,7 @@ struct Deadlines: Hashable, Codable, Sendable {
     winners = Array(repeating: Self.never, count: max(count * 2, 2))
   }
 
-  /// The earliest moment; nil when nobody waits.
+  /// Nil when no deadline is set.
   var earliest: Instant? { winners[1] == Self.never ? nil : winners[1] }
 
   /// Sets the moment at a position; nil for none.

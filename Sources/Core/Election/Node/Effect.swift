@@ -1,5 +1,5 @@
-// Everything that a node wants done. The daemon carries these out in order, and so does the simulator (see `Execution`); those
-// that can fail report back as inputs.
+// Everything that a node wants done. The daemon carries these out in order, and so does the simulator (see
+// `Execution`); effects that can fail report back as inputs.
 
 import Base
 import Etcd
@@ -74,7 +74,7 @@ package enum Effect: Hashable, Sendable {
   case notifyHook(group: WireID, Transition)
   /// Run this hook, which is waited for; answered by `Input.hookFinished` with the same operation.
   case runHook(group: WireID, operation: UInt64, Hook, Transition)
-  /// Stop the hook with this operation, or do not begin it: nobody waits for it any more.
+  /// Stop the hook with this operation, or do not begin it: it is no longer awaited.
   case cancelHook(group: WireID, operation: UInt64)
   /// Note this for people.
   case journal(Event)
@@ -95,8 +95,8 @@ package enum Effect: Hashable, Sendable {
 }
 
 extension Effect {
-  /// Whether this is left out once the lease has turned out to be lost: what is not said to the peers must not prolong
-  /// what is answered for here either.
+  /// Whether this is left out once the lease has turned out to be lost: the lease must not be extended without the
+  /// peers hearing of it.
   package var isUnderLease: Bool {
     switch self {
     case .send, .renewLease, .openGate, .drainGate, .announceRoutes: true

@@ -1,4 +1,4 @@
-// What a node notes for people: journal, log and `baton why` are made of these.
+// The events that make up the journal, the log and `baton why`.
 
 import Base
 import Health
@@ -41,7 +41,7 @@ package enum Event: Hashable, Sendable {
   /// A peer named a term that no changes of masters can have led to; it is ignored. Noted once for each incarnation of the
   /// peer.
   case termRefused(group: String, node: String, term: UInt64)
-  /// An address of the group had been removed by somebody else and is put back.
+  /// An address of the group had been removed by another program and is put back.
   case addressRepaired(group: String, VirtualAddress)
   /// Another host, which is none of the cluster's, answers for an address that is held here.
   case addressClaimed(group: String, AddressConflict, yields: Bool)
@@ -59,7 +59,7 @@ package enum Event: Hashable, Sendable {
   case peerDead(node: String, silence: Duration, challenges: Int)
   /// A peer was silent for nearly as long as it takes to be given up.
   case nearMiss(node: String, CloseCall)
-  /// A peer said farewell.
+  /// A peer sent its shutdown notice.
   case peerLeft(node: String)
   /// A peer's guardian said that the agent is gone and its addresses released.
   case peerObituary(node: String)

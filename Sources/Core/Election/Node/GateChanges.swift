@@ -4,8 +4,8 @@
 import Base
 
 extension [Effect] {
-  /// Joins the changes of the gate that follow each other, each at the place of the first: nothing is closed later than before,
-  /// and nothing is opened before the lease under which it was decided. What they share is the end of that lease.
+  /// Joins the changes of the gate that follow each other, each at the place of the first: nothing is closed later than
+  /// before, and nothing is opened before the lease under which it was decided. They share the end of that lease.
   mutating func joinGateChanges() {
     join(where: \.isGateChange)
     join { if case .holdClients = $0 { true } else { false } }
@@ -26,7 +26,7 @@ extension [Effect] {
 }
 
 extension Effect {
-  /// Whether it has the gate changed. What begins or renews a lease parts what comes before from what comes after.
+  /// Beginning or renewing a lease counts too: changes are not joined across it.
   fileprivate var isGateChange: Bool {
     switch self {
     case .openGate, .drainGate, .closeGate, .beginLease, .renewLease: true

@@ -55,7 +55,7 @@ struct GroupCounters: Hashable, Codable, Sendable {
 }
 
 extension Node {
-  /// Counts a group anew; whoever has changed one must.
+  /// Must be called after every change to a group.
   mutating func recount(_ index: Int, _ turn: inout Turn) {
     counters.update(index, &groups[index])
     turn.hasRecounted = true

@@ -20,7 +20,7 @@ struct LocalAddressState: Hashable, Codable, Sendable {
   private(set) var since: Instant?
   /// The interfaces that have its own addresses, or had them last: a host may take them from one that has lost its carrier.
   private(set) var interfaces: Set<String> = []
-  /// Whether somebody has taken its own addresses from it while other nodes were alive, and when that begins to count.
+  /// Whether the node lost its own addresses while other nodes were alive, and when that begins to count.
   private(set) var isCutOff = false
   private(set) var lossCountsAt: Instant?
 

@@ -8,7 +8,7 @@ import VRRP
 
 /// One thing that happened.
 package enum Input: Hashable, Codable, Sendable {
-  /// The agent begins. What the kernel was told by an earlier incarnation has not been undone yet.
+  /// The agent begins. Kernel state from an earlier incarnation has not been undone yet.
   case start
   /// The time given by `Node.nextDeadline` has come, or may have.
   case timer
@@ -43,7 +43,7 @@ package enum Input: Hashable, Codable, Sendable {
   case connectionsCounted(group: WireID, operation: UInt64, count: Int?)
   /// A hook that was waited for has ended, or its time is up; why it refuses what it was run for, if it does.
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
-  /// The program of `master` or `before-promote` has ended, also one that was stopped or that nobody waits for.
+  /// The program of `master` or `before-promote` has ended, even if it was stopped or is no longer awaited.
   case hookEnded(group: WireID)
   /// A lease could not be begun, renewed or used. Comes before any other input.
   case leaseLost(LeaseLoss)

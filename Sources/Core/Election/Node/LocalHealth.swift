@@ -1,13 +1,12 @@
-// Whether this agent itself is in time. One that was late finds everybody silent and is itself the reason: so it doubts
-// itself, reads what was sent meanwhile, and concludes nothing from a silence that may be its own.
-// Docs/Design/Detection.md, "A late agent".
+// Whether this agent itself is in time. To a late agent all peers seem silent, so it enters hold-down, reads what was
+// sent meanwhile, and concludes nothing from a silence that may be its own. Docs/Design/Detection.md, "A late agent".
 
 import Base
 import Settings
 
 /// How this agent has been doing.
 package struct LocalHealth: Hashable, Codable, Sendable {
-  /// Until when the agent doubts itself after it was late.
+  /// The end of the hold-down after the agent was late.
   package internal(set) var holdDownUntil: Instant?
   /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
   var catchUpUntil: Instant?
@@ -49,11 +48,11 @@ extension Node {
     guard let deadline = nextDeadline else { return }
     let isOver = lease.ends.map { turn.now >= $0 } ?? false
     var lateness = turn.now - deadline
-    // One that has been busy until now was not away, however late its timer is.
+    // An agent that was busy until now was not stalled, however late its timer is.
     if !health.isNoted, !isOver, let last = health.lastTurn { lateness = min(lateness, turn.now - last) }
-    // An agent that hung before it sent what it had written may be only a little late by its own timers, and the others have
-    // counted it out and moved a group.
-    // Once in an interval: one that is always late must not read for ever.
+    // An agent that hung before it sent what it had written may be only a little late by its own timers, and the others
+    // have declared it dead and moved a group. Once in an interval: an agent that is always late must not read for
+    // ever.
     if lateness > Timing.catchUp, health.catchUpUntil.map({ turn.now > $0 + timing.interval }) ?? true {
       health.catchUpUntil = turn.now + Timing.catchUp
     }
@@ -69,7 +68,7 @@ extension Node {
       turn.outbox.journal(.late(lateness))
       holdDown(at: turn.now)
     }
-    // What was being taken may have been taken back: nobody has heard of it if the agent hung before it said so.
+    // A group being acquired may have been taken back, if the agent hung before it told the peers.
     let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
     if groups.contains(where: isLost) { noteLeaseLoss(&turn) }
     updateAll(&turn) { group, context, outbox in
@@ -80,8 +79,8 @@ extension Node {
   /// Notices that this host itself has stood still, and its clock with it, which only the others' clocks can show. Its kernel did
   /// not count the lease meanwhile. So whatever it holds is let go before anything is said.
   ///
-  /// A peer that has lost its mind may claim the same. One claim costs a failover at most. Who has just lost its lease several times
-  /// believes none for a while.
+  /// A faulty peer may claim the same. One claim costs a failover at most. A node that has just lost its lease several
+  /// times believes none for a while.
   mutating func noticeStandstill(shownBy heartbeat: Heartbeat, of peer: Int, _ turn: inout Turn) {
     guard let span = sessions[peer].standstill(shownBy: heartbeat, lease: timing.lease, at: turn.now) else { return }
     // The others' clocks will show the same once more.
@@ -99,7 +98,7 @@ extension Node {
     return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])
   }
 
-  /// Whoever was late promotes nothing for a detection time, and judges nobody by a silence that may be its own.
+  /// A late agent promotes nothing for one detection time, and restarts its peers' timeouts.
   mutating func holdDown(at now: Instant) {
     let pausedAt: Instant? = health.holdDown(for: timing.detectionTime(), at: now)
     // Once for one absence, whatever has queued up meanwhile.

@@ -41,7 +41,7 @@ extension Node {
   /// which that was written, but only once everybody was sent it. An agent that hangs on the way leaves peers that count
   /// from the heartbeat before, and so does its kernel then.
   mutating func renewLease(_ turn: inout Turn) {
-    // What was just taken begins a lease of its own.
+    // A group that was just taken begins a lease of its own.
     lease.renew(.node, until: turn.now + Timing(interval: rhythm).heldLease)
     guard lease.isRunning else { return }
     turn.outbox.effects.append(.renewLease(.node, until: lease.ends ?? turn.now))
@@ -79,7 +79,7 @@ extension Node {
 
   // MARK: The guardian
 
-  /// Puts in order what the lease, the guardian and the peers get to know, so that whoever is killed, stopped or late in
+  /// Orders the updates to the lease, the guardian and the peers, so that an agent that is killed, stopped or late in
   /// between leaves none of them with too long a lease:
   ///
   /// 1. what was decided under a lease is void once that has run out, unless it says that all is given up,

@@ -3,7 +3,7 @@
 import Base
 
 extension Node {
-  /// How long a host may be without addresses while somebody sets them anew.
+  /// How long a host may be without addresses while they are reconfigured.
   package static let renumberingTime: Duration = .milliseconds(50)
 
   /// Takes a change of a carrier.

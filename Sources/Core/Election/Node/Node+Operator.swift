@@ -46,12 +46,12 @@ extension Node {
     guard let deadline = stopDeadline else { return }
     guard !counters.contains(.isOwed) || turn.now >= deadline else { return }
     shutdown = .done
-    // What would not go in time is asked to go once more, before anybody is told that this node is gone.
+    // Retry removing the VIPs that are still held, before the shutdown notice goes out.
     for index in groups.indices where groups[index].isMaster {
       groups[index].withdraw(groups[index].settings.virtualAddresses, &turn.outbox)
     }
     for index in groups.indices { groups[index].endDrain(.deadline, at: turn.now, &turn.outbox) }
-    // Sent three times: nobody repeats it later.
+    // Sent three times: it cannot be repeated later.
     for _ in 0..<3 {
       for index in sessions.indices { sendAll(to: index, flags: .leaving, &turn) }
     }

@@ -1,4 +1,4 @@
-// Heartbeats that come in: who sends them, what they are worth, and what they say of the groups.
+// Incoming heartbeats: finding the sender's session, validation, and group records.
 
 import Base
 
@@ -18,7 +18,8 @@ extension Node {
     return true
   }
 
-  /// The session that a heartbeat belongs to; nil for one of another cluster, for another node, or from nobody that is known.
+  /// The session that a heartbeat belongs to; nil for one of another cluster, for another node, or from an unknown
+  /// sender.
   private func session(of header: HeartbeatHeader) -> Int? {
     guard header.cluster == settingsIndex.clusterID, header.receiver == settingsIndex.members.ids[settings.here] else {
       return nil
@@ -35,7 +36,7 @@ extension Node {
     let before = PeerStatus(sessions[index])
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
-    // What an agent that was away reads now may have waited for it: its round trip would measure the absence.
+    // After a stall the heartbeat may have been queued, so its round trip would measure the stall.
     let isPrompt = health.holdDownUntil == nil
     switch sessions[index].receive(heartbeat, ownBootID: bootID, at: turn.now, isPrompt: isPrompt) {
     case .replayed:
@@ -54,7 +55,7 @@ extension Node {
       return
     case .admitted(let hasRestarted):
       if hasRestarted { noteRestart(of: sessions[index], &turn) }
-      // What a leaving node says of its groups ends with it.
+      // Ignore the group records of a node that is shutting down.
       if !isLeaving { hear(heartbeat, from: index, &turn) }
       // The new incarnation gets to know everything at once, and again.
       schedule.repeats = Self.repeatsOfAdmission

@@ -1,4 +1,4 @@
-// A new configuration comes into force without a change of master: what has the same name goes on as it is.
+// A new configuration comes into force without a change of master: state carries over by name.
 
 import Base
 import Settings
@@ -50,7 +50,7 @@ extension Node {
     let staying = staying(origins, from: former)
     let continued = settings.names(of: former, origins: origins)
     let hasSameNodes = formerPositions.elementsEqual(groups.first?.peers.indices ?? 0..<0) { $0 == $1 }
-    // One that has another name now goes on.
+    // A renamed group is not removed.
     let present = Set(origins)
     let gone = former.indices.filter { !present.contains($0) && index(of: groups[$0].id) == nil }.map { groups[$0] }
     arrangeGroups(by: origins, at: turn.now)
@@ -98,7 +98,8 @@ extension Node {
     groups.replaceSubrange(kept..., with: others)
   }
 
-  /// The addresses of changed groups that are held here, by the new configuration: one that comes from another group stays where it is.
+  /// The addresses of changed groups that are held here, by the new configuration: an address that comes from another
+  /// group stays where it is.
   private func staying(_ origins: [Int?], from former: [GroupSettings]) -> Set<VirtualAddress> {
     var staying: Set<VirtualAddress> = []
     for case (let index, let origin?) in origins.enumerated() {

@@ -1,4 +1,5 @@
-// What a node says: a heartbeat at every interval, changes at once, and both again soon, since any one datagram may get lost.
+// A node sends a heartbeat at every interval, changes at once, and both again soon, since any one datagram may get
+// lost.
 
 import Base
 import Settings

@@ -1,4 +1,4 @@
-// What the passing of time brings: verdicts on silent peers, ends of pauses, and the next heartbeat.
+// Timer work: verdicts on silent peers, ends of pauses, and the next heartbeat.
 
 import Base
 

@@ -4,8 +4,8 @@
 // effects, in order. There is no clock, no randomness and no I/O in here: the daemon and the simulator drive the
 // same code. A timer that fires early, late or twice does no harm; firing late is itself a fact, and a telling one.
 //
-// Only a timer concludes anything from silence. Whoever drives a node hands in what has arrived before a timer that is
-// due, so that an agent that was away reads its mail before it judges those who wrote it.
+// Only a timer concludes anything from silence. The caller must deliver received datagrams before a due timer, so that
+// a stalled agent reads its peers' heartbeats before it declares them dead.
 
 import Base
 import Health
@@ -89,7 +89,6 @@ package struct Node: Hashable, Codable, Sendable {
   package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.timing.interval) }
   /// Whether any group is on its way to another node or from there.
   package var isMoving: Bool { counters.contains(.isMoving) }
-  /// How long the kernel keeps an address that nobody refreshes.
   package var addressLifetime: AddressLifetime { settingsIndex.addressLifetime }
   /// The position of a group; nil when it is not configured (any more).
   package func index(of id: WireID) -> Int? { settingsIndex.groups[id] }
@@ -149,7 +148,7 @@ package struct Node: Hashable, Codable, Sendable {
     noticeLateness(&turn)
     noticeLossOfQuorumLease(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
-    // What the host is like is told before the start. Until then nothing is done, and the last incarnation's memory stays as it is.
+    // Host facts arrive before the start. Until then nothing is done, and the last incarnation's memory stays as it is.
     guard schedule.next != nil else { return turn.outbox.effects }
     health.lastTurn = now
     speakOnceClean(at: now)
@@ -199,7 +198,7 @@ package struct Node: Hashable, Codable, Sendable {
       let changed = groups.indices.filter { groups[$0].setFaults(addressFaults, &turn.outbox) }
       update(changed, &turn)
     case .addressesChanged(let id, let operation, let failure):
-      // What is opened now is to stay open.
+      // The gate that opens now must stay open.
       if failure == nil { lengthenLease(&turn, using: &generator) }
       update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, $1, &$2) }
       if removed.noteRemoval(of: id, operation: operation) { repeatSoon(at: turn.now) }
@@ -276,8 +275,8 @@ package struct Node: Hashable, Codable, Sendable {
     schedule.next = now
   }
 
-  /// Speaks when the time for that has come, though so much is there to read that the timer cannot fire. An agent that has been
-  /// away first reads for a moment, if its lease lasts for that: somebody else may be master by now.
+  /// Sends a heartbeat that is due, though so much is there to read that the timer cannot fire. An agent that has been
+  /// away first reads for a moment, if its lease lasts for that: another node may be master by now.
   private mutating func speakWhileReading(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard !schedule.isMute, let next = schedule.next, turn.now - next > Timing.catchUp else { return }
     if let end = health.catchUpUntil, turn.now < end, lease.ends.map({ $0 - turn.now > Timing.catchUp * 2 }) ?? true {
@@ -317,7 +316,7 @@ package struct Node: Hashable, Codable, Sendable {
       isLeaving: isLeaving,
       isInMaintenance: maintenance.isOn,
       holdDownUntil: health.holdDownUntil,
-      // What others have said of addresses is worked out before anything is taken over.
+      // Reconcile the peers' address assignments before any takeover.
       catchUpUntil: reconciliation.reviewAt.map { max($0, health.catchUpUntil ?? $0) } ?? health.catchUpUntil,
       contactUntil: sessions.compactMap(\.contactUntil).max(),
       quorum: quorum,

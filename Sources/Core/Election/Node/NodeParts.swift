@@ -25,7 +25,7 @@ enum Shutdown: Hashable, Codable, Sendable {
 extension Node {
   /// Counts of authentic heartbeats that changed nothing.
   package struct Rejections: Hashable, Codable, Sendable {
-    /// From another cluster, to another node, or from nobody that the configuration knows.
+    /// From another cluster, to another node, or from an unknown sender.
     package var misaddressed = 0
     /// Sequence numbers that were not new.
     package var replayed = 0

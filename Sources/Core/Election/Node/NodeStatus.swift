@@ -1,5 +1,4 @@
-// How a node stands, as a plain value made by one function: whoever needs to look into a node, for a report, a metric, an
-// operator's answer or the driver itself, asks for this. Only the simulator looks deeper.
+// A snapshot of a node for reports, metrics, operators and the driver. Only the simulator looks deeper.
 
 import Base
 import Health
@@ -62,11 +61,11 @@ package struct GroupStatus: Sendable {
   package let hindrance: Ineligibility?
   /// Hosts outside the cluster that answer for an address of the group.
   package let claims: [AddressConflict]
-  /// The positions of the nodes of which one serves the VIPs though it is not heard; none while nobody is known to.
+  /// The positions of the nodes of which one serves the VIPs though it is not heard; empty if none is known to.
   package let unheardMasters: [Int]
   /// The master's VIPs that other nodes' configurations lack, by their positions.
   package let missing: [Int: MissingAddresses]
-  /// The VIPs of this node's configuration that the master's lacks, so that nobody serves them.
+  /// The VIPs of this node's configuration that the master's lacks, so that no node serves them.
   package let unserved: AddressSpans
   /// The positions of the nodes that would preempt but for a manual handover.
   package let heldFailbacks: [Int]

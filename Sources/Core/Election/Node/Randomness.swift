@@ -1,5 +1,5 @@
-// What a node draws. It is compiled without knowing its generator, and the standard library's `random(in:using:)` would then work out
-// each step of its arithmetic at run time.
+// Random numbers for a node, which is compiled without knowing its generator, and the standard library's
+// `random(in:using:)` would then work out each step of its arithmetic at run time.
 
 extension RandomNumberGenerator {
   /// A number for a challenge; never 0, which stands for none.

@@ -8,8 +8,8 @@ struct Removed: Hashable, Codable, Sendable {
   /// The highest terms known, should another reload bring a group back.
   private var terms: [WireID: UInt64]
   private var groups: [Removal] = []
-  /// The numbers of the last heartbeats to each node that was ever configured. One that a reload removes and another brings
-  /// back would take the same numbers for replays.
+  /// The numbers of the last heartbeats to each node that was ever configured. A node that a reload removes and another
+  /// brings back would take the same numbers for replays.
   var lastNumbers: [WireID: UInt64] = [:]
 
   private struct Removal: Hashable, Codable, Sendable {
@@ -44,8 +44,8 @@ struct Removed: Hashable, Codable, Sendable {
     if groups.count > Self.most { groups.removeFirst() }
   }
 
-  /// The kernel has answered; whether that is news. Should it have refused, the gate is closed nevertheless, and nobody
-  /// refreshes the addresses.
+  /// The kernel has answered; whether that is news. Should it have refused, the gate is closed nevertheless, and the
+  /// addresses expire.
   mutating func noteRemoval(of id: WireID, operation: UInt64) -> Bool {
     guard let index = groups.firstIndex(where: { $0.record.id == id && $0.operation == operation && !$0.isOver })
     else { return false }

@@ -1,4 +1,4 @@
-// What follows from the settings and is asked for in every turn.
+// Values derived from the settings, cached because every turn needs them.
 
 import Base
 import Settings
@@ -13,7 +13,7 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
   let clusterID: UInt64
   /// The fingerprint of the configuration.
   package let fingerprint: UInt64
-  /// How long the kernel keeps an address that nobody refreshes.
+  /// How long the kernel keeps an address that is not refreshed.
   package let addressLifetime: AddressLifetime
   /// How many virtual addresses all groups have.
   let addressCount: Int

@@ -1,10 +1,8 @@
-// What a group knows of one other node. What holds for the node as a whole, such as whether it lives, belongs to the session
-// and comes with the context.
+// A group's view of one peer. Node-wide facts, such as liveness, belong to the session and come with the context.
 
 import Base
 
-/// What another node has said of a group, when, and what that is worth. A node that fell silent is known to be nothing: what
-/// it said before may have changed, and is forgotten.
+/// A peer's last report on a group. It is forgotten when the peer falls silent, since it may be stale.
 package struct PeerRecord: Hashable, Codable, Sendable {
   /// What the node said last; nil when it has said nothing in its present incarnation.
   package var record: GroupRecord?

@@ -1,5 +1,4 @@
-// What the other nodes have reported of one group, and every question that their reports alone answer: who is master, who could
-// succeed, whose report is missing. A report counts only while its node is alive.
+// The peers' reports on one group, and queries over them. A report counts only while its node is alive.
 
 import Base
 import Settings
@@ -32,7 +31,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   /// Lets nodes that refused an offer be asked again.
   mutating func forgetRefusals() { for node in indices { peers[node].refusedUntil = nil } }
 
-  // MARK: Who takes part
+  // MARK: Members
 
   /// The last report of a node that is alive.
   func report(of node: Int, _ context: Context) -> GroupRecord? {
@@ -60,7 +59,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return Rank(record, address: context.addresses[node])
   }
 
-  /// The live members that outrank this node. One that has not reported yet might.
+  /// The live members that outrank this node. A member that has not reported yet might.
   func contenders(above own: Rank, in settings: GroupSettings, _ context: Context) -> [Contender] {
     liveMembers(of: settings, context).compactMap { node in
       guard let record = peers[node].record else { return Contender(node: node, rank: nil, state: nil) }
@@ -78,7 +77,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }.max()
   }
 
-  // MARK: Who is master
+  // MARK: Masters
 
   /// The live nodes that report to be master.
   func masters(_ context: Context) -> [Int] {
@@ -183,9 +182,10 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   // MARK: Missing reports
 
-  /// Whether a report is missing from a live node that knows the group. It may have become eligible, or even master, and its
-  /// report of that got lost: so it is asked, until it answers or is dead. Whoever has not spoken of the group in its present
-  /// incarnation, under the configuration that it has, may not know it, and is not waited for here.
+  /// Whether a report is missing from a live node that knows the group. It may have become eligible, or even master,
+  /// and its report of that got lost: so it is asked, until it answers or is dead. A node that has not reported on the
+  /// group in its present incarnation, under the configuration that it has, may not know it, and is not waited for
+  /// here.
   func lacksReport(
     _ context: Context,
     from isAwaited: (_ node: Int, _ peer: PeerRecord, _ status: PeerStatus) -> Bool

@@ -1,6 +1,6 @@
-// Who is preferred: the one that can serve more of the addresses, then the higher effective priority, then the greater node
-// address (RFC 9568, section 6.4.3). Every node computes the same order from the same heartbeats, so no two can both think
-// themselves first.
+// The election order: more VIPs that the node can serve, then the higher effective priority, then the greater node
+// address (RFC 9568, section 6.4.3). Every node computes the same order from the same heartbeats, so no two can both
+// think themselves first.
 
 import Base
 

@@ -1,4 +1,4 @@
-// Who stands for election: this node, and the better ones that it lets go first.
+// The candidates: this node, and the higher-ranked nodes that it lets go first.
 
 import Base
 

@@ -1,6 +1,7 @@
-// What a promotion waits for. A permit changes nothing by itself: whoever asks for it is a backup that would take over now,
-// or has been offered the group, and the answer is one more fact that the promotion needs. It counts only while the reason
-// for asking stands. So an answer that comes late, or never, or to an agent that has died meanwhile, can make no master.
+// What a promotion waits for. A permit changes nothing by itself: the requester is a backup that would take over now,
+// or has been offered the group, and the answer is one more fact that the promotion needs. It counts only while the
+// reason for asking stands. So an answer that comes late, or never, or to an agent that has died meanwhile, can make no
+// master.
 //
 // The peers see that a node waits for permits (`GroupRecord.isClaiming`), and leave the group alone meanwhile.
 
@@ -11,7 +12,7 @@ import Settings
 enum Permit {
   /// A majority of all nodes lets this one have the group, in this term.
   case majority(UInt64)
-  /// These better nodes, which were waited for, have answered that they let this one go first. What holds them up may end
+  /// These better nodes, which were waited for, have answered that they let this one go first. Their own wait may end
   /// just now, as when all wait for a report of the same node.
   case preVote(of: Set<Int>)
   /// The `before-promote` hook, such as one that fences the old master, has no objection.
@@ -24,7 +25,7 @@ struct Permits: Hashable, Codable, Sendable {
   private(set) var askedAt: Instant?
   /// Until when this node leaves the votes to others that want the group as well.
   private(set) var withdrawnUntil: Instant?
-  /// Whether a voter has refused this node the group: somebody else may have it.
+  /// Whether a voter has refused this node the group: another node may have it.
   var isRefused: Bool = false
   private(set) var hook: HookAnswer?
   /// The pause after the hook refused.

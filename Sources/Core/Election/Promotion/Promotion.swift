@@ -1,4 +1,4 @@
-// What stands between a backup and mastership: that it has been a candidate for long enough, its permits, and its turn among many groups.
+// The conditions for a backup's promotion: enough time as a candidate, its permits, and its turn among many groups.
 
 import Base
 import Settings

@@ -1,5 +1,5 @@
-// Who elects a group's master: the nodes by their heartbeats, routers by VRRP, or with anycast nobody. Addresses, probes, hooks, permits
-// and the guards of the start are the same for all, and stand outside.
+// How a group's master is elected: by heartbeats, by VRRP, or with anycast not at all. Addresses, probes, hooks,
+// permits and the guards of the start are the same for all, and stand outside.
 
 import Base
 import Settings
@@ -66,14 +66,13 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   }
 }
 
-/// Who holds a group, as the journal was told last. It decides nothing. Every node notes it, whatever its state: one that may not take
-/// the group itself is the one that can tell for how long nobody did.
+/// The master as last journaled; it decides nothing. Nodes track it in every state, since an ineligible node is the one
+/// that can tell how long the group had no master.
 enum ObservedMaster: Hashable, Codable, Sendable {
   /// Nothing was noted: this node listens, or holds the group itself.
   case unknown
   case held(by: Int)
   case heldByRouter(IPAddress)
-  /// Nobody, since then.
   case vacant(since: Instant, isNoted: Bool)
 }
 

@@ -20,7 +20,7 @@ struct NativeElection: Hashable, Codable, Sendable {
   func needsPing(after former: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
     if let master = peers.incumbent(context) { return context.suspects.contains(master) && ping?.vacantSince == nil }
     guard !peers.silentMembers(of: settings, context).isEmpty else { return false }
-    // A master that has said that it lets go is believed. But whoever cannot follow it now may miss its unheard return.
+    // A master's notice of release is trusted. But a node that cannot take over now may miss its unheard return.
     guard let former, ping?.vacantSince == nil else { return true }
     let status: PeerStatus = context.peers[former]
     return !status.isAlive && status.death != .farewell && status.death != .obituary
@@ -92,7 +92,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     outbox.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, context)))
   }
 
-  /// The nodes of which one serves the VIPs unheard; none while nobody is known to.
+  /// The nodes of which one serves the VIPs unheard; empty if none is known to.
   func unheardMasters(_ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> [Int] {
     guard let ping, ping.isConfirmed else { return [] }
     return ping.answerer.flatMap { context.names.firstIndex(of: $0) }.map { [$0] }
@@ -120,7 +120,7 @@ struct NativeElection: Hashable, Codable, Sendable {
 
   // MARK: The journal
 
-  /// Notes who holds the group if that has changed, and that nobody does once a takeover should have been over.
+  /// Journals a change of master, or a vacancy once a takeover should have been over.
   ///
   /// - Parameter isWatching: Whether this node neither listens nor is master.
   mutating func observe(

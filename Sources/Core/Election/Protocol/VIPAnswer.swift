@@ -1,4 +1,4 @@
-// What comes back when a node pings a VIP. It is not authenticated, so all that it can do is to put a takeover off.
+// The reply to a ping of a VIP. It is not authenticated, so it can only delay a takeover.
 
 import Base
 import Settings

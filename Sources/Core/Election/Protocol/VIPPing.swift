@@ -30,7 +30,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   private(set) var stage: Stage = .early
   /// Since when no lease of the silent master can run.
   private(set) var vacantSince: Instant?
-  /// Who answered last; nil for nobody, or for the virtual MAC address.
+  /// The node that answered last; nil if none did, or for the virtual MAC address.
   private(set) var answerer: String?
   /// Whether it asks without pacing, as it does until a takeover is decided.
   private(set) var isScout: Bool
@@ -77,7 +77,7 @@ struct VIPPing: Hashable, Codable, Sendable {
     if isBlocking || stage == .early { attempts = 0 }
   }
 
-  /// Takes that the lease of whoever was master must have ended.
+  /// Records that the last master's lease must have expired.
   mutating func noteVacancy(_ context: Context, _ budget: PingBudget) {
     guard stage == .early else { return }
     (vacantSince, attempts) = (context.now, 0)

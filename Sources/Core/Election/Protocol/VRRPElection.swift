@@ -18,7 +18,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
 
   var isMaster: Bool { if case .master = router.state { true } else { false } }
 
-  /// Listens, as whoever is no master does. After a pause of this agent, silence is no evidence.
+  /// Listens as a backup. After a pause of this agent, silence is no evidence.
   mutating func keepListening(_ context: Context) {
     if case .backup = router.state, !context.isHeldDown { return }
     router.listen(at: context.now)
@@ -70,7 +70,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
     outbox.effects.append(.advertise(group: WireID(name: settings.name), advertisement))
   }
 
-  /// Notes who holds the group if that has changed, and that nobody does.
+  /// Journals a change of master, or a vacancy.
   ///
   /// - Parameter isWatching: Whether this node neither listens nor is master.
   mutating func observe(
@@ -82,7 +82,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) {
     guard isWatching else { return observed = .unknown }
-    // One that may take over has done so by then.
+    // Any eligible router has taken over by then.
     let end: Instant = (router.masterDownAt(priority: 1) ?? context.now) + Timing.vacancy
     guard alarms.wait(for: .vacancy, until: end, context) else {
       if case .vacant = observed { return }

@@ -1,6 +1,6 @@
-// The arbiter makes a majority with one node only because all nodes ask the same one. So each node names its etcd cluster in its heartbeats.
-// While another node may be using a different one, etcd's vote stands in for no node's. What a node said last holds beyond its silence,
-// which is just when it matters.
+// The arbiter makes a majority with one node only because all nodes ask the same one. So each node names its etcd
+// cluster in its heartbeats. While another node may be using a different one, etcd's vote stands in for no node's. A
+// node's last report holds beyond its silence, which is just when it matters.
 
 import Base
 import Etcd

@@ -98,9 +98,9 @@ extension Node {
     )
   }
 
-  /// What another node has let go of: all, if it has said goodbye, and else what it held in lower terms than the one in which it has said
-  /// that it is not master. An agent whose guardian has told its end may only have hung: what it was heard to hold is gone, and what it
-  /// claims later is not.
+  /// What another node has let go of: all, if it has shut down, and else what it held in lower terms than the one in
+  /// which it has said that it is not master. An agent whose guardian has told its end may only have hung: what it was
+  /// heard to hold is gone, and what it claims later is not.
   private func release(of group: Group, by session: PeerSession) -> Release? {
     guard let incarnation = session.bootID else { return nil }
     switch PeerStatus(session).death {

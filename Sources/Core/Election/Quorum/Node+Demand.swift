@@ -1,12 +1,13 @@
-// Votes on demand. A node that serves nothing has a vote at most, and while the others are a majority without it nobody needs that:
-// then a heartbeat every two seconds is enough to know that it is there. What a majority has not answered in time is asked of all, and so of
-// this node too, within a few milliseconds. So a witness may be far away, and vote for many clusters.
+// Votes on demand. A node that serves nothing has a vote at most, and while the others are a majority without it that
+// vote is not needed: then a heartbeat every two seconds is enough to know that it is there. A request that a majority
+// has not answered in time goes to all, and so to this node too, within a few milliseconds. So a witness may be far
+// away, and vote for many clusters.
 
 import Base
 import Settings
 
 extension ClusterSettings {
-  /// Whether heartbeats between this node and another are rare while nobody needs them: one of the two serves nothing.
+  /// Whether heartbeats between this node and another are rare until needed: one of the two serves nothing.
   func isOnDemand(with node: Int) -> Bool { !serves(here) || !serves(node) }
 
   /// Whether a node takes part in any group.

@@ -1,11 +1,11 @@
-// The quorum lease: what needs a majority is closed when it ends, though the node lease lives. Sending renews the node lease, and
-// answers renew the quorum lease. Every heartbeat of a master is answered at once, and what a majority has not answered is asked
-// again, so that a lost datagram does not cost the lease.
+// The quorum lease: groups that need a majority are closed when it ends, though the node lease lives. Sending renews
+// the node lease, and answers renew the quorum lease. Every heartbeat of a master is answered at once, and a heartbeat
+// that a majority has not answered is repeated, so that a lost datagram does not cost the lease.
 
 import Base
 
 extension Node {
-  /// What groups need to know to vote; nil where nobody could ask for that.
+  /// What groups need to know to vote; nil where no node could ask for a vote.
   var quorum: QuorumContext? {
     guard settingsIndex.hasQuorum || sessions.count > 1 else { return nil }
     var answered = [Instant?](repeating: nil, count: settings.nodes.count)
@@ -97,7 +97,7 @@ extension Node {
       return grantedByNodes(support, hearers, needed: settings.nodes.count).map { min($0, end) }
     }
     if support.nodes.contains(settings.here) { return end }
-    // One that has just begun has no vote of its own.
+    // A node that has just started has no vote of its own.
     let other = hearers.first { support.nodes.contains($0.node) }
     return other.map { min($0.heardUs + timing.heldLease, end) }
   }
@@ -115,7 +115,7 @@ extension Node {
     let hearers = hearers
     for index in groups.indices where groups[index].settings.safety == .quorum {
       guard let new = groups[index].nextActivation else { continue }
-      // Who serves already is granted the group first, and goes on without a gap.
+      // A serving master must be granted the group first, so that it continues without a gap.
       let isServing = groups[index].needsLease && !groups[index].needsMajority
       if isServing, grantedUntil(groups[index].support(of: settings.here), hearers).map({ $0 <= turn.now }) ?? true {
         if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
@@ -156,9 +156,9 @@ extension Node {
     }
   }
 
-  /// Why this node may not answer: who has not let it of late.
+  /// Why this node may not serve: the voters whose recent votes it lacks.
   ///
-  /// - Parameter support: That of the group, if it is about one.
+  /// - Parameter support: The group's votes, if the reason concerns one group.
   func noMajority(at now: Instant, _ support: Support? = nil) -> Reason {
     let missing = sessions.filter {
       ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
@@ -167,7 +167,8 @@ extension Node {
       settingsIndex.members.names[$0]
     }
     let arbiter = settings.arbiter == nil ? [] : ["the arbiter"]
-    // Where the rest is a majority, this host was late with their answers. A witness that nobody asked is not to blame for that.
+    // Where the rest is a majority, this host was late with their answers. A witness that was not asked is not to blame
+    // for that.
     let isDenied = settings.nodes.count - names.count < settings.majority
     return .noMajority(missing: isDenied ? names + arbiter : [], of: settings.nodes.count + arbiter.count)
   }

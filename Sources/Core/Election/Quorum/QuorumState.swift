@@ -1,9 +1,10 @@
-// What a node keeps of its dealings with the voters.
+// A node's quorum state.
 //
-// Majorities of two sets that differ by one node have a node in common; of others they may have none. A reload
-// that would change more is refused, but an agent that starts finds whatever file is there. So it makes no promise by a file that has
-// other nodes than the last one on which all agreed, until they agree again: then it can be master by the others' votes alone. Those that
-// the file leaves out are not asked: whoever restarts a majority of the hosts without the rest must have stopped that.
+// Majorities of two sets that differ by one node have a node in common; of others they may have none. A reload that
+// would change more is refused, but an agent that starts finds whatever file is there. So it makes no promise by a file
+// that has other nodes than the last one on which all agreed, until they agree again: then it can be master by the
+// others' votes alone. Nodes that the file leaves out are not asked: before restarting only a majority of the hosts,
+// the operator must stop the rest.
 
 import Base
 

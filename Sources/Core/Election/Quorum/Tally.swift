@@ -11,7 +11,7 @@ struct NodeSet: Hashable, Codable, Sendable {
   func contains(_ node: Int) -> Bool { bits & 1 << node != 0 }
 }
 
-/// Who lets this node have a group.
+/// The voters that grant a group to this node.
 struct Support: Hashable, Codable, Sendable {
   /// The nodes that have promised it to this one, which may be among them.
   var nodes = NodeSet()
@@ -31,7 +31,7 @@ struct Tally: Hashable, Codable, Sendable {
   struct Entry: Hashable, Codable, Sendable {
     /// Nil unless the group is held here by a majority.
     var support: Support?
-    /// Who may count on this node's vote, and does not have it.
+    /// The nodes that may count on this node's vote, and do not have it.
     var withheld = NodeSet()
   }
 

@@ -1,4 +1,4 @@
-// What a node knows of a group's voters, for those who ask why there is a master, or none.
+// A group's votes, for status output that explains why it has a master or none.
 
 import Base
 
@@ -10,7 +10,7 @@ package struct VoteStatus: Hashable, Sendable {
   package let isInForce: Bool
   /// Whether this node makes no promise until all others have its configuration.
   package let isSuspended: Bool
-  /// The position of the node that this one has promised the group to; nil for nobody.
+  /// The position of the node that this one has promised the group to, if any.
   package let promisedTo: Int?
   /// The other voters.
   package let others: [Voter]
@@ -39,7 +39,7 @@ package struct VoteStatus: Hashable, Sendable {
     case silent
     /// It does not know that it is asked.
     case unaware
-    /// It has promised the group to another node, or to nobody.
+    /// It has promised the group to another node, or to none.
     case withheld
     /// It has promised the group to this node; until when that counts, unless it says so again. Nil where it is asked again only
     /// when its vote is needed.

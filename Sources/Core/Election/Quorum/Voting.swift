@@ -1,8 +1,9 @@
 // Quorum: a group has a master only while a majority of all nodes lets it, so a partition can have no second one.
 //
-// Every node is a voter. It promises a group to one node, and to nobody else for as long as it hears that node and that node wants the
-// group; and after it was last heard, for as long as a lease may run. What a master may answer under is counted from when it *sent* what
-// a majority has heard since. So its lease is over before any promise is. Any two majorities have a voter in common.
+// Every node is a voter. It promises a group to one node, and to no other for as long as it hears that node and that
+// node wants the group; and after it was last heard, for as long as a lease may run. A master's lease is counted from
+// when it *sent* what a majority has heard since. So its lease is over before any promise is. Any two majorities have a
+// voter in common.
 //
 // Docs/Design/Quorum.md has the argument for each rule.
 
@@ -12,7 +13,7 @@ import Settings
 
 /// Whether a group's voters know that they are asked.
 enum QuorumActivation: Hashable, Codable, Sendable {
-  /// As far as is known: since this node has had the group, nobody has said otherwise.
+  /// As far as is known: since this node has had the group, no node has said otherwise.
   case assumed
   /// Some do not, since a configuration is just changing, or an older release runs. A master needs no majority until all do.
   case incomplete
@@ -27,7 +28,7 @@ struct ArbiterVote: Hashable, Codable, Sendable {
   var term: UInt64
   /// The lease under which it was granted.
   var lease: UInt64?
-  /// Who has it instead.
+  /// The node that has the vote instead.
   var holder: String?
   /// Since when the nodes would be a majority without it.
   var isSpareSince: Instant?
@@ -100,9 +101,9 @@ struct Voting: Hashable, Codable, Sendable {
     outbox.isDirty = true
   }
 
-  /// Whether this node is still bound. A node that is dead was silent for longer than its lease, or has said that it holds nothing.
-  /// One that is held to be alive may have been silent for as long, since it did not need this vote. Then whoever wants the group now
-  /// gets it.
+  /// Whether this node is still bound. A node that is dead was silent for longer than its lease, or has said that it
+  /// holds nothing. A node considered alive may have been silent for as long, since it did not need this vote. Then the
+  /// vote is free for another candidate.
   private func isBinding(
     _ vote: Vote,
     _ role: Role,
@@ -121,8 +122,8 @@ struct Voting: Hashable, Codable, Sendable {
     return peers[vote.node].record?.needsVotes ?? !peers[vote.node].hasRestarted
   }
 
-  /// Whether the vote is of no use to who has it, since that node does not hear this one any more. What it has heard may still count for
-  /// a lease: until that is over nobody else gets the vote, and it is not given again.
+  /// Whether the vote is of no use to its holder, since that node does not hear this one any more. An earlier grant may
+  /// still count for a lease: until that is over no other node gets the vote, and it is not given again.
   private mutating func isUseless(
     _ vote: Vote,
     _ quorum: QuorumContext,
@@ -148,7 +149,7 @@ struct Voting: Hashable, Codable, Sendable {
     }
   }
 
-  /// Who gets the vote: a master, or else the best candidate.
+  /// The node to vote for: a master, or else the best candidate.
   private static func choice(as role: Role, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Int? {
     if role == .master { return context.here }
     let others: [Int] = candidates(peers, quorum, context)
@@ -175,8 +176,8 @@ struct Voting: Hashable, Codable, Sendable {
     let isRefused: Bool
   }
 
-  /// Counts the votes for a request. Each voter must have answered after it heard this one: what it granted to an earlier request,
-  /// it may have promised to another node since.
+  /// Counts the votes for a request. Each voter must have answered after it heard this one: a vote granted to an
+  /// earlier request, it may have promised to another node since.
   func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
     // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
     let lease: Duration = context.timing.heldLease
@@ -200,7 +201,7 @@ struct Voting: Hashable, Codable, Sendable {
     )
   }
 
-  /// Who lets this node, at that position, have the group.
+  /// The voters that grant the group to this node, whose position is `here`.
   func support(of here: Int, _ peers: PeerTable) -> Support {
     var support = Support(arbiterLease: arbiterVote?.lease)
     if vote?.node == here { support.nodes.insert(here) }
@@ -251,7 +252,7 @@ struct Voting: Hashable, Codable, Sendable {
 
   /// Takes the arbiter's answer.
   ///
-  /// - Returns: The term of a grant: nobody has been promised the group in it before.
+  /// - Returns: The term of a grant: no node has been promised the group in it before.
   mutating func hear(_ news: ArbiterNews) -> UInt64? {
     switch news {
     case .granted(_, let request, let lease, let term) where arbiterVote?.claim == request:

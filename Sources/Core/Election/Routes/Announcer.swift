@@ -20,7 +20,7 @@ struct Announcer: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) {
     guard wanted != addresses || term != self.term || isOutdated else { return }
-    // What is not the group's any more was withdrawn by the reload, or belongs to another group.
+    // A VIP that has left the group was withdrawn by the reload, or belongs to another group.
     let unwanted = Set<VirtualAddress>(addresses).subtracting(wanted)
     withdraw(settings.virtualAddresses.filter(unwanted.contains), settings, &outbox)
     if !wanted.isEmpty { outbox.effects.append(.announceRoutes(group: group, wanted, term: term)) }

@@ -1,12 +1,12 @@
 // How an incarnation of a peer proves that it lives: by answering a nonce that has just been drawn for it.
 //
-// Whoever records heartbeats can play those of earlier incarnations again, as often as there is room on the wire. That costs one
-// challenge in each span of a few milliseconds, for all of them together: the host that it goes to has one agent, which answers
-// for itself. Its answer says besides that whoever else spoke in its name before is a recording.
+// An attacker can replay heartbeats of earlier incarnations as often as there is room on the wire. That costs one
+// challenge in each span of a few milliseconds, for all of them together: the host that it goes to has one agent, which
+// answers for itself. Its answer also proves that earlier candidates in its name were replays.
 
 import Base
 
-/// The nonce for a peer, and who wanted to be admitted.
+/// The nonce for a peer, and the incarnations that await admission.
 struct Admission: Hashable, Codable, Sendable {
   /// When an authentic heartbeat of an unadmitted incarnation was heard first and last.
   private(set) var firstAttempt: Instant?
@@ -16,7 +16,7 @@ struct Admission: Hashable, Codable, Sendable {
   private(set) var earlierCandidate: UInt64?
   private var nonce: UInt64 = 0
   private var drawnAt: Instant?
-  /// When somebody unadmitted was challenged last.
+  /// When an unadmitted incarnation was challenged last.
   private var askedAt: Instant?
 
   /// How long an answer to a nonce counts: it is asked for a second, and may be on its way for another.
@@ -37,7 +37,7 @@ struct Admission: Hashable, Codable, Sendable {
     return nonce
   }
 
-  /// Whether somebody unadmitted was challenged just now, so that the next one has to wait.
+  /// Whether an unadmitted incarnation was challenged just now, so that the next one has to wait.
   func hasJustAsked(at now: Instant, every spacing: Duration) -> Bool { askedAt.map { now - $0 < spacing } ?? false }
 
   mutating func noteAsking(at now: Instant) { askedAt = now }

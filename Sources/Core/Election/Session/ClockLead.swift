@@ -1,6 +1,6 @@
-// What two clocks say of each other. A delay can only make a heartbeat look older than it is. So one that looks too old was
-// held back, and one that looks younger than any can be shows that our own clock has stood still, as that of a virtual
-// machine does while it is paused or moved.
+// Compares a peer's clock with ours. A delay can only make a heartbeat look older than it is. So a heartbeat that looks
+// too old was held back, and a heartbeat that looks younger than any can be shows that our own clock has stood still,
+// as that of a virtual machine does while it is paused or moved.
 
 import Base
 import Settings
@@ -47,7 +47,7 @@ struct ClockLead: Hashable, Codable, Sendable {
     return certain - (now - notedAt) / 100 - (now - Instant(nanoseconds: heartbeat.sentAt))
   }
 
-  /// Our clock has stood still: what was certain is not any more.
+  /// Called when our clock has stood still, which invalidates earlier measurements.
   mutating func forgetCertainty() { (certain, rates) = (nil, nil) }
 }
 

@@ -1,4 +1,4 @@
-// How near this node has come to giving a live peer up. Whoever sees that grow can find the cause before it costs a failover.
+// How close this node came to declaring a live peer dead: an early warning of spurious failovers.
 
 import Base
 
@@ -25,7 +25,7 @@ package struct CloseCalls: Hashable, Codable, Sendable {
   private var former = 0.0
   private var windowBegan: Instant?
 
-  /// How long a window is. What is told is the worst of the last one to two of them.
+  /// Reports give the worst value of the last one to two windows.
   package static let window: Duration = .seconds(300)
 
   /// Takes note of an answer after a suspicion.

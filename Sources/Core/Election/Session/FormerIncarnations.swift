@@ -1,4 +1,4 @@
-// Incarnations of a peer that are over. Their heartbeats are recordings, so nobody has to be asked about them.
+// Incarnations of a peer that are over. Their heartbeats are replays, and need no challenge.
 
 /// The boot ids of the last few, as far as this node knows them.
 struct FormerIncarnations: Hashable, Codable, Sendable {

@@ -1,8 +1,8 @@
-// What one path between two nodes is like: what arrives, what gets lost, how long a round trip takes.
+// Loss and round-trip time on one path between two nodes.
 //
 // Every heartbeat has a sequence of its own on each path, so a gap is a loss, and a number that was had before is a
 // replay. The last 128 numbers are remembered as bits: that is the window of RFC 4303, section 3.4.3, in which an
-// overtaken heartbeat is still good (the chunks of one round often overtake each other), and a change of weather shows
+// overtaken heartbeat is still good (the chunks of one round often overtake each other), and a change in quality shows
 // at once.
 
 import Base
@@ -89,7 +89,7 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     worstRoundTrip < Self.worstLimit ? worstRoundTrip : max(worstRoundTrip, roundTrip ?? .zero)
   }
 
-  /// Forgets the peer's former incarnation; what this node has sent goes on counting, and the path is the same.
+  /// Forgets the peer's former incarnation; this node's sequence continues, and the path is the same.
   package mutating func peerRestarted() {
     let size = size
     self = PathStatistics(lastSent: lastSent)

@@ -1,9 +1,10 @@
 // One peer as heard from here: which incarnation of it we listen to, over which paths, and whether it is alive.
 //
 // Admission: a boot id that we do not know says nothing until its owner has answered a nonce that we have just drawn,
-// so what was recorded in an earlier incarnation, of either side, is worthless. The same goes for a heartbeat of the known
-// incarnation that is older than any network makes it, as both clocks show: somebody held it back. Liveness: silence makes a
-// peer suspect, a suspect is challenged on all paths, and any authentic answer clears it (Docs/Design/Detection.md).
+// so what was recorded in an earlier incarnation, of either side, is worthless. The same goes for a heartbeat of the
+// known incarnation that is older than any network makes it, as both clocks show: it was held back. Liveness: silence
+// makes a peer suspect, a suspect is challenged on all paths, and any authentic answer clears it
+// (Docs/Design/Detection.md).
 
 import Base
 import Settings
@@ -26,7 +27,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package enum Death: Hashable, Codable, Sendable {
     /// Its silence, and so many unanswered challenges.
     case silence(challenges: Int)
-    /// Its farewell: nothing of this incarnation is heard any more.
+    /// Its shutdown notice: nothing of this incarnation is heard any more.
     case farewell
     /// Its guardian. An agent that had only hung may speak again.
     case obituary
@@ -40,7 +41,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     case admitted(hasRestarted: Bool)
     /// From an incarnation that we do not know, or too old to say anything of the present: to be challenged.
     case unadmitted
-    /// Heard before on this path, said after a farewell, or said by an incarnation that is over.
+    /// A duplicate on this path, sent after a shutdown notice, or from a former incarnation.
     case replayed
     /// The peer's guardian says that the agent is gone.
     case obituary
@@ -68,11 +69,10 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package private(set) var closeCalls = CloseCalls()
   /// The latest long gap between two heartbeats.
   private var lastGap: Absence?
-  /// Who wants to be admitted, and by which nonce.
   private(set) var admission = Admission()
   /// The incarnations that came before the admitted one.
   private var former = FormerIncarnations()
-  /// `sentAt` of the newest heartbeat that said something of groups: what the guardian says is later than that, or void.
+  /// `sentAt` of the newest heartbeat with group records. An obituary counts only if it is later.
   private var lastReported: Int64 = .min
   /// When we sent the last heartbeat that the peer has heard in its present incarnation, as far as it has said so as a voter.
   package private(set) var heardUs: Instant?
@@ -147,7 +147,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
       guard !hasLeft else { return .replayed }
       return receiveUsedNumber(heartbeat, answersUs, ownBootID: ownBootID, at: now, isPrompt: isPrompt)
     }
-    // One that goes on after its farewell has to answer for itself.
+    // A peer that keeps sending after its shutdown notice must answer a challenge.
     guard !hasLeft || answersUs else {
       return heartbeat.sentAt > lastWritten ? refuse(heartbeat, at: now) : .replayed
     }
@@ -315,7 +315,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// Whether the peer hears us; nil while nothing of it arrives. It takes a moment to do so after either has started.
   package func hearsUs(at now: Instant) -> Bool? {
     if isAlive { return report?.deafSince.map { now - $0 < detectionTime } ?? true }
-    // One that has not heard us since it started cannot answer our challenge, and so is never admitted.
+    // A peer that has not heard us since it started cannot answer our challenge, and so is never admitted.
     guard isChallenged(at: now), let first = admission.firstAttempt, now - first > detectionTime else { return nil }
     return false
   }

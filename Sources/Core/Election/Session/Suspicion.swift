@@ -117,8 +117,8 @@ extension PeerSession {
           challengesSent: 1,
           enoughSince: nil,
           nextChallenge: next,
-          // Counted from when the silence is noticed: what this agent slept through says nothing. Whoever speaks rarely is asked for as long
-          // as others: the way there may have become longer meanwhile.
+          // Counted from when the silence is noticed: what this agent slept through says nothing. A peer with a long
+          // interval is challenged for as long as others: its latency may have grown meanwhile.
           earliestVerdict: now + (timing.leaseRunsOut - timing.suspectAfter)
         )
       )
@@ -129,7 +129,7 @@ extension PeerSession {
       if let enough = suspicion.enoughSince, now - enough >= timing.answerTime(roundTrip: worstRoundTrip),
         now >= suspicion.earliestVerdict
       {
-        // Whoever is late may have an answer that has not been read.
+        // If this agent is late, an answer may be waiting unread.
         if !suspicion.wasPutOff, now - suspicion.nextChallenge > max(timing.challengeSpacing, .milliseconds(2)) {
           suspicion.wasPutOff = true
           suspicion.challengesSent += 1
