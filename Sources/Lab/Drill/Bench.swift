@@ -16,7 +16,7 @@ package final class Bench {
   package private(set) var agents: [ChildProcess] = []
   package let watch: ARPWatch
   private var prober: Prober?
-  /// What did not come about that should have.
+  /// The expectations that were not met.
   package private(set) var problems: [String] = []
 
   /// The host that should hold the address at first.
@@ -62,7 +62,7 @@ package final class Bench {
       try Service.waitUntilAllListen(services + probed.map(\.service))
       for host in lab.hosts {
         agents.append(try agent.start(on: host, in: lab, plan: plan))
-        // Where nobody takes anything back, whoever is first stays: the best host must be.
+        // Without preemption the first master stays, so the best host must come up first.
         if !plan.preempt && host == alpha { waitForFirst() }
       }
     } catch {

@@ -6,7 +6,6 @@ import Testbed
 
 /// One thing that was measured.
 package struct Finding: Sendable {
-  /// What.
   package let subject: String
   /// The figures, or why there are none.
   package let measured: String

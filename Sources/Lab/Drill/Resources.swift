@@ -9,7 +9,6 @@ package struct ResourceUse: Encodable, Sendable {
   package let agent: String
   /// `master` or `backup`.
   package let role: String
-  /// How many groups it had.
   package let groups: Int
   /// Processor time, in percent of one core.
   package let processorPercent: Double
@@ -19,7 +18,6 @@ package struct ResourceUse: Encodable, Sendable {
   package let residentMiB: Double
   /// The part of it that is the agent's alone, in MiB (RssAnon).
   package let anonymousMiB: Double
-  /// How many processes it is.
   package let processes: Int
   /// The most processor time that it may use; nil for an agent that is there for comparison.
   package private(set) var processorBudget: Double?

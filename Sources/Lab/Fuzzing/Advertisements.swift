@@ -4,8 +4,8 @@ import Base
 import VRRP
 
 enum Advertisements {
-  /// Takes a byte that says whether the rest came over IPv4 (even) or IPv6. Promises that what is accepted is written as
-  /// something that reads the same, and that a virtual router bears it.
+  /// Takes a byte that says whether the rest came over IPv4 (even) or IPv6. Promises that what is accepted is written
+  /// as something that reads the same, and that a virtual router survives it.
   static func feed(_ bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     guard let first = bytes.first, bytes.count > 8 else { return false }
     let isV4 = first.isMultiple(of: 2)

@@ -6,7 +6,7 @@ import NIOEmbedded
 import Probes
 
 extension EmbeddedChannel {
-  /// One that has just connected.
+  /// A channel that has just connected.
   ///
   /// - Parameter configure: Fills its pipeline before.
   static func connected(

@@ -1,4 +1,4 @@
-// What etcd answers, or whoever stands in its place: as HTTP/2 to the real connection, and as messages to a node's claimant.
+// Answers from etcd or an impostor: as HTTP/2 to the real connection, and as messages to a node's claimant.
 
 import Base
 import Etcd

@@ -5,7 +5,7 @@
 
 /// One door through which bytes come in.
 package enum FuzzTarget: String, CaseIterable, Sendable {
-  /// A datagram as it arrives: whoever reaches the port.
+  /// A raw datagram, from any host that reaches the port.
   case datagram
   /// A heartbeat behind a MAC that holds: a peer that is mad or newer.
   case heartbeat
@@ -13,7 +13,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case node
   /// A peer's list of connections, as it arrives and once it is decrypted.
   case connectionList = "connection-list"
-  /// An advertisement of VRRP: whoever is on the link.
+  /// A VRRP advertisement, from any host on the link.
   case advertisement
   /// What a router says on a BGP connection.
   case bgpMessage = "bgp-message"
@@ -59,7 +59,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case speakerReport = "speaker-report"
   /// What a hook, a check or a provider writes.
   case programOutput = "program-output"
-  /// ARP, a neighbour advertisement or an IPv4 packet: whoever is on the link.
+  /// ARP, a neighbour advertisement or an IPv4 packet, from any host on the link.
   case linkPacket = "link-packet"
   /// What the kernel says of interfaces and addresses.
   case netlink

@@ -8,8 +8,8 @@ import Settings
 import Simulation
 
 enum MadPeers {
-  /// Promises that every input is digested, that a timer that has fired leaves its next deadline ahead, that nobody but a peer
-  /// who speaks makes the node send without end, and that nothing of what was said outlasts those who said it.
+  /// Promises that every input is handled, that a fired timer's next deadline lies ahead, that only a peer's messages
+  /// keep the node sending without end, and that no message's effect outlasts its sender.
   static func feed(_ bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     var script = Script(bytes)
     var stage = Stage()
@@ -137,7 +137,7 @@ struct Stage {
     for answer in done { handle(answer) }
   }
 
-  /// The peers fall silent, and all is well here: sooner or later the node answers for its groups, unless it has left.
+  /// The peers fall silent and the node is healthy: it must eventually serve its groups, unless it has left.
   mutating func recover() throws(BrokenPromise) {
     handle(.link(interface: "eth0", isUp: true))
     handle(.maintenance(on: false, until: nil))

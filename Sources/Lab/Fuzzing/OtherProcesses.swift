@@ -1,5 +1,5 @@
-// What comes from other processes of this host. The helper has rights that those who ask it lack, and the agent has rights
-// that the prober lacks: neither may rely on the other side.
+// Input from other processes of this host. The helper has rights that its clients lack, and the agent has rights that
+// the prober lacks: neither may rely on the other side.
 
 import BGP
 import Base
@@ -29,9 +29,9 @@ enum OtherProcesses {
     return true
   }
 
-  /// The first byte chooses the portions in which the stream arrives; with its highest bit the rest is one message, whose
-  /// length is put in. Promises that the portions make no difference, that nobody waits for a message that is too long,
-  /// that each is written as something that reads the same, and that a node bears it.
+  /// The first byte chooses the portions in which the stream arrives; with its highest bit the rest is one message,
+  /// whose length is put in. Promises that the portions make no difference, that no reader waits for a message that is
+  /// too long, that each is written as something that reads the same, and that a node survives it.
   static func feed(prober bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     guard let first = bytes.first else { return false }
     let length: [UInt8] = first < 0x80 ? [] : withUnsafeBytes(of: UInt32(bytes.count - 1).bigEndian) { Array($0) }

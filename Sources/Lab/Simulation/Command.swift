@@ -50,7 +50,7 @@ package enum Command: Hashable, Sendable {
   case deleteAddress(Int, group: Int)
   /// What becomes of the hooks that are waited for, from now on.
   case hooks(Int, Hooks)
-  /// What a probe finds from now on, whoever asks; or if somebody is named, what that host alone finds.
+  /// A probe's result from now on: for all hosts, or only for the host `by`.
   case probe(Int, group: Int, name: String, Service, by: Int?)
   /// From the first of these on, the host's service is a database server.
   case database(Int, group: Int, DatabaseStep)
@@ -98,7 +98,6 @@ package enum Command: Hashable, Sendable {
     case send, add, remove, announce, keep, answer, begin, renew, open, close, refresh, obituary
   }
 
-  /// What a kernel does wrong.
   package enum KernelFault: Hashable, Sendable {
     /// The next operations of this kind are refused.
     case refusesToAdd(Int)
@@ -117,7 +116,6 @@ package enum Command: Hashable, Sendable {
     case silent(Duration)
   }
 
-  /// What a kernel does wrong about drains.
   package enum DrainFault: String, Hashable, Sendable, CaseIterable {
     case none
     /// It cannot forward.
@@ -129,7 +127,6 @@ package enum Command: Hashable, Sendable {
     case ignore, bounce, answer
   }
 
-  /// What can be wrong about the arbiter.
   package enum ArbiterFault: Hashable, Sendable {
     /// A host does not reach it.
     case cut(Int)
@@ -151,7 +148,7 @@ package enum Command: Hashable, Sendable {
     case quick(Duration)
     /// Each takes up to this long, and refuses.
     case refusing(Duration)
-    /// None ends; who runs it says so when its time is up, or not even that.
+    /// No hook exits. `isTold` says whether the timeout is reported.
     case hanging(isTold: Bool)
   }
 
@@ -160,7 +157,7 @@ package enum Command: Hashable, Sendable {
     case well, ill
     /// Each probe finds something else.
     case erratic
-    /// A few probes in a row find it well though it is ill, and then a few find the truth.
+    /// The service is unhealthy, but probes pass and fail in alternating streaks.
     case flapping
   }
 

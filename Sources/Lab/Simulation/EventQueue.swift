@@ -27,7 +27,7 @@ enum Happening {
   case guardianTimer(host: Int, number: Int)
   /// A guardian that was stopped by a signal goes on.
   case guardianGoesOn(host: Int)
-  /// An agent is started by whoever watches over it.
+  /// An agent's supervisor starts it.
   case restart(host: Int, incarnation: Int)
   /// A guardian is started by its agent.
   case guardianRestart(host: Int, incarnation: Int)
@@ -35,7 +35,7 @@ enum Happening {
   case exit(host: Int, incarnation: Int)
   /// Something goes on between a host and the arbiter outside of the cluster.
   case arbiter(ArbiterEvent, host: Int, incarnation: Int)
-  /// Who answers is looked at again: a lease, a lifetime or an excuse may have ended.
+  /// Checks again which hosts answer: a lease, a lifetime or an excuse may have ended.
   case look
   /// A promise with a deadline falls due.
   case due(Promise)

@@ -6,7 +6,7 @@ import Supervision
 
 /// A guardian's process.
 struct Guardian {
-  /// What was sent to it and it has not read.
+  /// Input that the agent has not read yet.
   enum Mail {
     case input(Watch.Input)
     case beat(Beat)

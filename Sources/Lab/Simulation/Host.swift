@@ -130,7 +130,7 @@ final class Host {
   var startedAt: Int64 = 0
   /// The configuration file.
   var plan: Plan
-  /// When its agent last decided anything by a file that wants a majority. One that is held up reads a new file late.
+  /// When its agent last acted on a configuration with a quorum. A stalled agent reloads late.
   var neededMajorityAt: Int64 = .min / 2
 
   /// Whether its software is of a later version than this.
@@ -138,7 +138,6 @@ final class Host {
 
   /// The node's own randomness.
   var nodeDice: Dice
-  /// What happens to the host by chance.
   var luck: Dice
   /// How late timers fire.
   var lateness = Host.usualLateness

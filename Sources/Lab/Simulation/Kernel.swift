@@ -22,7 +22,6 @@ struct Kernel {
     let kind: Kind
   }
 
-  /// What is to be done with addresses.
   enum Kind { case add, remove, refresh, drain }
 
   private(set) var entries: [Entry] = []

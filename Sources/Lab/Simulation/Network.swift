@@ -20,11 +20,11 @@ struct Datagram {
   var number = 0
   /// A bit flipped on the way.
   var isDamaged = false
-  /// Put there by somebody who does not have the key.
+  /// Put there by an attacker without the key.
   var isHostile = false
 }
 
-/// What a route does to datagrams.
+/// The impairments of a network route.
 package struct Weather: Hashable, Sendable {
   /// The time a datagram takes, drawn anew for each: a wide range reorders.
   package var delay: ClosedRange<Duration> = .microseconds(50)...(.microseconds(150))

@@ -20,7 +20,6 @@ package struct Plan: Hashable, Sendable {
   package var beats = 1
   /// The groups' `ride-through`; nil for the default.
   package var rideThrough: Duration?
-  /// How many groups there are.
   package var groups = 1
   /// How many addresses each group has.
   package var addresses = 1
@@ -38,9 +37,8 @@ package struct Plan: Hashable, Sendable {
   package var followsPrimary: Bool = false
   /// What its databases know of promotions.
   package var evidence = Databases.Evidence.uptime
-  /// Whether the hosts ask each other's services too, and when one is sick then.
+  /// Whether the hosts also probe each other's services, and how the verdicts combine.
   package var peers: PeerRule?
-  /// What becomes of a group whose service is sick everywhere.
   package var whenAllFail: GroupSettings.WhenAllFail = .keep
   /// Whether the kernel keeps a lease gate.
   package var hasGate = true

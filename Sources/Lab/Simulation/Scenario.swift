@@ -23,7 +23,6 @@ import Settings
 
 /// One history's beginning and course.
 package struct Scenario: Hashable, Sendable {
-  /// What all luck comes from.
   package var seed: UInt64 = 1
   /// The cluster.
   package var plan = Plan()

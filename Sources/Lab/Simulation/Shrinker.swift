@@ -10,7 +10,7 @@ package struct Outcome: Sendable {
   /// The fingerprint of who changed to what and when.
   package let course: UInt64
   package let transcript: [String]
-  /// Who changed from what to what, and in which term: see `Transcript.changes`.
+  /// See `Transcript.changes`.
   package let changes: [String]
   package let events: Int
   package let promotions: Int

@@ -300,8 +300,9 @@ package struct Swarm {
     add(.advance(dice.span(.zero...plan.interval.scaled(by: most)).rounded))
   }
 
-  /// For how long nobody may answer once all is well: until the others are dead or heard, and once more for a reload that changes the
-  /// interval. If all hosts have just been refused, they try again within half a minute. An arbiter comes back in its own time.
+  /// The outage allowed once all faults are over: until the others are dead or heard, and once more for a reload that
+  /// changes the interval. If all hosts have just been refused, they try again within half a minute. An arbiter comes
+  /// back in its own time.
   private var longestOutage: Duration {
     let mayBeRefused = plan.hasHooks || kinds.contains(.kernels) || kinds.contains(.traps)
     return Timing(interval: plan.interval * 2).detectionTime() * 2 + .milliseconds(500)
@@ -312,15 +313,15 @@ package struct Swarm {
     add(.calm)
     add(.mark)
     if climate == .arbiter { add(.advance(Arbiter.recovery)) }
-    // An agent that is leaving takes 3 s at most, one that starts listens, and each heartbeat may have to be said again.
-    // Whoever was refused by its kernel or a hook is waited for besides.
+    // An agent that is leaving takes 3 s at most, a starting agent listens, and each heartbeat may have to be said
+    // again. A node that was refused by its kernel or a hook is waited for besides.
     let asking: Duration = plan.hasHooks ? Plan.hookTimeout * 4 : .zero
     add(.await(.settled(best: false), within: .seconds(6) + plan.interval * 20 + asking))
     for group in 0..<plan.groups { add(.expect(.outage(group: group, atMost: longestOutage + asking))) }
     // Peers that refused are not asked again for ten seconds.
     let patience = Duration.seconds(20) + plan.interval * 6 + plan.preemptDelay + asking * 2
     add(.await(.settled(best: true), within: patience))
-    // Probes that were ill take a few results to pass, and may move a group once more.
+    // Failed probes take a few results to pass, and may move a group once more.
     add(.advance(plan.interval * 10 + (plan.hasProbes ? max(.seconds(2), plan.interval * 5) : .zero)))
     if let drain = plan.drain { add(.advance(drain)) }
     add(.mark)
@@ -329,7 +330,7 @@ package struct Swarm {
     add(.expect(.settled(best: true)))
   }
 
-  /// At the end, when all has come right, a service may fall ill on one host after the other; drawn as hooks are.
+  /// At the end, when all has come right, a service may fail on one host after the other; drawn as hooks are.
   private mutating func drawSickness() {
     var own = Dice(seed: scenario.seed, for: "sickness")
     guard plan.hasProbes, own.chance(0.06) else { return }

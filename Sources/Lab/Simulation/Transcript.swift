@@ -8,7 +8,6 @@
 import Base
 import Election
 
-/// What a run leaves to be read.
 package struct Transcript: Sendable {
   /// The lines, if they were wanted.
   package private(set) var lines: [String] = []
@@ -60,7 +59,7 @@ package struct Transcript: Sendable {
     }
   }
 
-  /// Who changed from what to what, and in which term, without times and reasons: a line for each group and agent.
+  /// State transitions and their terms, without times and reasons: a line for each group and agent.
   var changes: [String] {
     courses.enumerated().sorted { ($0.1.host, $0.1.group, $0.0) < ($1.1.host, $1.1.group, $1.0) }.map(\.1.text)
   }

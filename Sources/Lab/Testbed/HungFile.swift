@@ -8,13 +8,13 @@ import Glibc
 package struct HungFile: ~Copyable {
   private let descriptor: Int32
 
-  /// Makes whoever opens a file from now on wait, until this is gone.
+  /// Blocks every open(2) of the file for as long as this object lives.
   package init(_ path: String) throws(DrillError) {
     descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw .system("open", path) }
-    // What tells its owner that somebody wants the file must not end this process, as SIGIO would.
+    // The lease-break signal must not end this process, as SIGIO would.
     guard fcntl(descriptor, Self.setSignal, SIGURG) == 0 else { throw .system("choose the signal for", path) }
-    // Who has just ended, or is about to start something else, may still hold it.
+    // A process that is exiting, or is between fork and exec, may still have the file open.
     for _ in 0..<500 {
       if fcntl(descriptor, Self.setLease, Int32(F_WRLCK)) == 0 { return }
       guard errno == EAGAIN else { break }

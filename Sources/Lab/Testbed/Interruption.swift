@@ -6,7 +6,7 @@ import Glibc
 package enum Interruption {
   /// From now on SIGINT, SIGTERM and SIGHUP clear the workspace up and end the program with 128 + the signal.
   ///
-  /// To be called before any other thread is started: threads inherit who is deaf to these signals.
+  /// To be called before any other thread is started: threads inherit the signal mask.
   package static func clearsUp(_ workspace: Workspace) throws(DrillError) {
     var signals = sigset_t()
     sigemptyset(&signals)

@@ -53,8 +53,8 @@ package final class Workspace: Sendable {
     }
   }
 
-  /// Ends and removes everything this run has made, its directory included. Nothing can be started afterwards: who
-  /// tries waits for the end of the program, which is the caller's next step.
+  /// Ends and removes everything this run has made, its directory included. Nothing can be started afterwards: an
+  /// attempt blocks until the end of the program, which is the caller's next step.
   package func close(thenExit status: Int32) -> Never {
     ledger.withLock { _ in
       Self.clear(directory)
@@ -86,8 +86,8 @@ package final class Workspace: Sendable {
     }
   }
 
-  /// Does what a ledger says: ends the processes that are still the same ones, their descendants and whoever else runs
-  /// in the namespaces, then removes the namespaces, then the files.
+  /// Does what a ledger says: ends the processes that are still the same ones, their descendants and any other
+  /// processes in the namespaces, then removes the namespaces, then the files.
   private static func clear(_ directory: String) {
     let entries = entries(of: directory)
     let started: [ProcessIdentity] = entries.compactMap { entry in
@@ -107,7 +107,7 @@ package final class Workspace: Sendable {
     Files.removeTree(directory)
   }
 
-  /// Ends whoever runs in a network namespace, and removes it.
+  /// Ends all processes in a network namespace, and removes it.
   package static func removeNamespace(_ name: String) {
     ProcessTable.end { ProcessTable.family(of: pids(in: name)) }
     Namespace.delete(named: name)

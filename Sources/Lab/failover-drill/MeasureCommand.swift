@@ -25,7 +25,6 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 /// probes make of real servers; `measure flood`: what floods of worthless datagrams do; `measure scale`: how many groups and
 /// addresses are borne.
 struct MeasureCommand: ParsableCommand {
-  /// What can be measured.
   enum Subject: String, ExpressibleByArgument, CaseIterable {
     case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
     case routed, hiccups

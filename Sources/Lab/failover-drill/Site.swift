@@ -73,7 +73,7 @@ struct Span: ExpressibleByArgument {
   var defaultValueDescription: String { duration.readable.filter { $0 != " " } }
 }
 
-/// Writes a line at once: who watches a drill wants to see it happen.
+/// Writes a line unbuffered, so that progress is visible.
 func write(_ line: String, to descriptor: Int32) {
   let bytes = Array((line + "\n").utf8)
   var rest = bytes[...]

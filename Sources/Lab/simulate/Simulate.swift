@@ -95,7 +95,6 @@ struct Seeds: ParsableCommand {
   }
 }
 
-/// What many runs came to.
 struct Tally {
   private(set) var failures = 0
   private var runs = 0

@@ -120,7 +120,7 @@ final class ArchiveTests {
     wait()
     #expect(archive.health == JournalReport(lost: 3))
     #expect(reports.all.map { $0 == nil } == [false, true])
-    // What the agent still has in its memory is not lost to those who ask.
+    // Queries still find the events that the agent has in memory.
     let present = (1...4).map { record($0) }
     #expect(found(EventFilter(until: .now), before: present).map(\.sequence) == [1, 2, 3, 4])
   }

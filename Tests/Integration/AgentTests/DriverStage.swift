@@ -107,7 +107,7 @@ struct DriverStage {
     return true
   }
 
-  /// Starts the node, and has it take the group that nobody else holds. Whether it did.
+  /// Starts the node, and has it take the group that no peer holds. Whether it did.
   func becomeMaster() -> Bool {
     driver.handle(.start)
     // What an earlier incarnation may have left goes, and then the address comes.

@@ -1,4 +1,4 @@
-// What the node decides about time reaches those who keep it: the thread that adds addresses, and the guardian.
+// The node's timing decisions reach the thread that adds addresses, and the guardian.
 
 import Base
 import Control

@@ -58,7 +58,7 @@ struct HostLeaseTests {
     lease.close([Self.address])
     #expect(try gate.held() == [])
 
-    // What comes too late opens nothing, whoever it was that ended the lease.
+    // A late request opens nothing, however the lease ended.
     #expect(lease.open([Self.address], until: BootClock.now - .milliseconds(1)) == .expired)
     try gate.end()
     #expect(lease.renew(until: BootClock.now + .seconds(60)) == .expired)

@@ -123,7 +123,7 @@ struct NodeDriverTests {
       ]
     )
     stage.driver.maintenance(true, for: nil, answer: asker.take)
-    // Nobody else can take the group, so nothing moves.
+    // No other node can take the group, so nothing moves.
     let outcome = MaintenanceOutcome(node: "alpha", maintenance: MaintenanceReport(on: true), stillHeld: ["web"])
     #expect(asker.all.count == 3 && asker.all.last == .maintenance(outcome))
   }

@@ -1,4 +1,4 @@
-// Who asked for something gets one answer: when it is done, or when waiting for it has taken long enough.
+// Each request gets one answer: on completion or on timeout.
 
 import Base
 import Control

@@ -1,4 +1,4 @@
-// Each request finds who answers it, and one that cannot be answered says why.
+// Each request reaches its handler, or is refused with a reason.
 
 import Control
 import Election

@@ -1,4 +1,4 @@
-// A node that hears nobody, and what answers to its pings make it do.
+// A node that hears no peer, and what answers to its pings make it do.
 
 import Base
 import Election

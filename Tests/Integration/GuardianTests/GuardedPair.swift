@@ -54,8 +54,8 @@ final class GuardedPair {
     try body(pair)
   }
 
-  /// Ends every process of the pair. Those that replaced others have other parents than the workspace knows of; and all
-  /// are stopped before any is killed, or one would start another.
+  /// Ends every process of the pair. Restarted processes have other parents than the workspace knows of; and all are
+  /// stopped before any is killed, or one would start another.
   private func end() {
     let isOver = MonotonicClock.wait(atMost: .seconds(5)) {
       let processes = self.processes
@@ -85,7 +85,6 @@ final class GuardedPair {
     }
   }
 
-  /// Whom the pid file names.
   var guardian: pid_t? { PIDFile(directory: directory).pid }
 
   /// The agents so far: process, parent, and what it was told about the one before.

@@ -1,4 +1,4 @@
-// The prober reads what strangers send, so it must be worth nothing to whoever takes it over.
+// The prober parses untrusted input, so compromising it must gain an attacker nothing.
 
 import Glibc
 import Testbed

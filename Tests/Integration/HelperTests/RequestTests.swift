@@ -1,4 +1,4 @@
-// What the helper does for whoever asks, and what it refuses. Its clients may have been taken over, so each refusal matters.
+// The requests that the helper serves and refuses. Its clients may be compromised, so each refusal matters.
 
 import Glibc
 import Synchronization

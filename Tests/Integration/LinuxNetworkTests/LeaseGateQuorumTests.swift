@@ -20,7 +20,7 @@ extension KernelTests {
     }
 
     private func passes(_ virtual: VirtualAddress) throws -> Bool {
-      // Who got no answer waits for a second before it asks again.
+      // After an unanswered neighbour request, the kernel waits a second before it retries.
       try stage.pair.peer.command("ip neigh flush dev p0")
       return try Talk(from: stage.pair.peer, to: virtual.address, in: stage.pair.host, listening: virtual.address)
         .passes(within: .milliseconds(200))

@@ -59,7 +59,7 @@ final class Talk: Sendable {
 
   /// - Parameters:
   ///   - destination: Where the client sends to.
-  ///   - listening: The address that the server binds; the destination, unless addresses are translated on the way.
+  /// - listening: The address that the server binds; the destination, unless there is NAT on the way.
   ///   - clientInterface, serverInterface: The interfaces at either end, for link-local addresses.
   init(
     from source: Namespace,
@@ -102,7 +102,7 @@ final class Talk: Sendable {
     return count == MemoryLayout<Int>.size ? number : nil
   }
 
-  /// Whether a datagram sent now arrives. Those that were held up on the way from before do not count.
+  /// Whether a datagram sent now arrives. Earlier, delayed datagrams do not count.
   func passes(within patience: Duration = .seconds(2)) -> Bool {
     let number = Int.random(in: .min ... .max)
     let clock = ContinuousClock()

@@ -193,7 +193,7 @@ extension KernelTests {
       ] {
         #expect(listing.contains(rule), "\(rule)")
       }
-      // Who saves the rules of a host must be able to load them again.
+      // A saved ruleset must load again.
       let file = try TemporaryFile(listing)
       try stage.gate.remove()
       try stage.pair.host.command("nft -f \(file.path)")

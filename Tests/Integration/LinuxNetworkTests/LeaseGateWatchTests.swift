@@ -124,7 +124,7 @@ extension KernelTests {
       for talk in talks { #expect(talk.passes()) }
       try stage.pair.peer.command("ping -c 1 -W 5 10.0.0.5")
       try stage.pair.peer.command("ping -c 1 -W 5 2001:db8::5")
-      // One that a dead master left on the wire is closed all the same.
+      // The gate still blocks a VIP that a dead master left on the interface.
       try stage.pair.host.ip(["addr del 10.0.0.5/32 dev lo", "addr add 10.0.0.5/24 dev h0"])
       #expect(!talks[0].passes(within: .milliseconds(100)))
       try stage.gate.install(both)

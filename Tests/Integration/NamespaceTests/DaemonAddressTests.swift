@@ -1,4 +1,4 @@
-// A node's own addresses as hosts have them: late, translated on the way, or behind a packet filter that forbids heartbeats.
+// A node's own addresses as hosts have them: late, behind NAT, or behind a packet filter that forbids heartbeats.
 
 import Control
 import Glibc

@@ -69,7 +69,7 @@ extension BatonTests {
         #expect(answers(Lab.virtualAddress, pair))
         pair.expectSameMaster(since: mark)
 
-        // Whoever can serve more gets it, though it ranks lower.
+        // The node that can serve more VIPs gets the group, despite its lower priority.
         try turnIPv6(on: true, pair.beta)
         try pair.wait(for: "beta to serve both") {
           pair.group(on: pair.beta)?.virtualAddresses.map(\.present) == [true, true]

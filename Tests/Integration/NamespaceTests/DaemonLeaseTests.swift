@@ -1,5 +1,5 @@
-// A master that dies, hangs or is tampered with, seen from outside: who answers then, what the survivors say about it,
-// and what is left on the host.
+// A master that dies, hangs or is tampered with, seen from outside: which host answers then, what the survivors say
+// about it, and what is left on the host.
 
 import Glibc
 import Testbed

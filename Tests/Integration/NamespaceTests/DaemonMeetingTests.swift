@@ -1,4 +1,4 @@
-// Hosts that come up where they can hear nobody yet: what they take for silence must not cost the other one the group.
+// Hosts that come up where they can hear no peer yet: what they take for silence must not cost the other one the group.
 
 import Glibc
 import Testbed

@@ -89,7 +89,7 @@ extension BatonTests {
         let client = pair.lab.clientNamespace
         let mark = try pair.mark()
         try pair.ip(client, "addr", "add", Lab.virtualAddress + "/24", "dev", "eth0")
-        // Whoever asks for a neighbour tells everybody who asks.
+        // An ARP request broadcasts its sender's address.
         let question = ["ping", "-c", "1", "-W", "1", "-I", Lab.virtualAddress, "10.77.0.77"]
         _ = try? Tool.run(["ip", "netns", "exec", client] + question)
         try pair.wait(for: "the journal to say so") {

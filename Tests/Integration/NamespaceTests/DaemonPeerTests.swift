@@ -7,7 +7,7 @@ import Testing
 extension BatonTests {
   @Suite("Asked by the other node")
   struct DaemonPeerTests {
-    /// Gives a settled pair to a test in which each host's service is found well by both.
+    /// Gives a settled pair to a test in which each host's service passes both hosts' probes.
     private func settled(_ rule: String, _ body: (DaemonPair) throws -> Void) throws {
       var plan = DaemonPlan()
       plan.probes =
@@ -31,7 +31,7 @@ extension BatonTests {
       pair.group(on: host)?.probes.first?.peers?.found.map(\.outcome)
     }
 
-    /// Refuses the service's port to whoever comes over an interface of a host.
+    /// Refuses connections to the service's port that arrive on an interface of a host.
     private func refuse(over interface: String, on host: Host, _ pair: DaemonPair) throws {
       try pair.nft(host, "add table inet wall_\(interface)")
       try pair.nft(host, "add chain inet wall_\(interface) in { type filter hook input priority -300; }")
@@ -91,7 +91,7 @@ extension BatonTests {
         pair.expectSameMaster(since: mark)
         try refuse(over: "eth0", on: alpha, pair)
         try pair.wait(for: "beta to hold the group") { pair.group(on: beta)?.state == .master }
-        // One side that finds it well is enough again.
+        // One host's passing probe is enough again.
         try allow(over: "lo", on: alpha, pair)
         try pair.waitUntilSettled(master: alpha)
       }

@@ -178,7 +178,7 @@ extension BatonTests {
         #expect(warnings.count == 2 && warnings[0].hasPrefix("route 10.1.0.0/16 via 10.99.0.1 is missing: ENETUNREACH"))
         #expect(try pair.baton(alpha, "status").output.contains("is missing: EEXIST"))
 
-        // Both get well by themselves.
+        // Both recover by themselves.
         try pair.ip(alpha.namespace, "route", "del", "10.2.0.0/16")
         try pair.ip(alpha.namespace, "addr", "add", "10.99.0.2/24", "dev", "eth0")
         try pair.wait(for: "both routes") { pair.group(on: alpha)?.warnings == [] }

@@ -141,9 +141,7 @@ extension BatonTests {
 
     // MARK: The passage
 
-    /// Goes through all steps.
-    ///
-    /// - Returns: Who had the address after each.
+    /// Goes through all steps, and returns the holder of the address after each.
     private func pass(_ pair: DaemonPair, _ product: Product) throws -> [String] {
       var services = try pair.lab.hosts.map { try service(on: $0, in: pair) }
       defer { services.forEach { $0.end() } }
@@ -153,7 +151,7 @@ extension BatonTests {
       for step in Step.allCases {
         switch step {
         case .start:
-          // With `nopreempt`, whoever comes first stays.
+          // With `nopreempt`, the first master stays.
           try product.start(pair.alpha)
           try pair.wait(for: "the first host to serve") { pair.has(Lab.virtualAddress, pair.alpha) }
           try product.start(pair.beta)
@@ -172,7 +170,7 @@ extension BatonTests {
         MonotonicClock.sleep(for: Self.patience)
         let now = pair.lab.hosts.filter { pair.has(Lab.virtualAddress, $0) }
         holders.append(now.map(\.name).joined(separator: " and "))
-        // The next failure is that of whoever serves; what has failed returns first.
+        // The next failure hits the current master, once the last victim has recovered.
         if [.start, .serviceReturns, .agentStarts].contains(step), let holder = now.first { victim = holder }
       }
       return holders

@@ -62,7 +62,7 @@ extension BatonTests {
     @Test("The hooks of more groups than the agent starts with descriptors all run, side by side")
     func hooks() throws {
       let hook = "hooks: { master: [/bin/sleep, '5'], timeout: 60s },"
-      // With a thousand, one turn of a debug agent can take the 250 ms after which it doubts itself.
+      // With a thousand, one turn of a debug agent can take the 250 ms after which it enters hold-down.
       try inLab(groups: 300, interval: "2s", descriptors: 256, each: { _ in hook }) { pair in
         let runs = { pair.status(of: pair.alpha)?.groups.compactMap { $0.hooks?.first?.last } ?? [] }
         try pair.wait(for: "all hooks to end", atMost: .seconds(40)) {

@@ -177,7 +177,7 @@ extension ProbeTests {
 
     @Test(.timeLimit(.minutes(2))) func `an etcd that is full says so`() async throws {
       let server = try await RealServer.etcd(["--quota-backend-bytes", "1000000"])
-      // One that has had no trouble so far, and nothing to write, gets to know it as soon.
+      // A client without earlier errors and with nothing to write learns of it just as soon.
       let early = Client(EtcdSettings(endpoints: [server.endpoint]))
       #expect(await early.news.first { _ in true } != nil)
       let fill =

@@ -11,7 +11,7 @@ import enum System.SideThread
 
 @testable import Probes
 
-/// Measures how late this machine wakes up who sleeps.
+/// Measures how late this machine wakes a sleeping thread.
 private final class Metronome: Sendable {
   private let isOver = Atomic(false)
   private let worst = Atomic<Int64>(0)
@@ -48,7 +48,7 @@ struct Course {
   let results: [(after: Duration, outcome: ProbeOutcome)]
 }
 
-/// The service was never found well, so that nothing can be said of its end.
+/// The probe never passed, so the service's failure cannot be timed.
 private struct NeverWell: Error {
   let last: ProbeResult?
 }
@@ -74,7 +74,7 @@ private func courseOnce(
   return (probe, try await course(probe) { strike(nginx) })
 }
 
-/// Lets a probe find its service well, strikes right after an answer, and takes the time to the verdict.
+/// Lets a probe pass, strikes right after an answer, and takes the time to the verdict.
 ///
 /// - Parameter makes: Makes the runner, whose threads live where they are started.
 func course(

@@ -171,7 +171,7 @@ func httpProbe(
   )
 }
 
-/// What the end of a service that was well may look like.
+/// The possible outcomes when a healthy service dies.
 let suddenEnds: Set<ProbeOutcome> = [
   .refused, .reset, .closed, .gone(saidGoodbye: true), .gone(saidGoodbye: false),
 ]

@@ -15,8 +15,7 @@ final class Nginx {
 
   /// Starts nginx and waits until it listens and all its workers are there.
   ///
-  /// - Parameter servers: The servers of its configuration, given the endpoint to listen on; by default one that says
-  ///   that all is well.
+  /// - Parameter servers: The servers of its configuration, given the endpoint to listen on; by default a healthy one.
   init(workers: Int, servers: (Endpoint) -> String = plainServer) async throws {
     let spare = try await TestServer { _ in [] }
     endpoint = spare.endpoint
@@ -45,7 +44,7 @@ final class Nginx {
       for _ in 0..<1000 where !result.outcome.isSuccess { result = try await results.next() }
       try #require(result.outcome.isSuccess, "nginx does not listen; see \(directory)/log")
     }
-    // It listens before it has them, and one that came later would outlive all that a test kills.
+    // nginx listens before it has forked its workers, and a late worker would escape the test's kill.
     for _ in 0..<5_000 where self.workers.count < workers { try await Task.sleep(for: .milliseconds(1)) }
     try #require(self.workers.count == workers, "nginx has \(self.workers.count) of \(workers) workers")
   }

@@ -1,4 +1,4 @@
-// A prober that is slow to start is waited for, and one that has spoken and then hangs is replaced.
+// A prober may be slow to start, but is replaced if it hangs after its first message.
 
 import Glibc
 import Health

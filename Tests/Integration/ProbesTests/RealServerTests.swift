@@ -107,7 +107,7 @@ extension ProbeTests {
       let target = Target.endpoint(server.endpoint)
       let local = Target.socket(path: server.directory[".s.PGSQL.\(server.endpoint.port)"])
       try await server.isReady(for: probe(.postgres(PostgresProbe(target: target))))
-      // Whom it does not know it turns away, and serves.
+      // A server that rejects an unknown user is healthy.
       try await withProbes([probe(.postgres(PostgresProbe(target: local, user: "nobody")))]) { _, results in
         try await results.nextPasses()
       }

@@ -8,7 +8,7 @@ import Testing
 extension ProbeTests {
   /// What stands between two questions.
   @Suite struct StandingStreamTests {
-    /// The kinds that stand, and those that are asked again on what stands.
+    /// The probe kinds that hold a connection open, with or without further requests on it.
     enum Stander: String, CaseIterable, Sendable {
       case tcp, tcpWithText, redis
 
@@ -20,7 +20,7 @@ extension ProbeTests {
         }
       }
 
-      /// Starts a server that is well.
+      /// Starts a healthy server.
       func server(path: String? = nil) async throws -> TestServer {
         try await TestServer(path: path, ending: "\r\n") { moment in
           switch self {
@@ -31,7 +31,7 @@ extension ProbeTests {
         }
       }
 
-      /// What the server sees when it is well asked on this connection.
+      /// The server's view of a successful probe on this connection.
       func sight(_ connection: Int) -> Reading { self == .redis ? .asked(connection) : .accepted(connection) }
     }
 

@@ -30,7 +30,7 @@ private struct FullListener {
     #expect(fillers.count < 8, "the backlog never filled up")
   }
 
-  /// Closes it, and whoever has filled it.
+  /// Also closes the connections that fill its queue.
   func close() async throws {
     for filler in fillers { try await filler.close() }
     try await listener.close()

@@ -276,7 +276,7 @@ struct CommandTests {
     let children = text(result.output).split(separator: "\n").compactMap { pid_t($0) }
     #expect(children.count == 2)
     for child in children {
-      // They are killed, and collected by whoever inherited them.
+      // They are killed, and reaped by their new parent.
       let deadline = ContinuousClock.now + .seconds(10)
       while isRunning(child), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
       #expect(!isRunning(child))

@@ -1,4 +1,4 @@
-// A name that one process can have, and who has it.
+// A name that only one process can hold, and how its holder is identified.
 
 import Glibc
 import Testing

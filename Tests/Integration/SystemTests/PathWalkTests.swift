@@ -1,4 +1,4 @@
-// Who could put something else in the place of a file: whoever may write it, or a directory or link on the way to it.
+// A file can be replaced by any user who may write it, or a directory or link on its path.
 
 import Glibc
 import Testbed

@@ -189,7 +189,7 @@ extension TrackerTests {
       try peer.command("ip link set p0 down")
       try sightings.ask()
       let silent = try sightings.next().outcome.words
-      // A kernel that has not noticed yet sends; one that has refuses, with a cause of its own.
+      // The kernel sends until it notices, and then refuses with an error of its own.
       #expect(silent.hasPrefix("192.0.2.1") && silent.hasSuffix("(0 of 1)"), "\(silent)")
       try host.command("ip link set h0 down")
       try sightings.ask()

@@ -1,4 +1,4 @@
-// Who gets the connections of a service, in virtual time.
+// Which real servers get the connections of a service, in virtual time.
 
 import Base
 import Health

@@ -1,4 +1,4 @@
-// Files as a whole: those that cannot be read, those that hold nothing, and those with more than one mistake.
+// Whole files: unreadable, empty, or with several mistakes.
 
 import ConfigFile
 import Glibc

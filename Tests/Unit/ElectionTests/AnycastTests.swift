@@ -1,4 +1,4 @@
-// Who serves an anycast group, and in which order a node leaves it.
+// Which nodes serve an anycast group, and in which order a node leaves it.
 
 import Base
 import ConfigFile

@@ -1,5 +1,4 @@
-// Who is asked for a vote: what one node makes of what others say, and do not say. How votes are cast and counted is a matter for the
-// simulation.
+// Which peers a node asks for votes, given their heartbeats. The simulation tests casting and counting.
 
 import Base
 import Election
@@ -10,7 +9,7 @@ import Testing
 struct QuorumActivationTests {
   private let record = worseBackup
 
-  /// A node with the group `web`, alone but for a second one that says this of it. Who holds the group after a while.
+  /// Whether a node takes the group `web` when it hears nothing but this record from one peer.
   private func takes(isDefault: Bool, hearing record: GroupRecord? = nil) throws -> Bool {
     var settings = try settings { ($0.nodes, $0.hasQuorum) = (3, true) }
     settings.groups[0].isSafetyDefault = isDefault

@@ -1,4 +1,4 @@
-// What a heartbeat is worth: who is listened to, since when, and what counts as news.
+// Which heartbeats a session accepts, from when on, and which count as new.
 
 import Base
 import Simulation

@@ -1,5 +1,5 @@
-// A term grows by one with each change of masters. One that is far above all others comes from a defect or a damaged file, and
-// must not spread: every node would keep it for good.
+// A term grows by one with each change of masters. A term far above all others comes from a defect or a damaged file,
+// and must not spread: every node would keep it for good.
 
 import Base
 import Settings

@@ -149,7 +149,7 @@ struct VirtualRouterTests {
     var node = started()
     _ = node.run(for: .seconds(4))
     node.sleep(for: .seconds(30))
-    // By then somebody else may be master, whose backups must not think that it stops.
+    // By then another router may be master, whose backups must not think that it stops.
     #expect(deeds(node.handle(.timer)) == ["remove"])
     #expect(deeds(node.run(for: .milliseconds(3600))) == [])
     #expect(deeds(node.run(for: .milliseconds(400))) == ["add", "say 100"])

@@ -1,4 +1,4 @@
-// Two nodes and a store, step by step: who has the vote, and what the store is never asked to do.
+// Two nodes and a store, step by step: which node has the vote, and what the store is never asked to do.
 
 import Base
 import Testing
@@ -68,7 +68,7 @@ struct ClaimantTests {
     beta.claim([claim(7, term: 5)])
     #expect(run(\.beta, at: 10).last == .withheld(group: "web", claim: 7, by: "alpha"))
     store.endLease(1)
-    // Nobody is ever promised a term twice.
+    // No node is ever promised a term twice.
     #expect(run(\.beta, at: 70).last == .granted(group: "web", claim: 7, lease: 2, term: 6))
   }
 
@@ -160,7 +160,7 @@ struct ClaimantTests {
     beta.claim([claim(7, term: 5)])
     let withheld = ArbiterNews.withheld(group: "web", claim: 7, by: "alpha, whose configuration lists different nodes")
     #expect(run(\.beta, at: 10).last == (isGranted ? .granted(group: "web", claim: 7, lease: 2, term: 5) : withheld))
-    // Who is master already goes on while one host after the other reads a new file.
+    // The current master stays while the hosts reload one after the other.
     beta.claim([claim(8, term: 5, isMaster: true)])
     #expect(run(\.beta, at: 20).last == .granted(group: "web", claim: 8, lease: 2, term: 5))
   }

@@ -80,7 +80,7 @@ import Testing
   )
   func whatEndsWhereItMustNotIsMalformed(_ name: String, _ datagram: [UInt8]) throws {
     #expect(throws: MalformedDNS.self) { try Self.query.response(in: datagram) }
-    // One that did not fit may end anywhere.
+    // A truncated response may end anywhere.
     var truncated = datagram
     truncated[2] |= 2
     #expect(try Self.query.response(in: truncated)?.isTruncated == true)

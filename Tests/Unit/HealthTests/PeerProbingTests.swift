@@ -43,17 +43,17 @@ struct Belief: CustomTestStringConvertible, Sendable {
   private static let verdicts: [Character: ProbeVerdict] = ["p": .passed, "f": .timeout, "u": .unknown]
 
   @Test(arguments: [
-    // Nobody says anything: a node that is alone judges by itself.
+    // No peer reports: a node that is alone judges by itself.
     Belief(own: "p", reports: "", both: "p", either: "p"), Belief(own: "f", reports: "", both: "f", either: "f"),
     Belief(own: "p", reports: "u", both: "p", either: "p"), Belief(own: "f", reports: "uu", both: "f", either: "f"),
     // One other.
     Belief(own: "p", reports: "p", both: "p", either: "p"), Belief(own: "p", reports: "f", both: "p", either: "f"),
     Belief(own: "f", reports: "p", both: "p", either: "f"), Belief(own: "f", reports: "f", both: "f", either: "f"),
-    // Several: one that is served is enough for the service to be reached; who has no verdict has no voice.
+    // With several peers, one passing report shows that the service is reachable; peers without a verdict do not count.
     Belief(own: "p", reports: "fp", both: "p", either: "p"), Belief(own: "f", reports: "fp", both: "p", either: "f"),
     Belief(own: "p", reports: "ff", both: "p", either: "f"), Belief(own: "f", reports: "ff", both: "f", either: "f"),
     Belief(own: "p", reports: "uf", both: "p", either: "f"), Belief(own: "f", reports: "up", both: "p", either: "f"),
-    // At the start nobody else can speak for a node.
+    // At the start no peer can speak for a node.
     Belief(own: "u", reports: "p", both: "u", either: "u"), Belief(own: "u", reports: "f", both: "u", either: "u"),
     Belief(own: "u", reports: "", both: "u", either: "u"),
   ])

@@ -157,7 +157,7 @@ private func timeToVerdict(_ pace: Pace, hangs: Bool, using generator: inout Spl
   private let ok = ProbeResult(outcome: .passed(.zero))
   private let bad = ProbeResult(outcome: .refused, isDecisive: true)
 
-  /// Fails once, then is well: how long until it is believed, asked ten times a second.
+  /// The time until the verdict recovers from one failure, at ten probes a second.
   private func recovery(of judgement: inout RiseFall, at now: inout Duration) -> Duration {
     _ = judgement.record(bad, at: now)
     #expect(judgement.state == .failing)

@@ -1,4 +1,4 @@
-// Who the hosts are, from what little the files and the user say.
+// Identifying the hosts from what little the files and the user say.
 
 import Base
 import KeepalivedImport

@@ -19,7 +19,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
   /// The files that a user would name, in the order of their names.
   var files: [SourceFile] { paths { $0.hasSuffix(".conf") }.map(file) }
 
-  /// Those that the others include, too.
+  /// The text of all files, with the included ones.
   var text: String { paths { $0.hasSuffix(".conf") || $0.hasSuffix(".part") }.map { file($0).text }.joined() }
 
   /// What `--node` says.

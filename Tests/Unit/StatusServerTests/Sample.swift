@@ -92,7 +92,7 @@ enum Sample {
     )
   }
 
-  /// A service of alpha with one server that is well, one that fails, and one that is drained.
+  /// A service of alpha with a healthy, a failing and a drained server.
   static func services(_ state: ServiceReport.State = .serving) -> ServicesReport {
     let counted = TrafficReport(
       connections: 120_000,

@@ -130,7 +130,7 @@ struct WatchTests {
       #expect(rehearsal.pass(.nanoseconds(1)) == [.start])
     }
     #expect(rehearsal.watch.restarts == 10)
-    // One that lives for a minute ends the row.
+    // An agent that lives for a minute resets the count of consecutive failures.
     #expect(rehearsal(.plan(timeout: .seconds(2))) == [])
     rehearsal.now = rehearsal.now + .seconds(60)
     #expect(rehearsal.die(.signal(9)).last == .start)

@@ -121,8 +121,7 @@ package struct Baton: FailoverAgent {
   /// Every release does but the first.
   package var resetsConnections: Bool { (try? version()) != "0.1.0" }
 
-  /// Puts this release's daemon in the place of the one that a host has, as a package does: who runs goes on with the old file,
-  /// and who is started next has the new one.
+  /// Replaces a host's daemon as a package upgrade does: running processes keep the old file.
   package func install(on host: Host) throws(DrillError) {
     let path = Self.installedProgram(on: host)
     try Tool.run(["install", "--strip", program, path + ".new"])
@@ -131,12 +130,10 @@ package struct Baton: FailoverAgent {
 
   private static func installedProgram(on host: Host) -> String { host.directory + "/batond" }
 
-  /// What this release's `baton status` says on a host.
   package func status(on host: Host) throws(DrillError) -> String {
     try Tool.run([tool, "status", "--runtime-directory", runtimeDirectory(of: host)])
   }
 
-  /// What `baton report` says on a host.
   func report(on host: Host) throws(DrillError) -> String {
     try Tool.run([tool, "report", "--runtime-directory", runtimeDirectory(of: host)])
   }
@@ -176,7 +173,6 @@ package struct Baton: FailoverAgent {
 
   package func configurationPath(on host: Host) -> String { host.directory + "/baton.yaml" }
 
-  /// Who asks the agent of a host.
   package func client(of host: Host) -> ControlClient {
     var client = ControlClient(path: ControlSocket.path(in: runtimeDirectory(of: host)))
     client.patience = .seconds(1)

@@ -51,7 +51,6 @@ package struct ClusterPlan: Hashable, Sendable {
 
   /// Probes of one kind, spread over the groups.
   package struct ManyProbes: Hashable, Sendable {
-    /// What is asked.
     package enum Kind: String, Hashable, Sendable, CaseIterable {
       case http, tcp
     }
@@ -59,7 +58,6 @@ package struct ClusterPlan: Hashable, Sendable {
     package var kind: Kind
     package var count: Int
 
-    /// How many a group has at most.
     package static let perGroup = GroupSettings.maximumProbes
 
     /// How many a group has, from 0.

@@ -9,13 +9,10 @@ import Testbed
 
 /// Many runs of one kind, each drawn from a seed.
 package struct Campaign: Sendable {
-  /// What is done in each run.
   package let kind: Trial.Kind
-  /// Who has to deal with it.
   package let agent: any FailoverAgent
   /// The time between two heartbeats.
   package var interval = ClusterSettings.defaultInterval
-  /// How many runs.
   package var runs = 1_000
   /// The seed of the first run; each further one has the next number.
   package var seed = UInt64.random(in: 0..<1_000_000_000)
@@ -37,7 +34,6 @@ package struct Campaign: Sendable {
     self.agent = agent
   }
 
-  /// What came of a campaign.
   package struct Result: Sendable {
     /// What each run showed, in the order of their seeds.
     package fileprivate(set) var outcomes: [Outcome] = []

@@ -9,15 +9,14 @@ import Testbed
 
 /// What a run of a campaign showed, from the bystander's questions alone.
 package struct Outcome: Sendable {
-  /// What was done.
   package let trial: Trial
-  /// The longest time in which nobody answered.
+  /// The longest time in which no host answered.
   package var silence: Duration = .zero
   /// How long two hosts answered.
   package var twoHosts: Duration = .zero
   /// Questions with two answers, one of them too late to tell whether two hosts had the address at once.
   package var undecided = 0
-  /// What should not have been; empty when all was well.
+  /// Empty if the run passed.
   package var failures: [String] = []
   /// What the agents logged, where something should not have been.
   package var logs: [String] = []
@@ -68,7 +67,7 @@ struct CampaignLab {
     } catch {
       outcome.failures.append(error.description)
     }
-    // Until then the dead may be answered for, and nobody know of it.
+    // Until then the kernel may answer for a dead agent whose peer has not noticed.
     MonotonicClock.sleep(for: Timing(interval: campaign.interval).detectionTime() + campaign.takeover)
     let isWhole = bringBack(bench)
     if !isWhole { outcome.failures.append("the pair did not come to rest: \(complaint(bench))") }
@@ -122,7 +121,7 @@ struct CampaignLab {
       leaving.kill(.agent, known: agent)
     case .handover:
       let product = bench.agent
-      // Whoever is killed will not answer the operator; what becomes of the address is what counts.
+      // A killed agent does not answer the request, so only the VIP is judged.
       operatorAtWork = try Worker { () throws(DrillError) in try product.handOver(from: holder, to: other) }
     case .reload: bench.agents[victim.number].signal(SIGHUP)
     case .stop: leaving.signal(SIGTERM)
@@ -134,7 +133,7 @@ struct CampaignLab {
       try bench.restartAgent(on: holder)
     }
     MonotonicClock.sleep(for: delay)
-    // Who was started meanwhile has to be found now.
+    // Processes that have started meanwhile are not in `known`.
     let isNew = victim == holder && (occasion == .restart || occasion == .promotion && part == .agent)
     bench.agents[victim.number].kill(part, known: isNew ? nil : known)
     try? operatorAtWork?.join()
@@ -174,7 +173,7 @@ struct CampaignLab {
   private mutating func bringBack(_ bench: Bench) -> Bool {
     let (all, hosts) = (bench.lab.hosts, bench.lab.hosts.prefix(2))
     return MonotonicClock.wait(atMost: campaign.interval * 10 + .seconds(20), every: .milliseconds(20)) {
-      // Who leaves in order may take his time to.
+      // An orderly shutdown may take a while.
       for host in all where !bench.agents[host.number].isRunning { try? bench.restartAgent(on: host) }
       guard let holder = hosts.first(where: { bench.watch.answered(by: [$0], for: .milliseconds(100)) }),
         bench.agent.hasSettled(master: holder, backups: all.filter { $0 != holder }, plan: bench.plan),

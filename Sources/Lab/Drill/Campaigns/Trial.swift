@@ -26,7 +26,6 @@ struct SeededGenerator: RandomNumberGenerator {
 
 /// One run of a campaign.
 package struct Trial: Hashable, Sendable {
-  /// What the runs of a campaign have in common.
   package enum Kind: String, CaseIterable, Sendable {
     /// Everything of the master's agent is stopped, and wakes up some time later.
     case wake
@@ -58,7 +57,6 @@ package struct Trial: Hashable, Sendable {
     case backup
   }
 
-  /// What happens.
   package enum Action: Hashable, Sendable {
     /// SIGSTOP to all of the master's agent, SIGCONT so much later.
     case wake(after: Duration)
@@ -74,11 +72,9 @@ package struct Trial: Hashable, Sendable {
     package let to: Int
   }
 
-  /// What it was drawn from.
   package let seed: UInt64
   /// How long the pair has been at rest before, so that it happens anywhere between two heartbeats.
   let rest: Duration
-  /// What happens.
   package let action: Action
 
   /// Draws a run.
@@ -109,8 +105,7 @@ package struct Trial: Hashable, Sendable {
     }
   }
 
-  /// How long nobody may answer: where one host fails and the other is well, no longer than detection and some time to
-  /// take over. Nothing is promised for how long agents sleep that are stopped, nor for two failures at once.
+  /// The outage allowed when one host fails: detection plus takeover. Stopped agents and double failures have no bound.
   func longestOutage(interval: Duration, takeover: Duration) -> Duration? {
     guard case .kill(_, let role, let occasion, _) = action else { return nil }
     let isSecondFailure = role == .backup && [.promotion, .stop, .restart].contains(occasion)

@@ -6,7 +6,6 @@ import Glibc
 import Settings
 import Testbed
 
-/// Measures the resets of connections.
 package struct ConnectionMeasurement: Sendable {
   package let agent: Baton
   /// Another build of Baton, to compare the processor time with.
@@ -32,7 +31,6 @@ package struct ConnectionMeasurement: Sendable {
     case filteredPowerOff = "power-off, clients drop invalid packets"
   }
 
-  /// What a move showed.
   struct Outcome {
     let tally: ConnectionTally
     let outage: Duration
@@ -45,7 +43,6 @@ package struct ConnectionMeasurement: Sendable {
     self.agent = agent
   }
 
-  /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     guard Tool.find("python3") != nil else { throw DrillError("find", "python3", "not installed") }
     var findings: [Finding] = []

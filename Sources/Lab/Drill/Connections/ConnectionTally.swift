@@ -14,7 +14,6 @@ package struct ConnectionTally: Hashable, Sendable {
   /// How old a connection must be for Baton to promise its reset after a failure that the master cannot announce.
   package static let replicatedAge: Duration = .milliseconds(1_500)
 
-  /// How many there were.
   package var count: Int { finished + resets.count + hung }
 
   /// When the last client learnt of its reset; nil without one.

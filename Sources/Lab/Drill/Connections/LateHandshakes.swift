@@ -22,7 +22,6 @@ struct LateHandshakes {
     if waiting.count < Self.capacity { waiting.append((descriptor, start)) } else { close(descriptor) }
   }
 
-  /// Closes those whose wait is over.
   mutating func advance(now: Instant) {
     guard !isEmpty else { return }
     var polled: [pollfd] = waiting.map { pollfd(fd: $0.descriptor, events: Int16(POLLOUT), revents: 0) }

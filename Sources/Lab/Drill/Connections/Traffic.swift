@@ -7,7 +7,6 @@ import Testbed
 /// A steady mix of TCP connections to a VIP, with a server on each host: single requests, keep-alive, long waits for an answer,
 /// and single requests from the same few source ports.
 package struct Traffic {
-  /// What became of the connections.
   package struct Outcome: Hashable, Sendable {
     package let finished: Int
     /// Reset, refused or closed early.

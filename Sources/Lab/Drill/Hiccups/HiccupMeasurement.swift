@@ -40,7 +40,6 @@ package struct HiccupMeasurement: Sendable {
     self.agent = agent
   }
 
-  /// Measures the rows.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     // Other programs on this machine must not add hiccups of their own.
     Precedence.take(Precedence.hosts)

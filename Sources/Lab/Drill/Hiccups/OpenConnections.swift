@@ -6,7 +6,6 @@ import Testbed
 
 /// Clients that wait, download and chat with each VIP, and a server on each host.
 package struct OpenConnections {
-  /// What a client does.
   package enum Kind: String, CaseIterable, Sendable {
     /// Waits for an answer that comes only at the end of the run.
     case waiting

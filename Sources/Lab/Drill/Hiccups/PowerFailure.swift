@@ -16,7 +16,6 @@ struct PowerFailure {
   /// By how much the medians of two equal builds differ.
   private static let noise: Duration = .milliseconds(10)
 
-  /// What one power failure showed.
   private struct Outcome {
     let pingOutage: Duration
     /// From the last answered ping until the last waiting client was reset; nil if one was not.

@@ -1,5 +1,5 @@
-// A flood of datagrams, as somebody without the key can send it: from one thread on a host of its own, at low priority, so that
-// the agents are measured and not the sender.
+// A flood of datagrams, as an attacker without the key can send it: from one thread on a host of its own, at low
+// priority, so that the agents are measured and not the sender.
 
 import Base
 import CLinux
@@ -9,7 +9,6 @@ import Settings
 import Synchronization
 import Testbed
 
-/// What a flood is made of.
 package enum FloodKind: String, CaseIterable, Sendable {
   /// Nothing, for comparison: a busy machine loses leases by itself.
   case nothing = "no flood"

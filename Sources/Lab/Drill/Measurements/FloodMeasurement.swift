@@ -13,7 +13,6 @@ package struct FloodMeasurement: Sendable {
   package var rate = 50_000
   /// How long each flood lasts.
   package var duration: Duration = .seconds(10)
-  /// What the floods are made of.
   package var kinds = FloodKind.allCases
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
@@ -23,7 +22,6 @@ package struct FloodMeasurement: Sendable {
   private static let intervals: [Duration] = [.milliseconds(10), .milliseconds(100)]
   private static let mostRuns = 4
 
-  /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for interval in Self.intervals {
@@ -62,7 +60,6 @@ package struct FloodMeasurement: Sendable {
     )
   }
 
-  /// What one flood did.
   private struct Outcome {
     let takeovers: Int
     let losses: Int
@@ -70,7 +67,7 @@ package struct FloodMeasurement: Sendable {
     let shares: [Double]
     /// How many datagrams each host got in a second.
     let rate: Double
-    /// The longest time in which a processor ran nobody.
+    /// The longest time in which a processor stalled.
     let pause: Duration
 
     var isHarmless: Bool { takeovers == 0 && losses == 0 }
@@ -111,7 +108,7 @@ package struct FloodMeasurement: Sendable {
     let (pause, flood) = (try processors.stop().longest, try sent.get())
     let span = (MonotonicClock.now - began).milliseconds * 1_000_000
     let shares = zip(families, used).map { Double(ResourceUse.processorTime(of: $0) &- $1) / span * 100 }
-    // What was lost at the end shows a little later.
+    // A lease lost at the end shows a little later.
     MonotonicClock.sleep(for: plan.interval * 3)
     let takeovers = zip(hosts, before).map { agent.stateChanges(on: $0) - $1.changes }.max() ?? 0
     let losses = zip(hosts, before).reduce(0) { $0 + leasesLost(on: $1.0, since: $1.1.event) }

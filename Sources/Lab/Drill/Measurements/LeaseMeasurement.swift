@@ -1,5 +1,4 @@
-// What the lease costs those who should not notice it: a connection that lives through a thousand renewals, the
-// throughput with the gate in the packets' way and without it, and the machine the agents run on.
+// The lease's overhead: on a long-lived connection, on throughput through the gate, and on the host's resources.
 
 import Base
 import Election
@@ -8,7 +7,6 @@ import Testbed
 
 /// Measures what the lease costs while nothing goes wrong.
 package struct LeaseMeasurement: Sendable {
-  /// Who holds the lease.
   package let agent: any FailoverAgent
   /// The time between two heartbeats, and so between two renewals, at most.
   package var interval = ClusterSettings.defaultInterval
@@ -29,7 +27,6 @@ package struct LeaseMeasurement: Sendable {
     self.agent = agent
   }
 
-  /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings = [try connection(workspace, narrate), try throughput(workspace, narrate)]
     var drill = DrillSuite(agents: [agent])

@@ -5,7 +5,6 @@ import Control
 import Glibc
 import Testbed
 
-/// Measures the memory of a pair's agents.
 package struct MemoryMeasurement: Sendable {
   let agent: Baton
   /// How many operations each of the two rounds has. The first has to fill the agent's 1,000 recent events.
@@ -31,7 +30,6 @@ package struct MemoryMeasurement: Sendable {
     }
   }
 
-  /// Measures both rounds and the report.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     // Long enough that a busy machine brings no failover into the figures.
     var plan = ClusterPlan(interval: .milliseconds(300))

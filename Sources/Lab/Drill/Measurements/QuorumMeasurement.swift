@@ -6,7 +6,6 @@ import Glibc
 import Settings
 import Testbed
 
-/// Measures how a quorum bears partitions and deaths.
 package struct QuorumMeasurement: Sendable {
   /// What happens to the three hosts, of which alpha is master and the last one a witness.
   package enum Event: String, CaseIterable, Sendable {
@@ -298,7 +297,7 @@ extension QuorumMeasurement.Event {
   fileprivate func budget(_ timing: Timing) -> Duration {
     switch self {
     case .powerOff, .masterAlone, .oneWay: timing.detectionTime() + .milliseconds(20)
-    // Without a majority nobody answers. Then the witness begins.
+    // Without a majority no host answers. Then the witness begins.
     case .twoDie: timing.interval * 5 + timing.detectionTime() * 3 + .seconds(1)
     case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .handover, .stop, .failedProbe, .etcdAway,
       .leaderDies, .leaderHangs, .slowEtcd:

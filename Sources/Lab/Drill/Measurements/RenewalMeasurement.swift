@@ -5,7 +5,6 @@ import Election
 import Settings
 import Testbed
 
-/// Measures the renewal of the lease.
 package struct RenewalMeasurement: Sendable {
   package let agent: Baton
   /// Another build of Baton, to compare the idle cost with.
@@ -25,7 +24,6 @@ package struct RenewalMeasurement: Sendable {
     self.agent = agent
   }
 
-  /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     narrate("renewal: a set of \(Self.addresses) addresses is loaded and listed \(Self.rounds) times")
     var findings: [Finding] = [try largeRuleset(workspace)]

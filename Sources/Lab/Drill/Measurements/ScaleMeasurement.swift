@@ -8,7 +8,6 @@ import Glibc
 import Settings
 import Testbed
 
-/// Measures how a pair of hosts bears many groups.
 package struct ScaleMeasurement: Sendable {
   /// What a pair has, and what it may take.
   package struct Load: Sendable {
@@ -31,7 +30,7 @@ package struct ScaleMeasurement: Sendable {
 
     package init(groups: Int, addresses: Int = 1) { (self.groups, self.addresses) = (groups, addresses) }
 
-    /// What is measured unless somebody asks for something else.
+    /// The default loads.
     package static let all: [Load] = {
       var (thousand, thousands, addresses) = (
         Load(groups: 1_000), Load(groups: 5_000), Load(groups: 1, addresses: 10_000)
@@ -56,7 +55,7 @@ package struct ScaleMeasurement: Sendable {
 
   package init(agent: Baton) { self.agent = agent }
 
-  /// Measures each load in a fresh lab. One that the pair does not bear is a miss, and the others are measured all the same.
+  /// Measures each load in a fresh lab. A load that the pair cannot sustain is a miss, and does not stop the others.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for load in loads {

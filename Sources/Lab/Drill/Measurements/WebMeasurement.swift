@@ -1,4 +1,4 @@
-// What those who look at a pair cost it: Prometheus, a hundred viewers of the page, and somebody who asks nonsense as fast as he can.
+// The cost of HTTP clients to a pair: Prometheus, a hundred viewers of the page, and a flood of invalid requests.
 
 import Base
 import Control
@@ -63,7 +63,6 @@ package struct WebMeasurement: Sendable {
     print(counts["scrapes"], counts["updates"], counts["refusals"])
     """#
 
-  /// Measures both parts.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false

@@ -6,7 +6,6 @@ import Election
 import Settings
 import Testbed
 
-/// Measures the process of a witness.
 package struct WitnessMeasurement: Sendable {
   let agent: Baton
   /// How many clusters it votes in, for each measurement.

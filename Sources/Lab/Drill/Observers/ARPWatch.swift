@@ -19,15 +19,15 @@ import Glibc
 import Synchronization
 import Testbed
 
-/// Who answered each question.
+/// The hosts that answered each request.
 package struct AnswerLog: Hashable, Sendable {
   /// One question.
   package struct Question: Hashable, Sendable {
     /// When it was asked.
     package let time: Instant
-    /// Who answered: one bit for each host.
+    /// One bit for each host that answered.
     package internal(set) var answered: UInt8
-    /// Who of them answered promptly: too soon for the address to have moved in the meantime.
+    /// The hosts that answered too soon for the address to have moved in the meantime.
     package internal(set) var prompt: UInt8
 
     /// - Parameter prompt: All who answered, unless given.

@@ -58,7 +58,6 @@ package struct Reading: Hashable, Sendable {
   /// The differences that the client cannot see: it asks once a millisecond, and its timer is that inexact.
   package static let resolution: Duration = .microseconds(250)
 
-  /// What can be said of it.
   package enum Judgement: Hashable, Sendable {
     /// It kept to what is allowed.
     case passed

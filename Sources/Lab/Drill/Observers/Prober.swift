@@ -63,8 +63,7 @@ package final class Prober: Sendable {
   /// After `stop`: the longest that a connection took whose SYN was lost; zero without one.
   var slowestLateHandshake: Duration { slowestLate.withLock { $0 } }
 
-  /// Whether the latest attempts that have ended all succeeded, the last of them just now: one that will fail takes
-  /// its time to end.
+  /// Whether the latest finished attempts all succeeded, the last just now: a failing attempt is slow to finish.
   package var isAnswered: Bool {
     let justNow = MonotonicClock.now - .milliseconds(30)
     return attempts.withLock { attempts in
@@ -209,7 +208,6 @@ private struct ProbeLoop {
     finished.append(Attempt(start: attempt.start, latency: answered, host: answered == nil ? nil : host))
   }
 
-  /// What an answer is worth.
   private enum Answer {
     case notWhole
     case bad

@@ -21,7 +21,7 @@ final class ProcessorWatch: Sendable {
   init(before agents: Int32) throws(DrillError) {
     for processor in Self.processors {
       let worker = try Worker { [self] in
-        // Who may not go first waits as the agents do: for whatever processor is free.
+        // Without real-time priority the thread stays unpinned, and waits for any free processor as the agents do.
         if Precedence.take(agents + 1) { Self.stay(on: processor) }
         watch()
       }

@@ -1,5 +1,5 @@
 // A day without a false alarm, compressed: as many attempts as a day has seconds, at the shortest interval, several
-// probes side by side, of servers that are well.
+// probes side by side, of healthy servers.
 
 import Base
 import Control
@@ -7,7 +7,6 @@ import Election
 import Settings
 import Testbed
 
-/// Measures what probes say of servers that are well.
 struct DayMeasurement {
   let agent: Baton
   /// How many attempts of each kind.
@@ -28,7 +27,6 @@ struct DayMeasurement {
     ([.grpc], 2),
   ]
 
-  /// What became of the attempts of a kind.
   private struct Tally {
     var attempts: UInt64 = 0
     var failures: UInt64 = 0

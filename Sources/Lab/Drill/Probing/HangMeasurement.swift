@@ -6,7 +6,6 @@ import Election
 import Settings
 import Testbed
 
-/// Measures hangs.
 struct HangMeasurement {
   let agent: Baton
   let runs: Int

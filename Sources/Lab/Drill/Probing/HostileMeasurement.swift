@@ -114,7 +114,7 @@ struct HostileMeasurement {
     )
   }
 
-  /// What one in a hundred exceeds.
+  /// The 99th percentile.
   private static func late(_ gaps: [Duration]) -> Duration {
     gaps.isEmpty ? .zero : gaps.sorted()[min(gaps.count * 99 / 100, gaps.count - 1)]
   }

@@ -5,9 +5,7 @@ import Election
 import Settings
 import Testbed
 
-/// Measures what probes cost.
 package struct ProbeMeasurement: Sendable {
-  /// Who probes.
   package let agent: any FailoverAgent
   /// How many probes each agent has.
   package var probes = 1_000

@@ -21,7 +21,7 @@ package final class ProbeTestbed {
   /// Builds a lab, starts the plan's servers on its first host and an agent beside them.
   ///
   /// - Parameters:
-  ///   - isPair: Whether the second host has an agent too, without any server, so that there is somebody to beat for.
+  /// - isPair: Whether the second host has an agent too, without any server, so that heartbeats have a receiver.
   ///   - prepare: Starts what else is asked, once the hosts are there.
   package init(
     agent: Baton,
@@ -75,7 +75,7 @@ package final class ProbeTestbed {
   /// Starts servers again that have ended.
   package func restart(_ servers: some Collection<Server>) throws(DrillError) {
     for server in servers { services[server]?.end() }
-    // Those that were a killed server's children end by themselves, and may hold its files until then.
+    // A killed server's children exit by themselves, and may hold its files until then.
     MonotonicClock.sleep(for: .milliseconds(500))
     for server in servers {
       services[server] = try Service(server, on: host, workspace: workspace, fallback: nil)

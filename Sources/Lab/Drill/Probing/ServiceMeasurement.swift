@@ -7,9 +7,7 @@ import Glibc
 import Settings
 import Testbed
 
-/// Measures probes of real servers.
 package struct ServiceMeasurement: Sendable {
-  /// What is measured.
   package enum Part: String, CaseIterable, Sendable {
     /// The words for each way to fail, and the time until they are said.
     case words
@@ -17,15 +15,13 @@ package struct ServiceMeasurement: Sendable {
     case crash
     /// From the hang of the service to the verdict.
     case hang
-    /// As many attempts as a day has seconds, of servers that are well.
+    /// As many attempts as a day has seconds, of healthy servers.
     case day
     /// The memory and the heartbeats of an agent under hostile servers.
     case hostile
   }
 
-  /// Who probes.
   package let agent: Baton
-  /// What is measured.
   package var parts = Part.allCases
   /// The time between two heartbeats, where a failover is measured.
   package var interval = ClusterSettings.defaultInterval
@@ -47,7 +43,6 @@ package struct ServiceMeasurement: Sendable {
   /// The rhythm of probes whose verdicts are timed, in the configuration's words.
   static let rhythm = "interval: 1s, timeout: 500ms, rise: 1, fall: 3, on-failure: ignore"
 
-  /// Measures everything.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for part in parts {

@@ -17,7 +17,6 @@ struct WordsMeasurement {
   /// What was said of a failure mode.
   struct Sighting {
     let mode: FailureMode
-    /// Whom it befell.
     let title: String
     /// Whether it counts for whether failure modes are told apart.
     let isTellable: Bool

@@ -1,4 +1,5 @@
-// Who answers for a VIP, wherever the route leads: every 5 ms the router pings the VIP through each host.
+// Finds the hosts that answer for a VIP, wherever the route leads: every 5 ms the router pings the VIP through each
+// host.
 //
 // It asks all hosts and then all again. An address that moves in between lets two hosts answer, but not both of them both times.
 

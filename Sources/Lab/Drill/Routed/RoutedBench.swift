@@ -133,7 +133,7 @@ package final class RoutedBench {
         return unrouted + sessionsDown == 0 && Set(servers.map(\.name)).isSubset(of: ready)
       }
     }
-    // Without preemption, whoever had its session first may be master.
+    // Without preemption, the first host with a BGP session may be master.
     try wait(for: "alpha to be master") {
       if status(of: alpha)?.groups.first?.state == .master { return true }
       if plan.group.contains("preempt: false") {

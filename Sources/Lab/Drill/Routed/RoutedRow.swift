@@ -43,7 +43,7 @@ package enum RoutedRow: String, CaseIterable, Sendable {
     }
   }
 
-  /// Who speaks in Baton's place.
+  /// The BGP speaker that replaces Baton, if any.
   var otherSpeaker: OtherSpeaker? { self == .exabgp ? .exabgp : self == .frrSpeaker ? .frr : nil }
 
   /// Nothing is taken back, so that only one move is measured.

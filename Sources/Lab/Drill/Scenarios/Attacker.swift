@@ -1,5 +1,5 @@
-// The attacker: a third host that sees every heartbeat, as on a hub or a mirror port, and can put any frame onto
-// either host's cable, whoever it claims to be from. She does not know the key.
+// The attacker: a third host that sees every heartbeat, as on a hub or a mirror port, and can put any frame onto either
+// host's cable, with any source address. It does not know the key.
 
 import Base
 import Election
@@ -25,7 +25,6 @@ enum Forgery: String, CaseIterable, Sendable {
   /// Sends something else altogether.
   case garbage
 
-  /// Makes the forgery.
   func apply(to original: Datagram) -> Datagram {
     var datagram = original
     switch self {

@@ -4,7 +4,6 @@
 
 import Base
 
-/// What a scenario may cost.
 package struct Budget: Hashable, Sendable {
   /// The client's outage in the median of several runs.
   package var median: Duration?
@@ -90,7 +89,6 @@ package struct Budget: Hashable, Sendable {
   }
 }
 
-/// What a scenario's runs amount to.
 package enum Verdict: Hashable, Sendable {
   /// Within its budget.
   case pass

@@ -16,7 +16,6 @@ extension DrillSuite {
   }
 }
 
-/// What a drill amounts to.
 package struct Conclusion: Sendable {
   /// The exit status: 0 when each row was judged and passed, 1 when one was missed, else 2.
   package let status: Int32

@@ -6,7 +6,6 @@ import Election
 import Settings
 import Testbed
 
-/// What to drill.
 package struct DrillSuite {
   /// Which scenarios, in order.
   package var scenarios = Scenario.allCases
@@ -33,11 +32,9 @@ package struct DrillSuite {
 
   /// One agent's runs of one scenario.
   package struct Result: Sendable {
-    /// What happened.
     package let scenario: Scenario
     /// To whom.
     package let agent: String
-    /// What it was allowed to cost.
     package let budget: Budget
     /// What it cost; empty when the agent cannot take part.
     package var runs: [Measurement] = []

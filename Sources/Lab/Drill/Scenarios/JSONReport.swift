@@ -17,7 +17,6 @@ package struct JSONReport: Encodable {
     let runs: [Run]
   }
 
-  /// What was allowed.
   struct BudgetEntry: Encodable {
     let outageMedian: Double?
     let outageWorst: Double?

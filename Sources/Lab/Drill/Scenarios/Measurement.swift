@@ -9,13 +9,12 @@ package struct Measurement: Hashable, Sendable {
   package var outage: Duration
   /// What is certain of it: without the time in which the client or the whole machine was late.
   package var certainOutage: Duration
-  /// The longest time in which the machine did not run somebody who was due.
+  /// The longest time in which the machine did not run a thread that was due.
   package var standstill: Duration
   /// The time from the fault to the first answer that the client had of the second host; nil when it had none.
   package var arrival: Duration?
   /// How many attempts of the client failed.
   package var lost: Int
-  /// How many attempts there were.
   package var attempts: Int
   /// How long two hosts answered for the address, all in all.
   package var twoHosts: Duration
@@ -39,7 +38,7 @@ package struct Measurement: Hashable, Sendable {
   package var slowestConnection: Duration
   /// What became of the connections that were open at the fault.
   package var connections = ConnectionTally()
-  /// What did not come about that should have.
+  /// The expectations that were not met.
   package var problems: [String]
   /// The ends of the agents' logs, where something did not come about.
   package var logs: [String]

@@ -55,7 +55,7 @@ package enum Scenario: String, CaseIterable, Sendable {
     }
   }
 
-  /// Those that are over in seconds.
+  /// The scenarios that are over in seconds.
   package static let quick = allCases.filter { !$0.lasts }
 
   /// Whether it goes on for as long as the drill is told to.

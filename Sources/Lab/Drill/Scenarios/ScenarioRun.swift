@@ -8,9 +8,7 @@ import Testbed
 
 /// One run of a scenario.
 package struct ScenarioRun {
-  /// What happens.
   package let scenario: Scenario
-  /// Who has to deal with it.
   package let agent: any FailoverAgent
   /// The time between two heartbeats.
   package let interval: Duration

@@ -4,7 +4,6 @@ import Base
 import FoundationEssentials
 import Testbed
 
-/// What a drill in surroundings found.
 package struct MatrixReport {
   private let rows: [Comparison]
   private let verdicts: [Verdict]

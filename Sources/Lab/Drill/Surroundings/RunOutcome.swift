@@ -28,7 +28,6 @@ package struct RunOutcome: Sendable {
   package var standstill = Duration.zero
 }
 
-/// What the observers of a run wrote down.
 struct ObserverLogs: Sendable {
   /// By the name of the client.
   let newConnections: [(name: String, log: ClientLog)]

@@ -10,9 +10,9 @@ import Testbed
 final class MixedCluster {
   /// Something that was done to the cluster.
   struct Step {
-    /// How long it took until all was well again.
+    /// How long it took until the cluster had recovered.
     let span: Range<Instant>
-    /// What did not come about that should have.
+    /// The expectations that were not met.
     let problems: [String]
     /// The versions that the hosts knew of afterwards.
     let versions: Set<String>

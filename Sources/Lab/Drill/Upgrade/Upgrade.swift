@@ -130,7 +130,6 @@ package struct Upgrade: Sendable {
 package struct Release: Sendable {
   /// Its daemon, to be installed on hosts.
   let agent: Baton
-  /// Its version.
   package let version: String
 
   /// - Parameter directory: Where `batond` and `baton` are.

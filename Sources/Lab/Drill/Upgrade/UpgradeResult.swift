@@ -17,7 +17,6 @@ package struct UpgradeResult: Sendable {
   /// The versions that the hosts knew of on the way.
   package let versions: Set<String>
 
-  /// What it amounts to.
   package var verdict: Verdict { manner.budget.verdict(on: steps) }
 
   private var outage: Duration { steps.map(\.outage).max() ?? .zero }
@@ -32,7 +31,7 @@ package struct UpgradeResult: Sendable {
     if case .missed = verdict { !hasFailed } else { false }
   }
 
-  /// The one that counts of several runs: one that has failed, or else the median by outage.
+  /// The run that decides the verdict: a failed run, or else the median by outage.
   static func deciding(among runs: [UpgradeResult]) -> UpgradeResult? {
     runs.first(where: \.hasFailed) ?? runs.sorted { $0.outage < $1.outage }.dropFirst(runs.count / 2).first
   }

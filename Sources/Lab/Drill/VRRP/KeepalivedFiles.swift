@@ -4,7 +4,7 @@ import Testbed
 
 /// The files of both hosts of a lab with two networks.
 struct KeepalivedFiles {
-  /// Whom the routers tell.
+  /// How advertisements are addressed.
   private enum Delivery {
     case multicast, otherGroup, ownGroup, unicast, unicastWithSource, unicastFromSecondAddress
   }

@@ -1,8 +1,8 @@
 // I2: no two hosts answer ARP or neighbour discovery for an address, unless a partition separates hosts.
 //
-// What a partition is, is read off what became of datagrams, not off what a scenario wanted. One host is *cut* from
-// another when, over all paths together, everything that it sent since something last got through was lost, at least one
-// datagram was, and that silence has lasted
+// A partition is inferred from lost datagrams, not from the scenario's commands. One host is *cut* from another when,
+// over all paths together, everything that it sent since something last got through was lost, at least one datagram
+// was, and that silence has lasted
 //
 // - as long as the earliest verdict takes by the other's clock, 1.75 intervals and 6 ms, or
 // - 450 ms and at least five datagrams, nearly the half second that the heartbeats of a handover may take,
@@ -10,15 +10,15 @@
 // or nothing can get through either way, and something was lost both ways, or was so until just now.
 //
 // So the loss of a host's last heartbeats just before it crashes is a cut, and a crash, a hang or a power-off without
-// any loss never is: who sends nothing loses nothing. One lost heartbeat is none either: the question that follows half an
-// interval later is answered. A cut excuses for as long as more is lost, and then for the time in which hosts that hear each
-// other again must have sorted it out, a detection time and a few heartbeats.
+// any loss never is: a host that sends nothing loses nothing. One lost heartbeat is none either: the question that
+// follows half an interval later is answered. A cut excuses for as long as more is lost, and then for the time in which
+// hosts that hear each other again must have sorted it out, a detection time and a few heartbeats.
 //
-// It excuses the two hosts that it separates, and those that they have handed the group to meanwhile: of three hosts, one may
-// take a group because it is cut from the master, and hand it at once to the third, which hears everybody. So a host's claim
-// has a *lineage*, itself and who has handed the group to it within the time to sort things out, and two hosts are excused
-// if somebody in the one's lineage is cut from somebody in the other's. Nothing else is: a cut between two hosts says nothing
-// about a third.
+// It excuses the two hosts that it separates, and those that they have handed the group to meanwhile: of three hosts,
+// one may take a group because it is cut from the master, and hand it at once to the third, which hears both. So a
+// host's claim has a *lineage*, itself and the hosts that have handed the group to it within the time to sort things
+// out, and two hosts are excused if a host in the one's lineage is cut from a host in the other's. Nothing else is: a
+// cut between two hosts says nothing about a third.
 //
 // Two successors that cross in a lossy network are excused among three hosts and more, see `isRace`.
 //
@@ -38,7 +38,7 @@ import Settings
 /// Watches who answers.
 final class AnswerCheck {
   private var last: [[Int]] = []
-  /// Who answered for each group before nobody did, and until when.
+  /// The hosts that last answered for each group before an outage, and until when.
   private var former: [Int: (hosts: [Int], until: Int64)] = [:]
   private var gateLook: [Int64]
   /// The addresses that each kernel was asked in vain to remove.
@@ -52,7 +52,7 @@ final class AnswerCheck {
   /// When an overlap is looked at next, whatever happens until then.
   private var overlapLook: Int64 = .min
   private var promotedAt: [Int64]
-  /// Who was handed each group by whom, and when.
+  /// The host that handed each group to its successor, and when.
   private var givers: [Place: (giver: Int, at: Int64)] = [:]
   /// How many times as long as others hosts may take to sort out who is master, where they lose heartbeats meanwhile.
   private static let patience: Int64 = 5
@@ -262,7 +262,7 @@ final class AnswerCheck {
     return most - least > Int(Timing.drift * 1_000_000) ? most - least : nil
   }
 
-  /// A host, and those whose claim to a group it has of late been handed.
+  /// A host, and the hosts that have recently handed the group on to it.
   private func lineage(of host: Int, _ group: Int, _ world: World) -> [Int] {
     var line = [host]
     while let last = line.last, let claim = givers[Place(host: last, group: group)], !line.contains(claim.giver),
@@ -310,7 +310,7 @@ final class AnswerCheck {
       return true
     }
     if let partedAt = partedAt[[from, to]], world.now <= partedAt + settling(world) { return true }
-    // Whoever has just begun and has not been heard since is not known at all.
+    // A new incarnation is unknown to a peer until that peer has heard it.
     if let speaker = world.hosts[from].agent, let listener = world.hosts[to].agent,
       !listener.node.sessions.contains(where: { $0.bootID == speaker.node.bootID })
     {

@@ -3,7 +3,7 @@
 //
 // - among hosts that all run anycast, none reports a split brain, yields or hands over;
 // - a host that leaves in an orderly way answers until the routers send it nothing any more;
-// - once all is well, every host answers and gets packets.
+// - once all faults are over, every host answers and gets packets.
 
 import Base
 import Election
@@ -43,7 +43,7 @@ final class AnycastCheck {
     }
   }
 
-  /// What is amiss in a group although all is well; nil when nothing is.
+  /// Why a group has not settled although all faults are over; nil if it has.
   func complaintOfUnrest(_ group: Int, _ world: World) -> String? {
     let name: String = Plan.groupName(group)
     for host in world.hosts.indices where world.plan.priority(of: host) > 0 {

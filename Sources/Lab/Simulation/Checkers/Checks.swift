@@ -38,7 +38,7 @@ struct Checks {
     terms = TermCheck(hosts: hosts)
   }
 
-  /// Somebody is about to do something to the world.
+  /// A command is about to run.
   func willApply(_ command: Command, _ world: World) {
     drains.willApply(command, world)
     anycast.look(world)

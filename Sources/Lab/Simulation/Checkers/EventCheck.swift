@@ -24,7 +24,7 @@ final class EventCheck {
     else { return }
     world.checks.answers.promoted(host, index, because: reason, world)
     world.checks.blocked.promoted(host, index, world)
-    // Whoever is behind with its mail may believe what was true when that was sent: the gate, not the node, knows better.
+    // A node with a backlog of input may act on stale state; only the gate is up to date.
     let state = world.hosts[host]
     let isPrompt =
       state.stall.perMille == 0 && state.lateness.upperBound <= world.plan.interval / 4

@@ -1,8 +1,9 @@
-// I5: a handover that fails leaves somebody who answers.
+// I5: a handover that fails leaves a host that answers.
 //
-// The old master answered when it began, and was not about to go: who stops, or whose service is ill, goes in any case. When
-// the handover has failed somebody must answer, as soon as the old master can have the addresses back: a few operations of its
-// kernel and its hooks later, and where heartbeats get lost, once the successor has said that it has not taken the group or is dead.
+// The old master answered when it began, and was not about to go: a master that stops or is unhealthy releases in any
+// case. When the handover has failed some host must answer, as soon as the old master can have the addresses back: a
+// few operations of its kernel and its hooks later, and where heartbeats get lost, once the successor has said that it
+// has not taken the group or is dead.
 //
 // What the network does is no excuse for more, nor is what happens to other hosts. Excused is only what really takes the group
 // from the old master, or keeps it from taking it back:
@@ -31,7 +32,7 @@ final class HandoverCheck {
   private var attempts: [Place: Attempt] = [:]
   /// From whom each successor has a group, and since when.
   private var givers: [Place: (giver: Int, at: Int64)] = [:]
-  /// Who is master by what it notes, and until when those were who are not any more.
+  /// The masters according to their events, and when each former master stepped down.
   private var masters: [Place: Int64] = [:]
   /// When anything was last done to each host, and when its kernel or its hook last refused what a master needs.
   private var touchedAt: [Int64]
@@ -79,7 +80,7 @@ final class HandoverCheck {
       let mayStay = cause != .shutdown && cause != .probe
       let isServed = mayStay && world.answering(group: group).contains(host)
       attempts[Place(host: host, group: group)] = Attempt(since: world.now, isServed: isServed)
-      // Who hands the group on had it.
+      // A host that hands the group on must have received it.
       givers[Place(host: host, group: group)] = nil
     case .handoverFailed(let name, let to, let cause):
       world.checks.outages.handoverFailed(world)
@@ -114,8 +115,9 @@ final class HandoverCheck {
     let kernel = world.hosts[host].kernel.delay.upperBound
     // Better hosts may be asked first, and their hooks may never answer.
     let hooks = world.plan.hasHooks ? Plan.hookTimeout * (world.hosts.count { !$0.hooks.isQuick } + 1) : .zero
-    // Whoever is late announces its failure late, a better one that still listens is waited for, and so is the heartbeat of one that
-    // does not run and is not known to be dead yet, or the successor of one that leaves. Whoever has stood still seems to be far away for a while.
+    // Recovery takes longer if a host is late to report its failure, a better host is still in init, a stopped host is
+    // not yet declared dead, or a leaving host awaits its successor. After a stall a host seems to have a long round
+    // trip.
     let isWhole =
       world.network.isFair
       && world.hosts.allSatisfy { host in
@@ -130,7 +132,7 @@ final class HandoverCheck {
     world.schedule(.due(promise), in: span)
   }
 
-  /// How long those who may have taken a group are asked, where heartbeats get lost, until they answer or are dead.
+  /// How long possible successors are challenged on a lossy network, until they answer or are declared dead.
   private func asking(_ world: World) -> Duration { .seconds(6) + world.plan.interval * 20 }
 
   /// The agent on a host is gone, and whatever it was.

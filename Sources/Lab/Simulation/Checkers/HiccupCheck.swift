@@ -15,7 +15,7 @@ final class HiccupCheck {
   private var holds: [Place<VirtualAddress>: Int64] = [:]
   /// The groups whose sockets an agent keeps, and whether it has seen another master meanwhile.
   private var kept: [Place<String>: Bool] = [:]
-  /// By the group's position: who answered at the mark, and what has ended its connections since.
+  /// By the group's position: the host that answered at the mark, and what has ended its connections since.
   private var owners: [Int: Int] = [:]
   private var harm: [Int: String] = [:]
   /// The groups in which a node has had too many hiccups to be ridden through.

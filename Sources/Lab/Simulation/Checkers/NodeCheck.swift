@@ -29,8 +29,8 @@ final class NodeCheck {
     let node = agent.node
     inputs += 1
     let plan = world.plan
-    // A round to everybody over every path, answered, repeated three times for a farewell, what each group may do, and what
-    // the lease asks for.
+    // A round to every peer over every path, answered, repeated three times for a shutdown notice, what each group may
+    // do, and what the lease asks for.
     let bound = plan.nodes * plan.paths * (8 + plan.groups) + 16 * (plan.groups + 1) + 4
     if effects.count > bound {
       world.violate("Effects", "\(Plan.names[host]) wants \(effects.count) things done at once")
@@ -73,7 +73,7 @@ final class NodeCheck {
     }
     if plan.hasQuorum, !node.isTallyRight { world.violate("Tally", "\(Plan.names[host]) has miscounted its votes") }
     let time = world.hosts[host].clock.time(at: world.now)
-    // One that has left has nothing more to conclude: what it still held goes with its last effects.
+    // A node that has left evaluates nothing more: its last effects release its groups.
     if let ends = agent.leaseEnds, time >= ends, !node.hasLeft, node.groups.contains(where: \.isHolding) {
       world.violate("Lease", "\(Plan.names[host]) finds its lease over and goes on holding a group")
     }
@@ -116,8 +116,8 @@ final class NodeCheck {
     }
   }
 
-  /// Others have ended to answer besides a host: it says once more who does, in a round that was due or a new one. One that does
-  /// not hear them, or hardly, cannot know.
+  /// After a split brain the winner must announce the VIPs again, in a pending round or a new one. A winner that hardly
+  /// hears its rivals cannot know of them, and is excused.
   func wins(_ group: Int, _ host: Int, over others: [Int], _ world: World) {
     guard let node = world.hosts[host].agent?.node, others.allSatisfy({ node.isTwoWay(with: $0) }),
       world.hosts[host].floodEnds < world.now

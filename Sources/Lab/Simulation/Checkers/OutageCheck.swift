@@ -14,9 +14,9 @@
 //
 // Where an arbiter outside of the cluster decides, its answer comes on top; and when it had the dead host's word, as much as that lives.
 //
-// A cluster is calm when nobody has touched it for 150 intervals, so that nothing lost before counts any more, nobody has
-// refused a handover for ten seconds or a promotion or an address for five minutes, and all that would decide otherwise is
-// well: the network, the clocks, the kernels, hooks, services, and every agent that runs.
+// A cluster is calm when no command has touched it for 150 intervals, so that nothing lost before counts any more, no
+// host has refused a handover for ten seconds or a promotion or an address for five minutes, and all that would decide
+// otherwise is healthy: the network, the clocks, the kernels, hooks, services, and every agent that runs.
 
 import Base
 import ConfigFile
@@ -48,7 +48,7 @@ final class OutageCheck {
   /// When each host's hook last refused a promotion, or its kernel anything: it is not asked again for up to 5 minutes.
   private var refusedAt: [Int64]
 
-  /// When a handover last failed: whoever did not take it is not asked again for ten seconds.
+  /// When a handover last failed: the host that declined is not asked again for ten seconds.
   private var handoverFailedAt: Int64 = .min / 2
 
   init(hosts: Int) { refusedAt = Array(repeating: .min / 2, count: hosts) }
@@ -74,7 +74,7 @@ final class OutageCheck {
 
   // MARK: Failures
 
-  /// Somebody is about to do something to the world: whatever was being measured is measured no more.
+  /// A command is about to run: whatever was being measured is measured no more.
   func willApply(_ command: Command, _ world: World) {
     let calmSince = disturbedAt
     let isFirst = disturbedAt != world.now
@@ -188,7 +188,7 @@ final class OutageCheck {
 
   // MARK: Calm
 
-  /// Whether nothing speaks against the bounds: every host is well, or has long been dead, and not all but one are.
+  /// Whether the bounds apply: every host is healthy or long dead, and at least two are alive.
   private func isCalm(_ group: Int, since: Int64, _ world: World) -> Bool {
     let living = world.hosts.filter { $0.agent != nil && $0.isPowered }
     return living.count > 1 && world.plan.strangers.isEmpty && world.arbiter.isWell(at: world.now)

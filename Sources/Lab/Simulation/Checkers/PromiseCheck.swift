@@ -1,10 +1,10 @@
-// Promises with a deadline: what must have happened by then, unless somebody interfered meanwhile.
+// Promises with a deadline: what must have happened by then, unless a command interfered meanwhile.
 //
 // - An operator gets an answer (2 s and what hurry may cost).
-// - What fails in a calm cluster costs no more than `baton check` prints (`OutageCheck`).
-// - A handover that fails leaves somebody who answers (I5, `HandoverCheck`).
-// - Whoever begins to answer announces it to the neighbours.
-// - A group whose service is ill everywhere comes to rest (`SicknessCheck`).
+// - A failure in a calm cluster costs no more than `baton check` prints (`OutageCheck`).
+// - A handover that fails leaves a host that answers (I5, `HandoverCheck`).
+// - A host that begins to answer announces it to the neighbours.
+// - A group whose service is unhealthy everywhere comes to rest (`SicknessCheck`).
 
 import Base
 import Election
@@ -27,7 +27,7 @@ final class PromiseCheck {
   }
 
   private var requests: [UInt64: Request] = [:]
-  /// When somebody last interfered with the world, other than by watching it.
+  /// When a command last interfered with the world, other than by watching it.
   private(set) var disturbedAt: Int64 = 0
   /// The outages of each group since the mark: the longest, and since when nobody answers.
   private var longestOutage: [Int64] = []
@@ -83,7 +83,7 @@ final class PromiseCheck {
     longestOutage = longestOutage.map { _ in 0 }
   }
 
-  /// The longest time since the mark in which nobody answered for a group.
+  /// The longest time since the mark in which no host answered for a group.
   func outage(of group: Int, _ world: World) -> Duration {
     guard silentSince.indices.contains(group) else { return .nanoseconds(world.now - mark) }
     let current = silentSince[group].map { world.now - max($0, mark) } ?? 0

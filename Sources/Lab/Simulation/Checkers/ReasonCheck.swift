@@ -106,8 +106,8 @@ final class ReasonCheck {
     return zip(ids, theirs).filter { $1.virtualAddresses.contains(where: own.virtualAddresses.contains) }.map(\.0)
   }
 
-  /// Whoever takes a group that nobody has handed over has heard a heartbeat of it from all that it hears and knows to know it, or has
-  /// waited for that as long as a node waits.
+  /// Before it takes a group without a handover, a node must have heard the group's record from every live peer that it
+  /// knows to have the group, or have timed out waiting.
   private func unheard(_ reason: Reason, _ group: WireID, _ host: Int, _ world: World) -> Int? {
     switch reason {
     case .handedOverBy, .successorFailed: return nil

@@ -1,9 +1,9 @@
-// A service that falls ill on every host: its group stays where it is, or goes, as the configuration says, and does not go
+// A service that fails on every host: its group stays where it is, or goes, as the configuration says, and does not go
 // round. Looked at where nothing else is the matter, since a lost link or heartbeat may rightly decide otherwise.
 
 import Base
 
-/// Watches groups whose service is ill everywhere.
+/// Watches groups whose service is unhealthy everywhere.
 final class SicknessCheck {
   /// When a command last did anything but change a service.
   private var disturbedAt: Int64 = 0

@@ -1,10 +1,10 @@
-// Terms tell one master from the next. On the wire a host's never fall, whatever becomes of its agent: what was said in one
-// incarnation is remembered in the next. Nobody takes a group with a term that it has heard a master say, or has said itself as
-// master in any incarnation, or that its successor may have used. And no two hosts that are in contact say at one time that they are
-// master with the same term.
+// Terms tell one master from the next. On the wire a host's never fall, whatever becomes of its agent: what was said in
+// one incarnation is remembered in the next. No node takes a group with a term that it has heard a master say, or has
+// said itself as master in any incarnation, or that its successor may have used. And no two hosts that are in contact
+// say at one time that they are master with the same term.
 //
-// Two may, on either side of a cut (`AnswerCheck`), and one may that has hung since it said so, or died: whoever takes over
-// from it need not have heard of its last term. So may one that has lost its majority, while its kernel is still letting go.
+// Two may, on either side of a cut (`AnswerCheck`), and one may that has hung since it said so, or died: its successor
+// need not have heard of its last term. So may one that has lost its majority, while its kernel is still letting go.
 
 import Base
 import Election
@@ -86,7 +86,7 @@ final class TermCheck {
     }
   }
 
-  /// Who stays master has a greater term than any rival that it has heard.
+  /// A node that stays master has a greater term than any rival that it has heard.
   private func outlasts(_ record: GroupRecord, _ group: Int, _ host: Int, _ world: World) {
     guard !record.isAnycast, let rival = heardTerms[host][record.id], record.term <= rival else { return }
     let node = world.hosts[host].agent?.node

@@ -30,18 +30,19 @@ final class WireLog {
   /// What each host has released to another one, and whose offers it has said that it is ready for.
   private(set) var releases: [Ear: Release] = [:]
   private(set) var saidReady: Set<Ear> = []
-  /// What each agent believes that it has heard of another host last in its present incarnation, and whom it has heard be master.
+  /// What each agent believes that it has heard of another host last in its present incarnation, and the masters that
+  /// it has heard.
   private(set) var believed: [Ear: GroupRecord] = [:]
   private(set) var heardMaster: Set<Ear> = []
   /// Where a backup has heard of any master since it was none, nor had failed to hand the group over.
   private(set) var knowsMaster: Set<Place> = []
   /// By whom, in which incarnation and under which configuration, each agent has heard of a group.
   private(set) var informants: [Ear: (incarnation: UInt64, fingerprint: UInt64)] = [:]
-  /// Whom each host has let a group go to.
+  /// The successors to which each host has released a group.
   private(set) var gaveTo: Set<Ear> = []
   /// When each host's guardian last said that its agent is gone.
   private(set) var obituaries: [Int: Int64] = [:]
-  /// Whom each agent holds to be dead by its silence, and what it has said of that.
+  /// The peers that each agent has declared dead by their silence, and the figures that it reported.
   private(set) var verdicts: [[Int: (silence: Duration, challenges: Int)]]
   /// When each host last got the command to stop, and when its services and links last changed.
   private(set) var stoppedAt: [Int64]

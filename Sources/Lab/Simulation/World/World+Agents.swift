@@ -208,7 +208,7 @@ extension World {
     guard let incarnation = hosts[host].agent?.incarnation else { return }
     hosts[host].agent?.isStalled = true
     schedule(.stallEnds(host: host, incarnation: incarnation), in: span)
-    // A node doubts itself after so long.
+    // A longer stall puts a node into hold-down.
     guard span > min(plan.interval / 2, .milliseconds(250)) else { return }
     (hosts[host].isAway, hosts[host].lastUnattended) = (true, now)
   }

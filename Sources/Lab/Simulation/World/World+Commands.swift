@@ -93,7 +93,7 @@ extension World {
       checks.sickness.serviceChanged(self)
     case .database(let host, let group, let step):
       databases.apply(step, at: Place(host: host, group: group))
-      // The checks know of services that are well or ill.
+      // The checks know only healthy and unhealthy services.
       let service: Command.Service = databases.isPrimary(Place(host: host, group: group)) == true ? .well : .ill
       let change = Command.probe(host, group: group, name: "http", service, by: nil)
       checks.willApply(change, self)

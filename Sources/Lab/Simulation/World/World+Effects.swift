@@ -318,7 +318,7 @@ extension World {
     if now < hosts[host].kernel.silentUntil {
       return queue.schedule(.kernelDone(host: host, number: number), at: hosts[host].kernel.silentUntil)
     }
-    // The thread that works on this is stopped with its process; whoever resumes that goes on with it.
+    // The worker thread stops with its process, and continues when the process is resumed.
     if hosts[host].agent?.incarnation == next.incarnation, hosts[host].agent?.isStopped == true { return }
     let file: Plan = hosts[host].plan
     let lifetime: AddressLifetime =

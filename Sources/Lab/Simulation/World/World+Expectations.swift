@@ -6,7 +6,7 @@ import Election
 extension World {
   /// Runs until something has been so for a few intervals on end.
   func wait(for expectation: Command.Expectation, within span: Duration) {
-    // Whoever has lost its lease again and again asks for nothing for a while.
+    // Damping delays failback after repeated lease losses.
     let provingTime = hosts.compactMap { $0.agent?.node.health.damping.time }.max() ?? .zero
     // A stop may wait for a drain, and the group drains once more when it returns.
     let drains: Duration = expectation.isSettled ? (plan.drain ?? .zero) * 2 : .zero
@@ -97,7 +97,7 @@ extension World {
     if let address = addresses.first(where: { !answering($0).contains(master) }) {
       return "\(names([master])) answers for \(Plan.groupName(group)), but not for \(address)"
     }
-    // One that cannot let go at once still answers.
+    // A leaving node answers until it has released its VIPs.
     if let host = hosts.indices.first(where: { hosts[$0].agent?.node.isLeaving == true }) {
       return "\(names([host])) is leaving"
     }
@@ -108,7 +108,7 @@ extension World {
       return "\(names([host])) announced \(Plan.groupName(group)) last, though \(names([master])) answers"
     }
     guard best, plan.preempt else { return nil }
-    // Who could not hold the group may ask for it as soon as it can.
+    // An ineligible node may ask for the group as soon as it is eligible again.
     if let host = hosts.indices.first(where: { plan.priority(of: $0) > 0 && isHindered(group, on: hosts[$0]) }) {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
@@ -118,8 +118,8 @@ extension World {
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"
   }
 
-  /// Forwarding without a drain, and addresses that are of no group any more, and still on some host, if behind a closed gate. One that the kernel refused to
-  /// remove goes with its lifetime.
+  /// Forwarding without a drain, and addresses that are of no group any more, and still on some host, if behind a
+  /// closed gate. An address that the kernel refused to remove goes with its lifetime.
   private func complaintOfLeftovers() -> String? {
     if let host = hosts.first(where: { !$0.forwarder.groups.isEmpty }) {
       return "\(names([host.index])) still forwards"
@@ -153,7 +153,7 @@ extension World {
     host.agent?.node.groups.first { plan.position(of: $0.settings.name) == group }
   }
 
-  /// Whoever an operator took a group from does not ask for it back.
+  /// A node does not preempt after an operator has moved the group away from it.
   private func isPreemptionHeld(by host: Int, of group: Int) -> Bool {
     self.group(group, on: hosts[host])?.isPreemptionHeld ?? false
   }

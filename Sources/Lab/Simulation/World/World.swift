@@ -54,7 +54,7 @@ package final class World {
   /// How often a group was taken over or handed over.
   package internal(set) var promotions = 0
 
-  /// Who decides from outside, where the plan has somebody for that.
+  /// Used only if the plan has an arbiter.
   var arbiter = Arbiter()
   let checks: Checks
   /// How often operators have asked for a handover.

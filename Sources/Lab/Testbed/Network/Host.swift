@@ -8,7 +8,6 @@ package struct Host: Hashable, Sendable {
   package let name: String
   /// Its place among the hosts, from 0.
   package let number: Int
-  /// Its network namespace.
   package let namespace: String
   /// Its own address on each path.
   package let addresses: [String]

@@ -69,7 +69,7 @@ package struct Lab: Sendable {
     }
   }
 
-  /// Ends whoever still runs in the namespaces and removes them, and with them the cables.
+  /// Ends all processes in the namespaces and removes them, and with them the cables.
   package func tearDown() {
     for namespace in hosts.map(\.namespace) + [clientNamespace, networkSwitch.namespace] {
       Workspace.removeNamespace(namespace)
@@ -173,7 +173,7 @@ package struct Lab: Sendable {
     try Self.set(in: name, ["net/ipv6/conf/default/accept_dad": "0", "net/ipv6/conf/all/accept_dad": "0"])
   }
 
-  /// Writes kernel parameters of a namespace; those that the kernel lacks are passed over.
+  /// Writes a namespace's sysctls, skipping any that the kernel lacks.
   private static func set(in namespace: String, _ parameters: [String: String]) throws(DrillError) {
     let script = parameters.map { "[ ! -e /proc/sys/\($0) ] || echo \($1) > /proc/sys/\($0)" }
     try Tool.run(["ip", "netns", "exec", namespace, "sh", "-c", script.joined(separator: "\n")])

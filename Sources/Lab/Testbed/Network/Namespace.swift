@@ -9,7 +9,6 @@ import System
 
 /// A new namespace. The calling thread never enters it: work inside runs on a thread of its own. Needs root.
 package final class Namespace: Sendable {
-  /// What a namespace isolates.
   package enum Kind: String, Sendable {
     /// An empty network, whose loopback interface is down.
     case network = "net"
@@ -61,7 +60,6 @@ package final class Namespace: Sendable {
     for line in lines { try command("ip " + line) }
   }
 
-  /// Makes a network namespace with a name.
   static func add(named name: String) throws(DrillError) { try Tool.run(["ip", "netns", "add", name]) }
 
   /// Removes the name of a network namespace, if it exists.

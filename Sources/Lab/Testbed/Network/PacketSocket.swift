@@ -72,7 +72,7 @@ package struct PacketSocket {
     }
   }
 
-  /// Sends a frame; one that does not fit into the queue is lost, as frames are.
+  /// Drops the frame if the queue is full.
   package func send(_ frame: [UInt8]) {
     Glibc.send(descriptor, frame, frame.count, 0)
   }

@@ -3,7 +3,6 @@
 
 import Base
 
-/// What can be wrong with a network.
 package enum Fault: Hashable, Sendable {
   /// Every frame from and to a host is dropped, on all paths: the host has lost its power, as others see it.
   case powerOff(Host)
@@ -116,7 +115,6 @@ package struct Switch: Sendable {
 }
 
 extension Lab {
-  /// Makes a fault happen.
   package func inject(_ fault: Fault) throws(DrillError) {
     try networkSwitch.inject(fault, hosts: hosts)
   }

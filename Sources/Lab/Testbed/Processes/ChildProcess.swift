@@ -1,8 +1,8 @@
 // A program that runs while the drill watches: a daemon or a service, with all the processes that belong to it; its
 // output goes to a log file.
 //
-// Who belongs to it: its descendants, and who has a file of the workspace on its command line that it was started with
-// too. A daemon may restart parts of itself, and these parts need not be children of the process that was started.
+// These are its descendants, and processes whose command line names one of the same workspace files. A daemon may
+// restart parts of itself, and these parts need not be children of the process that was started.
 
 import Base
 import Glibc
@@ -67,7 +67,7 @@ package struct ChildProcess: Sendable {
     switch part {
     case .everything: return family
     case .guardian: return family.filter { $0.name == guardian }
-    // The guardian and those who only help have names of one kind: `baton-guardian`, `baton-helper`.
+    // Auxiliary processes share the guardian's prefix: `baton-guardian`, `baton-helper`.
     case .agent: return family.filter { $0.name?.hasPrefix(guardian.prefix { $0 != "-" } + "-") != true }
     }
   }
@@ -76,7 +76,6 @@ package struct ChildProcess: Sendable {
   package enum Part: String, CaseIterable, Sendable {
     /// What does the work; all of it, where nobody watches over it.
     case agent
-    /// Who watches over the agent.
     case guardian
     /// Both.
     case everything
@@ -99,7 +98,7 @@ package struct ChildProcess: Sendable {
     // Parents last: when one ends, the kernel has its stopped children go on (exit(3p), orphaned process groups).
     for process in known.reversed() { process.signal(SIGKILL) }
     guard isWhole else { return }
-    // One that was just being started is found the next time.
+    // A process that was just starting is found in the next round.
     _ = MonotonicClock.wait(atMost: .seconds(2)) {
       ProcessTable.end { family }
       return family.isEmpty

@@ -1,6 +1,6 @@
-// Who goes first on a busy machine. The hosts of the lab stand for machines of their own, so what runs on them goes
-// before all that this machine does besides; the observers go before the observed. All of it needs a privilege that
-// nobody has in a user namespace: there the drill relies on `ProcessorWatch` alone.
+// Scheduling priorities on a busy machine. The hosts of the lab stand for machines of their own, so what runs on them
+// goes before all that this machine does besides; the observers go before the observed. All of it needs a privilege
+// that no process has in a user namespace: there the drill relies on `ProcessorWatch` alone.
 
 import Glibc
 

@@ -1,14 +1,13 @@
-// What /proc tells about processes: who belongs together, what they cost, and whether a pid is still who it was.
+// What /proc tells about processes: which belong together, what they cost, and whether a pid has been reused.
 //
-// Descent alone does not tell who belongs together: the children of a process that was killed go to init. What stays
-// is the network namespace they run in and the files that their command lines name.
+// Descent alone does not identify a family: the children of a process that was killed go to init. What stays is the
+// network namespace they run in and the files that their command lines name.
 
 import Base
 import Glibc
 
 /// A process, named for good: pids are given away again, but not with the same start time.
 package struct ProcessIdentity: Hashable, Sendable {
-  /// Its process id.
   package let pid: pid_t
   /// When it started, in clock ticks since boot.
   package let started: UInt64
@@ -62,7 +61,7 @@ package enum ProcessTable {
       family.append(pid)
       for child in parents.filter({ $0.value == pid }).keys.sorted() { add(child) }
     }
-    // Who descends from another of those given comes after it.
+    // Parents come before their children.
     for pid in ancestors.filter({ !ancestors.contains(parents[$0] ?? 0) }) + ancestors where parents[pid] != nil {
       add(pid)
     }
@@ -101,7 +100,7 @@ package enum ProcessTable {
       let found = members()
       let new = found.filter { stopped.insert($0).inserted }
       for process in new { process.signal(SIGSTOP) }
-      // Whoever was new may have started another one just before it stopped. Stopped (T), traced (t), dead (Z, X) or gone.
+      // A new process may have forked just before it stopped. Stopped (T), traced (t), dead (Z, X) or gone.
       return new.isEmpty && found.allSatisfy { process in state(of: process.pid).map { "TtZX".contains($0) } ?? true }
     }
     for process in stopped { process.signal(SIGKILL) }

@@ -50,7 +50,7 @@ package struct RoutedLab: Sendable {
     }
   }
 
-  /// Ends whoever still runs in the namespaces and removes them.
+  /// Ends all processes in the namespaces and removes them.
   package func tearDown() {
     for namespace in (hosts + [client, router]).map(\.namespace) + [networkSwitch.namespace] {
       Workspace.removeNamespace(namespace)

@@ -19,7 +19,6 @@ package enum ProbeKind: String, CaseIterable, Sendable {
   /// HTTPS, of a server whose certificate is about to end.
   case expiring
 
-  /// Who answers.
   package var server: Server {
     switch self {
     case .http, .tcp: .nginx
@@ -36,10 +35,10 @@ package enum ProbeKind: String, CaseIterable, Sendable {
   /// All but what is there for one fault alone.
   package static let lasting = allCases.filter { $0 != .expiring }
 
-  /// Those that hold a connection, whose end is news.
+  /// The kinds that hold a connection open and notice when it closes.
   package static let standing: [ProbeKind] = [.http, .https, .haproxy, .tcp, .redis, .grpc]
 
-  /// For people: what is asked, and whom.
+  /// Names the probe and its server in reports.
   package var title: String {
     switch self {
     case .http: "HTTP, nginx"

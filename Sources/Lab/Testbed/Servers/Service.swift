@@ -57,7 +57,7 @@ package struct Service: Sendable {
     }
   }
 
-  /// Waits until all accept connections: one that is not up yet would make the agents start with a failed probe.
+  /// Waits until all servers accept connections, or the agents would start with a failed probe.
   package static func waitUntilAllListen(_ services: [Service]) throws(DrillError) {
     for service in services {
       let isUp = MonotonicClock.wait(atMost: .seconds(20)) { !service.isRunning || service.isListening }

@@ -1,4 +1,4 @@
-// One holder behind a real router: who announces, and when the routes go.
+// One holder behind a real router: which host announces, and when the routes go.
 
 import Control
 import Drill

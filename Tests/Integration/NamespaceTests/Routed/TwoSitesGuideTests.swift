@@ -143,7 +143,7 @@ private struct Sites {
     }
   }
 
-  /// Checks that nobody serves, and that the status tells the operator what to do.
+  /// Checks that no node serves, and that the status tells the operator what to do.
   func expectWaitingMove() throws {
     try bench.wait(for: "the warning") { bench.status(of: gamma)?.groups.first?.pendingMove?.node == "gamma" }
     try bench.expectToLast("nobody serves") { masters.isEmpty }

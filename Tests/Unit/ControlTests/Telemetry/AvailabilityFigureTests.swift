@@ -32,7 +32,7 @@ struct AvailabilityTests {
     let found = look(backup)
     #expect(found.unserved == .milliseconds(180) && found.served == .seconds(100) - .milliseconds(180))
     #expect(found.outages.map(\.cause) == [silence] && found.ratio == 0.9982)
-    // Whoever did not hold it is not missed.
+    // Losing a node that did not hold the group is no outage.
     #expect(
       look(history((-10, .held(by: "beta")), (50, .lost("alpha", silence: .seconds(1), silence)))).outages.isEmpty
     )
