@@ -15,7 +15,7 @@ struct BGPDiagnosis {
     case .refused: BGPFailure(.refused, "connection refused: check that the router runs BGP on port \(peer.port)")
     case .closed: turnedAway(from: peer.source)
     case .unreachable: BGPFailure(.unreachable, "unreachable: check the address and the route to it" + multihopHint)
-    // The kernel drops a segment whose signature is wrong, missing or unexpected, and tells nobody.
+    // The kernel silently drops a segment whose signature is wrong, missing or unexpected.
     case .timedOut where peer.passwordFile != nil:
       BGPFailure(.password, "no answer: wrong password, or the router has none for this host, is down or is filtered")
     case .timedOut:

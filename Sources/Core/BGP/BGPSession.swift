@@ -153,7 +153,8 @@ package struct BGPSession: Sendable {
       if let since, now - since >= Self.stableAfter { failuresInARow = 0 }
       since = now
     }
-    // An attempt that fails in TCP costs the router nothing, and one that is back should have its routes within a second.
+    // An attempt that fails in TCP costs the router nothing, and a router that is back should have its routes within a
+    // second.
     if case .connecting = state { failuresInARow = min(failuresInARow, 2) }
     let delay: Duration = Self.retryDelays.lowerBound.doubled(failuresInARow, atMost: Self.retryDelays.upperBound)
     failuresInARow += 1

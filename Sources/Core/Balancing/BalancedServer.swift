@@ -56,7 +56,7 @@ package enum BalanceEvent: Hashable, Sendable {
   case serverUp(RealServer)
   /// A server has failed.
   case serverDown(RealServer, ProbeOutcome)
-  /// The servers that are left have too little weight together; who gets new connections now, in place of them.
+  /// The remaining servers have too little weight together. The sorry server, if any, gets new connections.
   case quorumLost(weight: Int, of: Int, sorryServer: RealServer?)
   /// They have enough again.
   case quorumRegained(weight: Int, of: Int)

@@ -1,12 +1,13 @@
-// Who gets the connections of one virtual service. Results of probes, an operator's word, counts of connections and the time go in;
-// the service as the kernel is to have it comes out, and what happened.
+// Chooses the real servers of one virtual service. Probe results, operator commands, counts of connections and the time
+// go in; the service as the kernel is to have it comes out, and what happened.
 //
-// - A server that fails leaves, or keeps only the connections that it has. One that returns gets its share back, at once or bit by bit.
+// - A server that fails leaves, or keeps only the connections that it has. A server that returns gets its share back,
+//   at once or bit by bit.
 // - While the servers that are left have less weight than the quorum, the sorry server gets all new connections, if there is one.
 // - Where there is none and all servers have failed, they stay as they were. That costs nothing, since clients would get no answer
 //   otherwise, and it helps when the probe is wrong, or when all of them fail it for the same small reason.
 //
-// Every director keeps such a state of each service, master or not, so one that takes over knows whom to send clients to.
+// Every director keeps such a state of each service, master or not, so a new master knows where to send clients.
 
 import Base
 import Health
@@ -29,10 +30,10 @@ package struct Balancer: Hashable, Sendable {
   package var fitWeight: Int { servers.reduce(0) { $0 + ($1.isFit ? Int($1.server.weight) : 0) } }
   /// Whether the sorry server gets all new connections.
   package var isSorry: Bool { !hasQuorum && specification.sorryServer != nil }
-  /// Whether failed servers get connections, because there is nobody else.
+  /// Whether failed servers get connections, because no other server is left.
   package var isDesperate: Bool { !isSorry && !servers.contains(where: \.isFit) }
 
-  // MARK: What happens
+  // MARK: Inputs
 
   /// Whether a result only says once more what is believed already.
   package func isConfirmed(by result: ProbeResult, of server: Endpoint) -> Bool {
@@ -78,9 +79,9 @@ package struct Balancer: Hashable, Sendable {
     return [.drainEnded(servers[index].server)] + reviewQuorum()
   }
 
-  /// Takes how many connections each server has now; those that the kernel does not have are left out.
+  /// Takes how many connections each server has now; servers that the kernel does not have are left out.
   ///
-  /// - Parameter asked: When the kernel was asked: what it counted before a server was drained says nothing.
+  /// - Parameter asked: When the kernel was asked: a count from before a server was drained says nothing.
   package mutating func count(_ connections: [Endpoint: Int], asked: Instant, at now: Instant) -> [BalanceEvent] {
     var events: [BalanceEvent] = []
     for index in servers.indices {
@@ -112,7 +113,7 @@ package struct Balancer: Hashable, Sendable {
   package var isWaiting: Bool { servers.contains { $0.drain?.until != nil || $0.growsSince != nil } }
   /// Whether the share of a server grows, so that the kernel must be told now and then.
   package var isGrowing: Bool { servers.contains { $0.growsSince != nil } }
-  /// Whether somebody waits for the last connections of a server.
+  /// Whether a real server's drain is still in progress.
   package var isDraining: Bool { servers.contains { $0.drain.map { !$0.isDone } ?? false } }
 
   /// Takes on a changed configuration. Servers that stay keep their verdicts, drains and shares.
@@ -132,7 +133,7 @@ package struct Balancer: Hashable, Sendable {
     return reviewQuorum()
   }
 
-  // MARK: What the kernel is to have
+  // MARK: Desired kernel state
 
   /// The service for each address, as it is to be now.
   package func services(at now: Instant) -> [VirtualService] {

@@ -6,7 +6,7 @@ import Base
 /// A virtual service as the kernel has it.
 package struct InstalledService: Hashable, Sendable {
   package var service: VirtualService
-  /// Whether it has settings that Baton never gives, as one that somebody else has put there may have.
+  /// Whether it has settings that Baton never uses, as when another program created it.
   package var isForeign: Bool
 
   package init(_ service: VirtualService, isForeign: Bool = false) {
@@ -49,7 +49,7 @@ package enum ServicePlan {
   /// The changes from one to the other, in an order in which no service is without servers on the way.
   ///
   /// - Parameters:
-  ///   - installed: Those that the kernel has and that are Baton's. What is not wanted of them goes.
+  ///   - installed: Baton's services in the kernel. Unwanted ones are removed.
   ///   - wanted: Each traffic once.
   package static func changes(from installed: [InstalledService], to wanted: [VirtualService]) -> [ServiceChange] {
     var former = Dictionary(installed.map { ($0.service.traffic, $0) }, uniquingKeysWith: { first, _ in first })

@@ -1,4 +1,4 @@
-// What an operator says about a virtual service: what belongs to it, which servers share that, and who decides that one is fit.
+// A virtual service's configuration: its traffic, its real servers and their health checks.
 
 import Base
 import Health
@@ -31,7 +31,7 @@ package struct ServiceSpecification: Hashable, Codable, Sendable {
   package var quorum = 1
   /// How much more than that they must have to get them again after it was less.
   package var hysteresis = 0
-  /// Who gets all new connections while the servers have less; nil for nobody.
+  /// Gets all new connections while the real servers have less than the minimum weight.
   package var sorryServer: RealServer?
   /// How long it takes until a server that comes back has its whole share; nil for no time.
   package var slowStart: Duration?

@@ -4,7 +4,7 @@
 
 /// A set of addresses, as spans.
 public struct AddressSpans: Hashable, Codable, Sendable {
-  /// Each within one family; those that were made here in ascending order.
+  /// Each within one family; spans computed here are in ascending order.
   package let spans: [ClosedRange<IPAddress>]
 
   /// The most spans that a group's addresses are described by.

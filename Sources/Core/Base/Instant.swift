@@ -1,4 +1,4 @@
-// Time as the state machines see it: a point on a clock that never stops or jumps, handed in by whoever owns the clock.
+// Time as the state machines see it: a point on a clock that never stops or jumps, handed in by the caller.
 //
 // The daemon hands in CLOCK_BOOTTIME (suspend counts), the simulator whatever it likes. Nothing in this target reads
 // a clock. Some instants come from other hosts: a sum that no number holds becomes the nearest one, and never a trap.

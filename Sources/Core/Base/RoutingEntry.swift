@@ -9,7 +9,7 @@ package enum RoutingEntry: Hashable, Codable, Sendable, LosslessStringConvertibl
   case interface(VirtualInterface)
   /// It is there before the addresses, and goes after them.
   case service(ServiceTraffic)
-  /// The exchange of connections with other directors. It goes last: those who take over are still told of some.
+  /// The exchange of connections with other directors. It goes last: the successors are still told of some.
   case sync(ServiceSync)
 
   package init?(_ description: String) {

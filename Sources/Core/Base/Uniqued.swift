@@ -1,4 +1,4 @@
-// What several hosts, groups or files have in common, once.
+// Removes duplicates from a sequence.
 
 extension Sequence where Element: Hashable {
   /// Each element once, where it came first.

@@ -1,4 +1,4 @@
-// What moves between hosts: an address, its prefix length and the interface that carries it.
+// A VIP: an address, its prefix length and the interface that carries it.
 
 /// One virtual IP address of a group.
 package struct VirtualAddress: Hashable, Sendable, CustomStringConvertible, Codable {

@@ -4,7 +4,7 @@
 package enum VirtualMAC: Hashable, Codable, Sendable, CustomStringConvertible {
   /// That of a virtual router with this number, 1 to 255 (RFC 9568, section 7.3): one for IPv4 and one for IPv6.
   case router(UInt8)
-  /// One that somebody has chosen.
+  /// Set in the configuration.
   case chosen(HardwareAddress)
 
   /// The MAC address behind the addresses of a family.

@@ -20,7 +20,7 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
   package let isOnLink: Bool
 
   /// - Parameter destination: Nil for everything, in the family of the other addresses.
-  /// - Throws: What does not go together.
+  /// - Throws: If the arguments conflict.
   package init(
     to destination: IPNetwork?,
     via gateway: IPAddress? = nil,

@@ -20,7 +20,7 @@ package struct VirtualRule: Hashable, Codable, Sendable {
   /// The kernel's own rules are at both ends.
   package static let priorityRange: ClosedRange<UInt32> = 1...32_765
 
-  /// - Throws: What does not go together.
+  /// - Throws: If the arguments conflict.
   package init(
     from: IPNetwork?,
     to: IPNetwork? = nil,

@@ -1,4 +1,4 @@
-// Virtual services of IPVS: what arrives for one address and port is spread over several servers.
+// Virtual services of IPVS: traffic for one address and port is spread over several servers.
 
 /// What belongs to a virtual service. The kernel has at most one service for each.
 package enum ServiceTraffic: Hashable, Codable, Sendable {

@@ -3,7 +3,7 @@
 
 /// The wire identity of a node or group: FNV-1a of its name, never 0.
 public struct WireID: Hashable, Comparable, Sendable, CustomStringConvertible, Codable {
-  /// The number that goes onto the wire; 0 stands for nobody.
+  /// The number that goes onto the wire; 0 stands for none.
   public let rawValue: UInt32
 
   public init(rawValue: UInt32) {
@@ -17,7 +17,6 @@ public struct WireID: Hashable, Comparable, Sendable, CustomStringConvertible, C
     rawValue = folded == 0 ? 1 : folded
   }
 
-  /// Nobody.
   public static var none: WireID { WireID(rawValue: 0) }
 
   public static func < (a: WireID, b: WireID) -> Bool { a.rawValue < b.rawValue }

@@ -1,6 +1,6 @@
 // The master's part: what it knows of the cloud's view, and when it moves or looks next.
 //
-// A cloud's API fences nothing. A request of a former master may be carried out after this node's, and nobody tells this node. So
+// A cloud's API fences nothing. A request of a former master may be carried out after this node's, without notice. So
 // each move and each meeting of two masters is followed by several looks.
 
 import Base

@@ -1,4 +1,4 @@
-// What the end of a provider's run means. Its lines arrive bounded and printable.
+// Interprets the result of a provider's run. Its lines arrive bounded and printable.
 
 import Settings
 

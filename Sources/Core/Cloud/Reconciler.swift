@@ -1,5 +1,5 @@
-// Keeps the cloud's view of one group in line with the election. It follows the election and has no say in it: whatever the API
-// answers, nobody is demoted. One run of the provider is under way at a time.
+// Keeps the cloud's view of one group in line with the election. It follows the election and has no say in it: whatever
+// the API answers, no node is demoted. One run of the provider is under way at a time.
 
 import Base
 import Settings
@@ -38,7 +38,7 @@ package struct Reconciler: Sendable {
 
   // MARK: Inputs
 
-  /// Takes the settings in force. What another command or other addresses were found to be is forgotten.
+  /// Applies new settings. Earlier findings are discarded if the command, user or addresses changed.
   package mutating func configure(_ new: ProviderSettings, at now: Instant) {
     let old: ProviderSettings = exchange(&settings, with: new)
     guard (old.arguments, old.user, old.addresses) != (new.arguments, new.user, new.addresses) else { return }

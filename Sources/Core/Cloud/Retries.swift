@@ -11,7 +11,7 @@ struct Retries: Sendable {
   private var count: Int = 0
 
   /// - Parameters:
-  ///   - interval: How often the task runs when all is well.
+  ///   - interval: How often the task runs while it succeeds.
   ///   - jitter: From 0 to 1. Groups and clusters that share an account must not come back together.
   /// - Returns: Whether it is news. Causes are not compared, since they may name a request.
   mutating func note(_ new: ProviderFailure, interval: Duration, jitter: Double, at now: Instant) -> Bool {

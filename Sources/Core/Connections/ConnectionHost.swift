@@ -10,12 +10,11 @@ package protocol ConnectionHost: AnyObject {
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]?
   /// Whether an address is on this host, for whatever reason.
   func has(_ address: IPAddress) -> Bool
-  /// Who serves these groups now.
   func holders(of groups: Set<String>) -> [String: Holder]
   /// Those of the VIPs for which another host answers ARP or neighbour discovery.
   func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress>
 
-  /// Ends sockets and conntrack entries; those that were still there.
+  /// Ends sockets and conntrack entries. Returns the connections that still existed.
   func abort(_ connections: ArraySlice<LocalConnection>) -> [LocalConnection]
   /// Sends one tickle for each connection; how many left this host.
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int
@@ -25,7 +24,7 @@ package protocol ConnectionHost: AnyObject {
 
 /// What a listing is for. The last two first wait for the address changes and announcements that are under way.
 package enum ListingScope: Sendable {
-  /// The routine list: the service's sockets, and translations.
+  /// The routine list: the service's sockets, and NAT entries.
   case served
   /// During a drain: the same as of this moment, with the handshakes that are under way.
   case draining
@@ -35,7 +34,7 @@ package enum ListingScope: Sendable {
   case all
 }
 
-/// Who serves a group, as this node sees it.
+/// Where a group is served, as this node sees it.
 package enum Holder: Sendable {
   /// This node alone.
   case here
@@ -45,7 +44,7 @@ package enum Holder: Sendable {
   case contested
   /// Another node, which gets this node's list.
   case elsewhere
-  /// A node of 0.1.0 or a foreign VRRP router, which tickles nobody.
+  /// A node of 0.1.0 or a foreign VRRP router, which sends no tickles.
   case elsewhereWithoutList
   case nobody
 }

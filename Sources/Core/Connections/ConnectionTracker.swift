@@ -5,8 +5,8 @@
 //     old holder    lists them once more, and aborts them when another host serves          Releases
 //     new holder    tickles what its peers list                                             Takeovers
 //
-// A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node. While a
-// takeover is provisional, the old holder aborts nothing and the new one tickles nobody.
+// A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node.
+// While a takeover is provisional, the old holder aborts nothing and the new one sends no tickles.
 
 import Base
 
@@ -80,7 +80,7 @@ package struct ConnectionTracker {
 
   /// - Parameters:
   ///   - peers: The incarnations that the heartbeats have admitted.
-  ///   - recipients: Those that are alive, may take a group over and understand lists.
+  ///   - recipients: The peers that are alive, may take a group over and understand lists.
   package mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>) {
     exchange.meet(peers, recipients: recipients)
   }
@@ -97,7 +97,7 @@ package struct ConnectionTracker {
     for notice in notices {
       switch notice {
       case .adding(let addresses):
-        // What was seen before the VIPs came back still counts.
+        // Masters seen before the VIPs came back still count.
         noteMasters(of: &mastered, at: now)
         held.formUnion(addresses.lazy.map(\.address))
         for virtual in addresses where releases.regain(virtual.address) { returned.insert(virtual.address) }
@@ -192,7 +192,7 @@ package struct ConnectionTracker {
     guard releases.isAborting else { return }
     let doomed: ArraySlice<LocalConnection> = releases.nextDoomed(atMost: Self.slice)
     for connection in host.abort(doomed) { count(ResetCount(aborted: 1), for: connection.address) }
-    // Whoever sends a tickle, the client's answer goes to the new holder, whose kernel resets it.
+    // Any host may send the tickle: the client's answer goes to the new holder, whose kernel resets it.
     let served: ConnectionList = Array(doomed).served
     let holders: [String: Holder] = host.holders(of: plan.groups(of: served.keys))
     for (address, flows) in served where plan.targets[address].flatMap({ holders[$0.group] }) == .elsewhereWithoutList {

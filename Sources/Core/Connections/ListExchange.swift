@@ -16,7 +16,7 @@ struct ListExchange {
   private var links: [WireID: Link] = [:]
   /// This node's connections: those of the VIPs that it has, and the last ones of those that it has released.
   private(set) var own: ConnectionList = [:]
-  /// What peers had listed before they restarted, until somebody serves these VIPs.
+  /// The connections that peers had listed before they restarted, until a node serves these VIPs.
   private(set) var orphans: ConnectionList = [:]
   /// Whether connections were ever left out of `own`.
   private(set) var hasOverflowed: Bool = false
@@ -37,7 +37,7 @@ struct ListExchange {
 
   /// - Parameters:
   ///   - peers: The incarnations that the heartbeats have admitted.
-  ///   - recipients: Those that are to get this node's list now.
+  ///   - recipients: The peers that are to get this node's list now.
   mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>) {
     for peer in peers where links[peer.id]?.peer != peer {
       let former: ConnectionList = links.updateValue(Link(peer: peer), forKey: peer.id)?.replica.list ?? [:]

@@ -9,7 +9,7 @@ struct ListSender {
   private var told: ConnectionList = [:]
   /// Whether the list may differ from that.
   var isOutdated: Bool = true
-  /// Those that follow `acknowledged`.
+  /// The updates that follow `acknowledged`.
   private var updates: ArraySlice<[ListChange]> = []
   private var acknowledged: UInt64 = 0
   /// How many of `updates` are under way.

@@ -13,10 +13,10 @@ struct Releases {
 
   private var unlisted: [IPAddress: Release] = [:]
   private var listAt: Instant?
-  /// Those that nobody is known to have taken.
+  /// Released VIPs that no host is known to have taken.
   private var untaken: [IPAddress: Release] = [:]
   private var askAt: Instant?
-  /// Those that were taken, and until when their last list stays with the peers.
+  /// Released VIPs that were taken, and until when their last list stays with the peers.
   private var taken: [IPAddress: Instant] = [:]
   /// The groups that may come back after a hiccup, and whether another master has been seen meanwhile.
   private var spared: [String: Bool] = [:]
@@ -43,7 +43,7 @@ struct Releases {
     listAt = listAt ?? now + Self.listingDelay
   }
 
-  /// The VIP is back. What is doomed stays so, since its clients have been reset.
+  /// The VIP is back. Connections marked for abort stay marked, since their clients have been reset.
   ///
   /// - Returns: Whether another host has served it meanwhile.
   mutating func regain(_ address: IPAddress) -> Bool {
@@ -62,7 +62,7 @@ struct Releases {
     }
   }
 
-  /// Aborts nothing of a group, whoever serves it.
+  /// Aborts nothing of a group, even if another host serves it.
   mutating func spare(_ group: String) { spared[group] = false }
 
   /// Whether a group is spared, so that another master counts only afterwards.
@@ -102,7 +102,7 @@ struct Releases {
     var releases: [IPAddress: Release] = unlisted.filter { plan.covers($0.key) }
     (unlisted, listAt) = ([:], nil)
     guard !releases.isEmpty else { return }
-    // A translation needs no VIP on this host. So one that is found at the start may be a standby's, and in use.
+    // A NAT entry needs no VIP on this host. So an entry found at the start may be a standby's, and in use.
     let found: [LocalConnection] = (host.connections(of: Set(releases.keys), .all) ?? []).filter {
       $0.kind != .translation || releases[$0.address]?.time != nil
     }
@@ -113,7 +113,8 @@ struct Releases {
     }
     // Asked after the listing: while the address is here, a connection may be new and well.
     let gone = Set<IPAddress>(served.keys.filter { !host.has($0) })
-    // The last routine list is kept as well. A service that has closed a socket since the release has told nobody.
+    // The last routine list is kept as well. A service that has closed a socket since the release could not tell its
+    // client.
     let last: ConnectionList = exchange.own.filter { releases[$0.key] != nil }.merging(served) { $0.union($1) }
     exchange.publish(last, for: Set(releases.keys))
     for address in last.keys {

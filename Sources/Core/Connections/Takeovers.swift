@@ -1,6 +1,7 @@
-// The new holder's part. Whatever a peer lists for a VIP that this node serves alone is a connection that has lost its server, and is
-// tickled. That holds for a list that was here before the takeover and for one that arrives after it. The exceptions are a
-// peer that drains, whose connections are alive for as long as this host forwards to it, and a takeover that is still provisional.
+// The new holder's part. Every entry that a peer lists for a VIP that this node serves alone is a connection that has
+// lost its server, and is tickled. That holds for a list that was here before the takeover and for one that arrives
+// after it. The exceptions are a peer that drains, whose connections are alive for as long as this host forwards to it,
+// and a takeover that is still provisional.
 
 import Base
 
@@ -14,7 +15,7 @@ struct Takeovers {
   private var localClients: [IPAddress: [LocalConnection]] = [:]
   /// Those of them that a peer has served. A tickle does not end an IPv6 one, which goes on using its route to the old holder.
   private var doomed: ArraySlice<LocalConnection> = []
-  /// Those that may have connections to be tickled.
+  /// The VIPs that may have connections to be tickled.
   private var pending: Set<IPAddress> = []
   /// Those for which another host has answered at the last look. One silence after that may be a fault of the link.
   private var answered: Set<IPAddress> = []
@@ -110,8 +111,8 @@ struct Takeovers {
     }
     let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
-    // Nobody answers ARP for a routed VIP. Its clients are reset only if the routers send them here. A cloud answers for
-    // any host.
+    // No host answers ARP for a routed VIP. Its clients are reset only if the routers send them here. A cloud answers
+    // for any host.
     let doubtful: [IPAddress] = fresh.keys.filter {
       holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil && plan.targets[$0]?.isMovedByProvider != true
     }

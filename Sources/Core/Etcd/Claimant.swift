@@ -4,19 +4,18 @@
 //     claims ──►  Claimant  ──► requests ──► store
 //     news   ◄──            ◄── answers  ◄──
 //
-// - A vote is an entry that goes with the node's lease. What was granted counts from when the lease was asked for, so it ends here before it
-//   can end there.
+// - A vote is an entry that goes with the node's lease. A grant counts from when the lease was asked for, so it ends
+//   here before it can end there.
 // - Nothing is ever written over an entry that has changed since it was read. So a request that was given up, and is carried out later all
 //   the same, does no harm: it was for an entry as it was then.
-// - After a request of which nobody knows what became of it, all is read again.
-// - Each agent is registered as that of its node, and nobody claims in the name of another one that lives.
+// - After a request with an unknown outcome, everything is read again.
+// - Each agent is registered as that of its node, and no agent claims in the name of another one that lives.
 
 import Base
 import Protocols
 
 /// One node's dealings with the store.
 package struct Claimant: Hashable, Sendable {
-  /// Who claims, and where.
   package struct Identity: Hashable, Codable, Sendable {
     package let node: String
     /// The boot id of its agent.
@@ -63,7 +62,7 @@ package struct Claimant: Hashable, Sendable {
   private let identity: Identity
   private var claims: [String: LockRequest] = [:]
   private var lease: Lease?
-  /// That there is a new lease. What was granted under the last one counts until votes can be had under this one.
+  /// Pending news of a new lease. Grants under the last one count until votes can be had under this one.
   private var newLease: ArbiterNews?
   /// What the store has, as far as is known; nil after a failure.
   private var records: [String: Record]?
@@ -131,9 +130,9 @@ package struct Claimant: Hashable, Sendable {
       let present = Record.all(in: entries, under: identity.prefix)
       for group in changed.keys { records?[group] = present[group] ?? Record() }
     default:
-      // What was under way for a group may have been done, or be done yet.
+      // A failed request may have been applied, or may still be.
       (records, readAt, triedAt) = (nil, nil, nil)
-      // What fails together counts once.
+      // Simultaneous failures count once.
       guard resumesAt == nil else { return }
       pause = min(max(pause * 2, .milliseconds(10)), Self.longestPause)
       resumesAt = now + pause
@@ -218,7 +217,7 @@ package struct Claimant: Hashable, Sendable {
       pursue(claim, records[claim.group] ?? Record(), lease.id, &batch)
       if batch.records.count == Self.mostAtOnce { order(&batch, &orders) }
     }
-    // What an earlier incarnation had is left to its lease: its addresses may still be here.
+    // An earlier incarnation's votes expire with its lease: its addresses may still be here.
     let spare = records.filter { claims[$0.key] == nil && $0.value.holder?.incarnation == identity.incarnation }
     for (group, record) in spare.sorted(by: { $0.key < $1.key }) where !busy.contains(group) {
       var free = record
@@ -278,7 +277,7 @@ package struct Claimant: Hashable, Sendable {
         return tell(.withheld(group: claim.group, claim: claim.number, by: Self.shown(holder.node)), of: claim)
       }
     }
-    // Who is master already has the majority that the others count.
+    // A master already has the majority that the others count.
     if !claim.isMaster, let dissenter {
       let holder = "\(Self.shown(dissenter)), whose configuration lists different nodes"
       return tell(.withheld(group: claim.group, claim: claim.number, by: holder), of: claim)
@@ -307,8 +306,7 @@ package struct Claimant: Hashable, Sendable {
   /// Stands for the revision of a change that is under way.
   private static let justWritten: Int64 = -1
 
-  /// Whether a vote may go from its holder to this node: what an earlier agent of this one had is gone, and so is what another node has
-  /// let go of in words.
+  /// Whether this node may take a vote: its holder is an agent of this node, or has reported its release.
   private func isFree(_ holder: Holder, for claim: LockRequest) -> Bool {
     holder.node == identity.node
       || claim.releases.contains { $0.incarnation == holder.incarnation && holder.term < $0.term }

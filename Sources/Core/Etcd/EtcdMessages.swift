@@ -53,7 +53,7 @@ extension StoreRequest {
     case .change:
       let hasSucceeded = fields.contains { if case (2, .number(1)) = $0 { true } else { false } }
       guard !hasSucceeded else { return Self.revision(fields).map { .changed(revision: $0) } }
-      // What each of the entries that were expected is now.
+      // The current values of the compared entries.
       return .outdated(Self.entries(inOperations: fields))
     }
   }
@@ -135,7 +135,7 @@ extension ProtobufMessage {
     }
   }
 
-  /// That the last change of an entry is equal to this; one that is not there has none.
+  /// Adds the condition that the key's `mod_revision` equals `revision`. A missing key has revision 0.
   fileprivate mutating func addComparison(of key: String, with revision: Int64) {
     var comparison = ProtobufMessage()
     comparison.add(2, 2)

@@ -5,7 +5,7 @@
 //     PREFIX/.id          9be04c7d21a6f358                tells this store from others; stays
 //     PREFIX/@alpha       5f3c9a0b1d2e3f40 alpha beta     the agent of a node, and the nodes that it counts; goes with its lease
 
-/// Who has the arbiter's vote for a group.
+/// The agent that has the arbiter's vote for a group.
 struct Holder: Hashable, Sendable {
   let node: String
   let incarnation: UInt64
@@ -16,7 +16,7 @@ struct Holder: Hashable, Sendable {
 extension Holder {
   var text: String { "\(node) \(String(incarnation, radix: 16)) \(claim) \(term)" }
 
-  /// Reads what `text` writes. Whoever else has written something there does not let go by any word.
+  /// Reads what `text` writes. Foreign text gets the highest term, so no release frees it.
   init(_ text: String) {
     let words = text.split(separator: " ")
     guard words.count == 4, let incarnation = UInt64(words[1], radix: 16), let claim = UInt64(words[2]),
@@ -31,7 +31,7 @@ extension Holder {
 
 /// What the store has of one group.
 struct Record: Hashable, Sendable {
-  /// Who has the vote; nil when it is free.
+  /// Nil when the vote is free.
   var holder: Holder?
   /// The lease with which that ends.
   var lease: UInt64 = 0

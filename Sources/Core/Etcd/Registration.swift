@@ -14,7 +14,7 @@ struct Registration: Hashable, Sendable {
 
   static func key(of node: String, under prefix: String) -> String { "\(prefix)@\(node)" }
 
-  /// The registrations of all nodes, by their names. What somebody else has written there is that of a stranger.
+  /// The registrations of all nodes, by their names. Foreign text counts as an unknown agent's.
   static func all(in entries: [StoreEntry], under prefix: String) -> [String: Registration] {
     var registrations: [String: Registration] = [:]
     for entry in entries where entry.key.hasPrefix(prefix + "@") {

@@ -1,5 +1,5 @@
-// What an arbiter must be able to do: keep a few short texts, change several of them at once or not at all, and forget those of whoever
-// falls silent. etcd can, and so can the simulation's.
+// What an arbiter must be able to do: keep a few short texts, change several of them at once or not at all, and forget
+// the entries of a client that falls silent. etcd can, and so can the simulation's.
 
 import Base
 
@@ -25,7 +25,7 @@ extension StoreRequest {
   }
 }
 
-/// Texts that are written and removed together, if nobody else was quicker.
+/// An atomic compare-and-swap of several entries.
 package struct StoreChange: Hashable, Sendable {
   /// The revisions that these entries must still have; 0 for one that must not be there.
   package var expected: [String: Int64]
@@ -61,8 +61,8 @@ package enum StoreAnswer: Hashable, Sendable {
   case entries([StoreEntry])
   /// The change was made, with this revision.
   case changed(revision: Int64)
-  /// Somebody else was quicker. What there is of the entries that were expected.
+  /// The comparison failed. Carries the current values of the compared entries.
   case outdated([StoreEntry])
-  /// Nobody knows whether it was done.
+  /// The request may or may not have been applied.
   case failed
 }

@@ -1,7 +1,7 @@
-// What is said on a stream connection, apart from the connection: bytes out, bytes in, and what they amount to.
+// A protocol exchange on a stream, without I/O: bytes out, bytes in, and what they amount to.
 //
 // A dialogue bounds what it keeps by itself; how many bytes come in for one question, and for how long, is bounded by
-// the one who holds the connection.
+// the caller.
 
 /// One side of a conversation with a service. Its life is that of one connection.
 package protocol Dialogue {

@@ -1,9 +1,9 @@
 // What all probes of one group say together about this host: may it hold the addresses, and how well would it do so?
 //
-// Only a passing probe speaks for the host. One that is failing, or that has not said anything yet, either forbids the
-// addresses, costs points of priority, or changes nothing, whichever the operator chose; or a rule over several of them
-// decides (ProbeRule). A new configuration must not move addresses by
-// itself, so verdicts survive it, and a probe that is new to a healthy group is believed until it fails.
+// Only a passing probe speaks for the host. A probe that is failing, or that has not said anything yet, either forbids
+// the addresses, costs points of priority, or changes nothing, whichever the operator chose; or a rule over several of
+// them decides (ProbeRule). A new configuration must not move addresses by itself, so verdicts survive it, and a probe
+// that is new to a healthy group is believed until it fails.
 
 /// A probe that does not speak for this host, and why.
 package struct ProbeFault: Hashable, Codable, Sendable {
@@ -39,7 +39,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       judgement = RiseFall(specification, presumed: presumed)
     }
 
-    /// What is believed of the service here: what this node finds, and what the others say where they count.
+    /// The verdict on the local service: this node's own, combined with the peers' where configured.
     package var state: RiseFall.State {
       specification.peers?.judge(own: judgement.state, reports: peers.lazy.map(\.word)) ?? judgement.state
     }
@@ -62,7 +62,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       peers.first { $0.word != .unknown }.map { .reported(by: $0.node, $0.word) }
     }
 
-    /// Makes these the others, where they ask at all; who is known already is known as before.
+    /// Sets the peers, if the probe uses any. Known peers keep their findings.
     fileprivate mutating func meet(_ nodes: [String]) {
       let known = peers
       guard specification.peers != nil else { return peers = [] }
@@ -140,7 +140,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     probes = specifications.map { specification in
       var probe = known[specification.name] ?? Probe(specification, presumed: presumed)
       probe.judgement.reconfigure(specification)
-      // What one question gave is no answer to another.
+      // A weight from a different check does not carry over.
       if probe.specification.kind != specification.kind { probe.weight = 0 }
       probe.specification = specification
       probe.meet(peers)

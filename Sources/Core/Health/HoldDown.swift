@@ -1,8 +1,8 @@
 // A service that flaps is believed later each time: moving addresses to a host costs every client, so a host that lost
-// them twice in a short while has to show for longer that it is well (RFC 2439 calls it damping).
+// them twice in a short while has to show for longer that it is healthy (RFC 2439 calls it damping).
 //
 // The first failure after a quiet time costs nothing. Each further one doubles the time for which successes must last
-// without a break before they count; a service that then stays well for the longest such time has made up for it all.
+// without a break before they count; a service that then stays healthy for the longest such time starts afresh.
 
 import Base
 

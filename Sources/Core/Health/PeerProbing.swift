@@ -1,20 +1,21 @@
-// A service that is also asked from outside. Its own host may find it well while nobody else reaches it (a firewall, an
-// address it does not listen on), or sick while all others are served (a loopback, a local resolver). So each node may
-// ask the service of the others over the network, with the same question, and tell them what it finds.
+// A service that is also asked from outside. Its own host may find it healthy while no other host reaches it (a
+// firewall, an address it does not listen on), or unhealthy while all others are served (a loopback, a local resolver).
+// So each node may ask the service of the others over the network, with the same question, and tell them what it finds.
 //
-// What others find is a report, and not a fact: it counts as long as the node that says it is alive and in contact, and no
-// longer. A node that is alone judges by itself.
+// A peer's result is a report, and not a fact: it counts as long as the node that says it is alive and in contact, and
+// no longer. A node that is alone judges by itself.
 
 import Base
 
-/// When a service is sick that other nodes ask as well.
+/// When a service that peers also probe counts as unhealthy.
 package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {
   /// When its own node finds it so, and the others that have a verdict agree.
   case both
   /// When its own node finds it so, or all others do that have a verdict.
   case either
 
-  /// What is believed of a service. As long as its own node has no verdict there is none: a node that starts asks itself.
+  /// The combined verdict on a service. As long as its own node has no verdict there is none: a node that starts asks
+  /// itself.
   ///
   /// - Parameters:
   ///   - own: What its own node finds.

@@ -59,7 +59,7 @@ package struct ProbeStep: Hashable, Sendable {
   }
 }
 
-/// An attempt made for somebody who wants to see it.
+/// An attempt run at an operator's request.
 package struct ProbeTrial: Hashable, Sendable {
   package let outcome: ProbeOutcome
   /// From its start to its result.

@@ -20,8 +20,8 @@ extension ProbeSpecification.Kind {
 }
 
 extension ProbeOutcome {
-  /// Whether this is a clear "no" to a question about the role. Patroni says that with status 503, and where nothing listens, nobody
-  /// has a role. Silence is not clear: a busy primary is slow too.
+  /// Whether this is a clear "no" to a question about the role. Patroni says that with status 503, and a server that is
+  /// down has no role. Silence is not clear: a busy primary is slow too.
   var deniesRole: Bool {
     switch self {
     case .wrongRole, .wrongStatus(503), .refused, .gone: true

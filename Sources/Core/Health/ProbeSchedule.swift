@@ -105,7 +105,8 @@ package struct ProbeLoad: Hashable, Sendable {
 
   /// - Parameter atOnce: How many attempts may be under way.
   package init(_ probes: some Collection<ProbeSpecification>, atOnce: Int) {
-    // Turns are taken in order and nobody waits twice, so at most all others come first; each turn ends by its timeout.
+    // Turns are taken in order and no probe waits twice, so at most all others come first; each turn ends by its
+    // timeout.
     let excess = max(probes.count - atOnce, 0)
     let rounds = (excess + atOnce - 1) / max(atOnce, 1)
     longestWait = (probes.map(\.timeout).max() ?? .zero) * rounds

@@ -117,8 +117,8 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   package var holdDown: HoldDown.Limits?
   /// What a failing verdict does.
   package var consequence: Consequence
-  /// Whether the other nodes ask this node's service as well, and when it is sick then; nil when they do not. Only a
-  /// kind with an `endpoint` has it.
+  /// Whether the other nodes ask this node's service as well, and when it is unhealthy then; nil when they do not. Only
+  /// a kind with an `endpoint` has it.
   package var peers: PeerRule?
 
   package init(

@@ -87,7 +87,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
   ///
   /// - Parameters:
   ///   - presumed: What to believe until results say otherwise: `unknown` at start-up, `passing` for a probe that is
-  ///     added to a group in service, which then needs `fall` failures to be believed sick.
+  ///     added to a group in service, which then needs `fall` failures to count as failing.
   ///   - isPatient: Whether `fall` counts at start-up, too, and nothing is believed meanwhile.
   package init(
     rise: Int,
@@ -103,8 +103,8 @@ package struct RiseFall: Hashable, Codable, Sendable {
     state = presumed
   }
 
-  /// Takes one result into account; returns the change of verdict if this was the one that made it. One that is no evidence
-  /// is only remembered: it neither adds to a row nor ends it.
+  /// Takes one result into account; returns the change of verdict if this was the one that made it. A result that is no
+  /// evidence is only remembered: it neither adds to a streak nor ends it.
   ///
   /// - Parameter now: The time since any moment that is fixed.
   package mutating func record(_ result: ProbeResult, at now: Duration) -> Change? {
@@ -130,7 +130,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
     let old = state
     state = succeeded ? .passing : .failing
     streak = 0
-    // A service that was not well yet when it was first asked has not failed: it starts.
+    // A service that fails before its first verdict is starting, not flapping.
     if old != .unknown || succeeded { holdDown.changed(to: succeeded, holdDownLimits, at: now) }
     return Change(from: old, to: state, result: result)
   }

@@ -1,8 +1,7 @@
 // Queries and responses of the DNS as datagrams (RFC 1035, section 4).
 //
 // A response is read once from front to end and nothing in it is followed: the names of records are only skipped, so a
-// name that points at itself costs nothing. What does not answer the very question that was asked is nobody's answer: a
-// late one, or a forged one.
+// name that points at itself costs nothing. A response that does not match the query is late or forged, and is ignored.
 
 import Base
 

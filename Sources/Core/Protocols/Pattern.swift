@@ -28,9 +28,9 @@ package struct Pattern: Hashable, Sendable {
   package let text: String
   let program: [Instruction]
 
-  /// Understands an expression.
+  /// Compiles an expression.
   ///
-  /// - Throws: What cannot be understood, or would not be quick.
+  /// - Throws: If it is invalid, or too costly to match.
   package init(_ text: String) throws(PatternError) {
     var parser = PatternParser(text)
     var compiler = PatternCompiler()

@@ -1,6 +1,6 @@
 // Protobuf's encoding, as far as a few short messages need it (protobuf.dev/programming-guides/encoding).
 
-/// A message as its fields, by their numbers. What a newer sender adds is read and left alone.
+/// A message as its fields, by their numbers. Unknown fields are ignored.
 package struct ProtobufMessage: Hashable, Sendable {
   package private(set) var bytes: [UInt8] = []
 

@@ -1,4 +1,4 @@
-// What a server sends goes into logs and terminals: in one line, without control characters, and not too long.
+// Makes a server's text safe for logs and terminals: in one line, without control characters, and not too long.
 
 /// Text that came from a server, made fit to be shown.
 package enum ReceivedText {

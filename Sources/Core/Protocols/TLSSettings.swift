@@ -1,4 +1,4 @@
-// How a probe speaks TLS: whom it expects to meet, whom it believes, and who it says it is.
+// A probe's TLS settings: the expected server name, the trusted CAs and the client certificate.
 
 /// A probe's side of TLS (RFC 8446).
 package struct TLSSettings: Codable, Hashable, Sendable {
@@ -9,7 +9,7 @@ package struct TLSSettings: Codable, Hashable, Sendable {
   package var verifies: Bool
   /// The path of a file with the certificates of the trusted authorities (PEM); nil for the system's.
   package var authorities: String?
-  /// Who the probe says it is, if the server asks; nil for nobody.
+  /// The client certificate, sent if the server asks for one.
   package var identity: Identity?
   /// How long before the server's certificate ends a warning is given; zero for never.
   package var expiryWarning: Duration

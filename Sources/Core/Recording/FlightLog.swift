@@ -18,7 +18,7 @@ package struct FlightLog: Sendable {
 
   package init() {}
 
-  /// Writes that a service is gone, for nobody. The first time Swift's runtime searches for milliseconds, which clients would wait.
+  /// Encodes a dummy input. The first encoding takes Swift's runtime milliseconds, which would delay a failover.
   package static func warmUp() {
     let result = ProbeResult(outcome: .gone(saidGoodbye: false))
     _ = try? StateCoding.encode(Input.probe(group: .none, name: "", of: nil, result: result))
@@ -71,7 +71,7 @@ package struct FlightLog: Sendable {
     return writer.bytes
   }
 
-  /// The turns in a log. What stands behind the last whole one is left out: the agent may have died while it wrote.
+  /// The turns in a log. An incomplete last turn is left out: the agent may have died while it wrote.
   package static func turns(in bytes: ArraySlice<UInt8>) -> [FlightTurn] {
     var reader = TreeReader(bytes)
     var turns: [FlightTurn] = []

@@ -83,7 +83,7 @@ package struct FlightRecording: Sendable {
     return node == last
   }
 
-  /// The numbers that were drawn. Whoever died has drawn more than was written down.
+  /// The numbers that were drawn. An agent that crashed may have drawn more than were recorded.
   private struct Drawn: RandomNumberGenerator {
     var numbers: ArraySlice<UInt64>
 

@@ -1,6 +1,6 @@
 // The `valid_lft` of the VIPs.
 
-/// How long the kernel keeps an address that nobody refreshes: the last layer of the lease, for when nobody is left.
+/// The kernel's lifetime for an unrefreshed address: the lease's last resort when no Baton process is left.
 package struct AddressLifetime: Hashable, Codable, Sendable {
   /// What the kernel is told, a whole number of seconds.
   package let valid: Duration

@@ -123,7 +123,6 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var majority: Int { (nodes.count + arbiterVotes) / 2 + 1 }
   /// How many virtual addresses all groups have.
   package var addressCount: Int { groups.reduce(0) { $0 + $1.virtualAddresses.count } }
-  /// How long the kernel keeps an address that nobody refreshes.
   package var addressLifetime: AddressLifetime {
     AddressLifetime(interval: timing.interval, isGated: isGated, addresses: addressCount)
   }

@@ -1,4 +1,5 @@
-// What must be equal of probes. The numbers of cases never change, and none is used again for something else.
+// The probe settings that must match on all nodes. The numbers of cases never change, and none is used again for
+// something else.
 
 import Base
 import Health

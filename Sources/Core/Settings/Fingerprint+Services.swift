@@ -1,4 +1,4 @@
-// What must be equal of virtual services: a client whose director changes is to find the same servers.
+// The service settings that must match on all nodes: a client whose director changes is to find the same servers.
 
 import Balancing
 import Base

@@ -7,9 +7,9 @@ import VRRP
 
 /// What is guaranteed when the network splits.
 package enum Safety: String, Hashable, Codable, Sendable, CaseIterable {
-  /// Somebody answers on every side that has a node: two hosts may answer until the network is whole again.
+  /// Every partition with a node serves the VIPs, so split brain is possible.
   case available
-  /// Somebody answers on the side that has a majority, and nobody on any other.
+  /// Only the partition with a majority serves the VIPs.
   case quorum
 }
 
@@ -48,14 +48,13 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var probes: [ProbeSpecification]
   /// What must hold among probes; nil when each speaks for itself.
   package var rule: ProbeRule?
-  /// What a master does whose service is sick while no live node may hold the group.
+  /// Applies when the master's service is unhealthy and no live node is eligible.
   package var whenAllFail: WhenAllFail = .keep
 
-  /// What becomes of a group whose service is sick everywhere.
   package enum WhenAllFail: String, Hashable, Sendable, CaseIterable, Codable {
     /// It stays where it is.
     case keep
-    /// It is given up, and nobody answers.
+    /// The group is released, and the VIPs go down.
     case drop
   }
   /// What 0.1.0 made of the same file, where a probe of a role now changes that. It stays in the fingerprint.
@@ -75,7 +74,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var bgp: GroupAnnouncement?
   /// The names of the nodes that become master only when the operator hands the group over to them.
   package var handoverOnly: Set<String> = []
-  /// What is guaranteed when the network splits, and whether that is so because nobody has said anything.
+  /// What is guaranteed when the network splits, and whether that is the default.
   package var safety = Safety.available
   package var isSafetyDefault = false
   /// What a master does about another host that has one of the addresses.
@@ -94,7 +93,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isRideThroughDefault = true
   /// The TCP port that answers a load balancer on the master alone; nil for none.
   package var healthPort: UInt16?
-  /// The share of the time in which somebody should answer, in percent; nil for none. It decides nothing.
+  /// The share of the time in which the VIPs should be served, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
   package var hooks: [Hook: HookCommand] = [:]

@@ -10,7 +10,7 @@ package enum Hook: String, Hashable, Sendable, CaseIterable, Codable {
   case fault
   /// Another host, which is none of the cluster's, answers for an address that is held here.
   case conflict
-  /// A server of a virtual service is well again, or has failed.
+  /// A server of a virtual service has recovered, or has failed.
   case serverUp = "server-up"
   case serverDown = "server-down"
   /// A handover is agreed upon, and the addresses are about to be removed: it is waited for.

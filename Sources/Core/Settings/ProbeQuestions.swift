@@ -40,8 +40,8 @@ extension ClusterSettings {
     return peers.filter { group.priorities[$0] != nil }.map { nodes[$0].name }
   }
 
-  /// The same probe at a node's first address of the family that it is configured with; nil when nobody but the node
-  /// itself asks.
+  /// The same probe at a node's first address of the family that it is configured with; nil when only the node itself
+  /// asks.
   private func question(_ probe: ProbeSpecification, of node: NodeSettings, in group: GroupSettings) -> ProbeQuestion? {
     guard probe.peers != nil, let address = probe.kind.endpoint.flatMap({ node.address(of: $0.address.family) }) else {
       return nil

@@ -96,8 +96,7 @@ package struct Timing: Hashable, Codable, Sendable {
   /// changed in the same moment, and each must have heard of the other, even if the first heartbeat is lost.
   package static let candidacy: Duration = .milliseconds(25)
 
-  /// How long an agent that was later than this reads what was said meanwhile, before it takes a group over that nobody
-  /// seems to hold.
+  /// An agent that was later than this reads queued heartbeats for this long before it takes a group over.
   package static let catchUp: Duration = .milliseconds(5)
 
   /// How long a new master is waited for whose predecessor has said that it is one: a heartbeat of a slow agent or two lost ones.
@@ -114,8 +113,8 @@ package struct Timing: Hashable, Codable, Sendable {
   /// How long after a change of masters a host that has the address may still be the old one.
   package static let echo: Duration = .milliseconds(100)
 
-  /// The time between two heartbeats to or from a node that serves nothing, while nobody needs its vote. It bounds how long nobody
-  /// notices that such a node is gone.
+  /// The time between two heartbeats to or from a node that serves nothing, while its vote is not needed. It bounds how
+  /// long it takes to notice that such a node is gone.
   package static let demandInterval: Duration = .seconds(2)
 
   /// The shortest time between two heartbeats, as a share of the interval. RFC 5880 (section 6.8.7) allows 0 to 25 %
@@ -123,7 +122,7 @@ package struct Timing: Hashable, Codable, Sendable {
   package static let earliest = 0.9
   /// The least number of unanswered challenges before a verdict.
   package static let minimumChallenges = 5
-  /// By how much the rates of two hosts' clocks may differ. What NTP corrects at most is 0.05 %.
+  /// By how much the rates of two hosts' clocks may differ. NTP corrects at most 0.05 %.
   package static let drift = 0.01
   /// The longest kernel timer tick that Baton reckons with (HZ 250).
   package static let kernelTick: Duration = .milliseconds(4)

@@ -7,7 +7,7 @@ import Base
 package struct StopOrders: Sendable {
   package enum Kind: Sendable {
     case first
-    /// Somebody insists.
+    /// The stop request was repeated.
     case repeated
     /// It adds nothing to the first.
     case echo

@@ -3,7 +3,7 @@
 //
 // Pure: inputs with a time in, orders out. A timer that fires early concludes nothing. Before a timer speaks, all that
 // the agent has said must have been read, so that a guardian that was itself asleep does not take its own absence for
-// the agent's; and since what was said to one that is asleep may get lost, its agent gets its time once more.
+// the agent's; and since messages to a stalled guardian may get lost, its agent gets its time once more.
 
 import Base
 import Election
@@ -78,7 +78,7 @@ package struct Watch: Hashable, Sendable {
   private enum Pulse: Hashable {
     /// No beat yet.
     case unknown
-    /// It beat at some time, and said when it would again; or has that time once more, since nobody looked then.
+    /// The agent's last beat, and when the next is due. The deadline is prolonged if the guardian itself was late.
     case beating(at: Instant, due: Instant, isProlonged: Bool)
     /// It should have; if it does not until then, it is killed.
     case hung(since: Instant, killAt: Instant)
@@ -99,8 +99,8 @@ package struct Watch: Hashable, Sendable {
   /// Until the agent says its own.
   package static let defaultTimeout = Duration.seconds(2)
 
-  /// How long a silent agent is left alone before it is killed and started anew: one that was merely late steps down by
-  /// itself.
+  /// How long a silent agent is left alone before it is killed and started anew: an agent that was merely late steps
+  /// down by itself.
   package static func timeout(for timing: Timing) -> Duration { max(defaultTimeout, timing.lease) }
 
   /// A guardian that is to start its first agent.
@@ -214,7 +214,7 @@ package struct Watch: Hashable, Sendable {
       guard !incarnation.isResting else { return [] }
       switch incarnation.pulse {
       case .beating(let last, let due, false) where isAbsence(now - due, incarnation):
-        // What the agent said meanwhile may have found no room.
+        // The agent's beats may have been dropped meanwhile because the buffer was full.
         incarnation.pulse = .beating(at: last, due: now + incarnation.allowance, isProlonged: true)
         phase = .running(incarnation)
         return []
@@ -257,7 +257,7 @@ package struct Watch: Hashable, Sendable {
     }
     if incarnation.isResting || isStopping { return [.exit(Self.status(of: end, isOrderly: incarnation.isResting))] }
     if isFirst && !incarnation.hasPlan {
-      // It never began: what it wrote says why, and trying again would only say it again.
+      // The agent never started: its output says why, and a retry would fail the same way.
       switch end {
       case .status, .notStarted: return [.exit(Self.status(of: end, isOrderly: false))]
       case .signal, .silence, .unknown: break
@@ -271,7 +271,7 @@ package struct Watch: Hashable, Sendable {
     return [.restart(cause, after: delay)] + timePassed(now)
   }
 
-  /// The status that tells whoever started the guardian how the agent ended, in the shell's way.
+  /// The guardian's exit status: that of the agent, by the shell's convention.
   private static func status(of end: End, isOrderly: Bool) -> Int32 {
     switch end {
     case .status(let status): status

@@ -9,7 +9,7 @@ package enum AddressComparison: Hashable, Sendable {
   case same
   /// Some are shared, as while the routers' files are changed one after the other. Both would answer for these, so it counts.
   case overlapping
-  /// None is shared: it belongs to somebody else's virtual router.
+  /// None is shared: it belongs to another virtual router.
   case disjoint
 
   /// - Parameters:

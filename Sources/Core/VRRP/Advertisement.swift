@@ -42,7 +42,7 @@ package struct Advertisement: Hashable, Codable, Sendable {
   package static let stopping: UInt8 = 0
   /// The IP protocol.
   package static let ipProtocol: UInt8 = 112
-  /// The time to live, or hop limit, of each packet: one that has passed a router has less (RFC 9568, section 5.1.1.3).
+  /// The time to live, or hop limit, of each packet: a routed packet has less (RFC 9568, section 5.1.1.3).
   package static let timeToLive: UInt8 = 255
 
   /// Where all routers of a link listen.

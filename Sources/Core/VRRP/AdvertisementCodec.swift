@@ -27,7 +27,7 @@ extension Advertisement {
   ///
   /// - Parameters:
   ///   - source: The sender's address; with the other one it is part of most checksums.
-  ///   - rule: What the checksum covers where that is a matter of taste.
+  ///   - rule: What the checksum covers where implementations differ.
   package func encode(from source: IPAddress, to destination: IPAddress, _ rule: ChecksumRule = .pseudoHeader)
     -> [UInt8]
   {
@@ -51,8 +51,9 @@ extension Advertisement {
   /// Reads a message.
   ///
   /// - Parameters:
-  ///   - source: Who sent it.
-  ///   - destination: Where it was sent to. The group's address is tried as well, since some reckon with it in any case.
+  ///   - source: The sender's address.
+  ///   - destination: Where it was sent to. The group's address is tried as well, since some implementations always use
+  ///     it in the checksum.
   package init(
     _ message: [UInt8],
     from source: IPAddress,

@@ -53,8 +53,8 @@ package struct RouterSettings: Hashable, Codable, Sendable {
   /// Which of a host's addresses on the interface it sends from.
   ///
   /// - Parameters:
-  ///   - addresses: Those of the router's family that do not move.
-  ///   - preferred: Those that the host has as a node.
+  ///   - addresses: The addresses of the router's family that do not move.
+  ///   - preferred: The host's node addresses.
   package func source(among addresses: [IPAddress], preferred: [IPAddress]) -> IPAddress? {
     // The other routers send to the address by which `peers` knows this one, and may take no other for its sender.
     let listed: [IPAddress] = addresses.filter(peers.contains)

@@ -1,11 +1,11 @@
-// One virtual router on one host: RFC 9568, section 6.4, as facts and timers. It knows who is master by VRRP, and since when that
-// one has been silent. It does not act: whoever asks it takes the addresses or lets them go, and says so.
+// One virtual router on one host: RFC 9568, section 6.4, as facts and timers. It knows who is master by VRRP, and since
+// when that one has been silent. It does not act: the caller takes the addresses or lets them go, and says so.
 //
 //     idle ── listen ──► backup ── isDue, becomeMaster ──► master ── a better one is heard ──► backup
 //       ▲                                                    │
 //       └──────────────────────── stop ──────────────────────┘
 //
-// No host is the owner of the addresses here (priority 255): they belong to whoever is master.
+// No host is the owner of the addresses here (priority 255): they belong to the current master.
 
 import Base
 
@@ -22,7 +22,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   package struct Backup: Hashable, Codable, Sendable {
     /// The master that was followed last; nil when none has been heard.
     package var master: IPAddress?
-    /// Since when nobody has been heard who is to be followed.
+    /// Since when no master to follow has been heard.
     package var silentSince: Instant
     /// That one's interval; this host's own before any was heard.
     package var interval: Duration
@@ -54,7 +54,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
 
   // MARK: What the host does
 
-  /// Begins to listen, or begins anew: what was not heard until now is no evidence.
+  /// Begins to listen, or begins anew: silence until now is no evidence.
   package mutating func listen(at now: Instant) {
     hasHeard = false
     var former: Backup?
@@ -70,7 +70,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   /// Takes no part any more.
   ///
   /// - Returns: Whether the others are to be told, since they still take this host for the master. They do so for three
-  ///   intervals at least. Later, somebody else may be one, and its backups would think that it stops.
+  ///   intervals at least. Later, another router may be master, and its backups would think that it stops.
   package mutating func stop(at now: Instant) -> Bool {
     defer { state = .idle }
     guard case .master(let master) = state, let last = master.advertisedAt else { return false }
@@ -101,8 +101,8 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   /// Takes an advertisement that `RouterSettings.mismatch` has let pass.
   ///
   /// - Parameters:
-  ///   - source: Who sent it.
-  ///   - own: What this host sends from. Of two equal priorities the greater address wins.
+  ///   - source: The sender's address.
+  ///   - own: This host's source address. Of two equal priorities the greater address wins.
   ///   - priority: This host's, 1 to 254.
   ///   - preempts: Whether this host takes over from a lesser master.
   package mutating func hear(
@@ -149,7 +149,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
 
   /// Why a backup takes over.
   package enum Cause: Hashable, Sendable {
-    /// Nobody advertised, or the master that did has been silent for so long.
+    /// No router advertised, or the master that did has been silent for so long.
     case silence(of: IPAddress?, for: Duration)
     /// The master has said that it stops.
     case stop(of: IPAddress)
@@ -181,7 +181,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     (settings.version == .v2 ? .seconds(1) : interval) * (256 - priority) / 256
   }
 
-  /// The master by VRRP; nil when that is this host, or nobody has advertised for long enough.
+  /// The master by VRRP; nil when that is this host, or no router has advertised for long enough.
   package func master(at now: Instant) -> IPAddress? {
     guard case .backup(let backup) = state else { return nil }
     if let lesser = backup.lesser, now - lesser.heardAt < backup.interval * 4 { return lesser.address }

@@ -1,4 +1,4 @@
-// Group records as blocks. What every record says has its fixed place; what only some say is a block within the record.
+// Group records as blocks. Common fields have fixed offsets; each optional field is a block within the record.
 
 import Base
 import Election

@@ -98,7 +98,7 @@ package struct HeartbeatCodec: Sendable {
     return heartbeat
   }
 
-  /// A heartbeat that was authentic, for a record that nobody but this host reads: without key and MAC.
+  /// A heartbeat that was authentic, for a record that only this host reads: without key and MAC.
   package static func unsigned(_ heartbeat: Heartbeat) -> [UInt8] {
     var writer = ByteWriter(size: heartbeat.encodedSize)
     write(heartbeat, to: &writer)
@@ -143,7 +143,7 @@ package struct HeartbeatCodec: Sendable {
     )
   }
 
-  /// Checks what stands before the flags; what reads on from there, and the id of the key.
+  /// Validates the fields before the flags. Returns a reader at the flags, and the key's id.
   private func begin(_ datagram: UnsafeRawBufferPointer) throws(Refusal) -> (reader: ByteReader, keyID: UInt8) {
     guard datagram.count >= Heartbeat.emptySize else { throw .truncated }
     var reader = ByteReader(UnsafeRawBufferPointer(rebasing: datagram.dropLast(KeyRing.macSize)))

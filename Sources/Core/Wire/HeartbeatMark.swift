@@ -1,5 +1,4 @@
-// What all heartbeats to a node have in common. Whoever compares these bytes, a filter in the kernel for example, needs to know
-// nothing else of the format.
+// The bytes common to all heartbeats to a node. A kernel filter can match them without knowing the format.
 
 import Base
 import Election

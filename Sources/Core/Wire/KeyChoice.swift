@@ -59,7 +59,8 @@ package struct KeyChoice: Sendable {
     return ring.signing(with: ring.tags[Int(sequence / Self.trialSpacing % UInt64(ring.tags.count))])
   }
 
-  /// The first key that all have, or else the first that the receiver has. One that lists no keys counts as having all.
+  /// The first key that all have, or else the first that the receiver has. A node that lists no keys counts as having
+  /// all.
   private func key(for receiver: HostRecord?, besides others: [HostRecord]) -> KeyTag {
     let shared: [KeyTag] = ring.tags.filter { receiver?.mayHave($0) ?? true }
     return shared.first { key in others.allSatisfy { $0.mayHave(key) } } ?? shared.first ?? ring.tags[0]

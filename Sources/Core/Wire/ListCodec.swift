@@ -110,7 +110,7 @@ package struct ListCodec: Sendable {
 
   // MARK: Decoding
 
-  /// The message in a datagram, and who sent it; nil for one to another node or incarnation.
+  /// The message in a datagram, and its sender; nil for one to another node or incarnation.
   package func decode(_ datagram: [UInt8]) throws(HeartbeatCodec.Refusal) -> (message: ListMessage, sender: ListPeer)? {
     guard datagram.count >= Self.shortest else { throw .truncated }
     guard datagram.withUnsafeBytes(Self.isList) else { throw .foreign }

@@ -31,7 +31,7 @@ package enum BGPMessage: Hashable, Sendable {
     }
   }
 
-  /// - Throws: What the sender is to be told.
+  /// - Throws: The NOTIFICATION to send.
   init(_ kind: Kind, body: ArraySlice<UInt8>) throws(BGPNotification) {
     var reader = BGPReader(body, truncation: .badLength(body.count + Self.headerLength))
     switch kind {
@@ -77,7 +77,7 @@ package struct BGPStream: Sendable {
 
   /// The next message; nil until all of it is there.
   ///
-  /// - Throws: What the sender is to be told. Nothing can be read after that.
+  /// - Throws: The NOTIFICATION to send. Nothing can be read after that.
   package mutating func next() throws(BGPNotification) -> BGPMessage? {
     guard pending.count >= BGPMessage.headerLength else { return nil }
     var header = BGPReader(pending, truncation: .notSynchronized)

@@ -14,8 +14,8 @@ package struct DecodedText: Hashable, Sendable {
   }
 
   package let encoding: Encoding
-  /// The text. What is not valid in `encoding`, such as a comment in Latin-1 or GBK, is not valid UTF-8 here either: only
-  /// the reader knows whether it stands in a place that matters.
+  /// The text. Text that is not valid in `encoding`, such as a comment in Latin-1 or GBK, is not valid UTF-8 here
+  /// either: only the reader knows whether it stands in a place that matters.
   package let utf8: [UInt8]
 
   /// Decodes a file. Without a byte order mark, its first character must be ASCII for UTF-16 or UTF-32 to be recognised.

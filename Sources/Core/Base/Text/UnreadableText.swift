@@ -1,6 +1,5 @@
-// What is wrong with a piece of text that somebody wrote, and what to write instead.
+// Parse errors with a suggested fix.
 
-/// A text that is not what it should be: what is wrong, and the way out.
 package struct UnreadableText: Error, Hashable, Sendable, CustomStringConvertible {
   /// What was expected and what was found.
   package let message: String

@@ -12,7 +12,7 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   package var isForced = false
   /// The other nodes' tenures, by node name, as they were known at the latest answer. A promotion that the next answer shows came after them.
   package var known: [String: UInt32] = [:]
-  /// Those that preceded the present tenure.
+  /// The other nodes' tenures that preceded the present tenure.
   package var superseded: [String: UInt32] = [:]
   /// The node whose server was promoted later.
   package var supersededBy: String?

@@ -120,7 +120,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// Takes an authentic heartbeat of this peer and says what it is worth; only accepted and admitted ones count.
   ///
   /// - Parameters:
-  ///   - ownBootID: That of this node. What was written to an earlier incarnation of it may be a recording.
+  ///   - ownBootID: This node's boot id. A heartbeat to an earlier incarnation may be a replay.
   ///   - isPrompt: Whether it is handled as soon as it arrived, so that it says something about round trips.
   package mutating func receive(
     _ heartbeat: Heartbeat,
@@ -137,13 +137,13 @@ package struct PeerSession: Hashable, Codable, Sendable {
       _ = note(heartbeat, ownBootID: ownBootID, at: now, isPrompt: isPrompt)
       return .admitted(hasRestarted: hasRestarted)
     }
-    // What was said after the newest that we know was said in this incarnation of ours, whomever the peer took us for.
+    // A heartbeat newer than any known was sent during our current incarnation, whichever boot id it names.
     guard heartbeat.receiverBootID == ownBootID || answersUs || heartbeat.sentAt > lastWritten else {
       return .unadmitted
     }
     if heartbeat.flags.contains(.obituary) { return takeObituary(heartbeat, at: now) }
     guard paths[Int(heartbeat.path)].isFresh(heartbeat.sequence) else {
-      // What a farewell overtook does not bring a peer back.
+      // Ignore a delayed heartbeat that was sent before the peer's shutdown notice.
       guard !hasLeft else { return .replayed }
       return receiveUsedNumber(heartbeat, answersUs, ownBootID: ownBootID, at: now, isPrompt: isPrompt)
     }
@@ -282,7 +282,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
       heardUs = max(heardUs ?? .init(nanoseconds: 0), Instant(nanoseconds: heartbeat.echo))
     }
     if !heartbeat.groups.isEmpty { lastReported = max(lastReported, heartbeat.sentAt) }
-    // Paths differ in delay: what was said earlier never overrules what was said later.
+    // Paths differ in delay: an older heartbeat never overrules a newer one.
     guard heartbeat.sentAt >= lastWritten else { return false }
     report = PeerReport(heartbeat, after: former, ownBootID: ownBootID, at: now)
     let interval = Duration.microseconds(Int64(heartbeat.interval))
@@ -307,7 +307,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     admission.challenge(at: now, using: &generator)
   }
 
-  /// Whether somebody has wanted to be admitted of late.
+  /// Whether an incarnation has recently asked for admission.
   func isChallenged(at now: Instant) -> Bool {
     admission.lastAttempt.map { now - $0 < timing.detectionTime() } ?? false
   }

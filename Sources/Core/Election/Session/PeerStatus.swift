@@ -52,6 +52,6 @@ package struct PeerStatus: Hashable, Sendable {
     (knowsDrains, knowsRideThrough) = (false, false)
   }
 
-  /// A node without a session: this one itself, which is nobody's peer.
+  /// The placeholder for this node, which has no session with itself.
   static let none = PeerStatus()
 }

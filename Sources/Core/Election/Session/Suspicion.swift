@@ -1,5 +1,5 @@
-// What silence comes to mean: a suspicion, which asks, and a verdict, which takes enough questions without an answer and no
-// less time than the peer's lease may run (Docs/Design/Detection.md).
+// Failure detection. A silent peer becomes suspect and is challenged. It is declared dead after enough unanswered
+// challenges, and never before its lease has expired (Docs/Design/Detection.md).
 
 import Base
 import Settings
@@ -42,12 +42,12 @@ extension PeerSession {
   /// Whether each side hears the other.
   package var isTwoWay: Bool { isAlive && report?.flags.contains(.hearsReceiver) == true }
 
-  /// Whether the peer has said farewell.
+  /// Whether the peer has sent its shutdown notice.
   var hasLeft: Bool {
     if case .dead(_, _, .farewell) = liveness { true } else { false }
   }
 
-  /// Takes an orderly farewell for what it is: the peer is gone, without any waiting.
+  /// Handles a shutdown notice: the peer is dead at once.
   package mutating func left(at now: Instant) {
     guard let lastHeard else { return }
     liveness = .dead(lastHeard: lastHeard, since: now, .farewell)
@@ -59,7 +59,7 @@ extension PeerSession {
   package var worstRoundTrip: Duration { paths.map(\.worstRoundTrip).max() ?? .zero }
 
   /// The chance that one round of challenges over all paths stays unanswered by a live peer. A path that has been
-  /// silent while another was not vouches for nothing: what it was like is no sign of what it is.
+  /// silent while another was not is left out, since its statistics are stale.
   package var challengeFailure: Double {
     let lastHeard = paths.compactMap(\.lastHeard).max()
     return paths.reduce(1) { chance, path in

@@ -38,7 +38,7 @@ package struct DNSProbe: Codable, Hashable, Sendable {
     guard !expectedAddresses.isEmpty, !expectedAddresses.contains(where: response.addresses.contains) else {
       return nil
     }
-    // A response that did not fit into a datagram may have left the right one out, and nobody knows.
+    // A truncated response may have left out the expected address.
     if response.isTruncated { return .unexpected("too long for a datagram") }
     return .unexpected(response.addresses.prefix(3).map(\.description).joined(separator: ", "))
   }

@@ -1,4 +1,4 @@
-// A check that somebody wrote: a program whose exit status is the verdict.
+// A custom check: a program whose exit status is the verdict.
 
 /// A program to run and whom to run it as.
 package struct ExecProbe: Codable, Hashable, Sendable {

@@ -61,7 +61,7 @@ struct MySQLFacts {
   /// Whether the attempt fails if the server refuses a query.
   func requires(_ query: Query) -> Bool { query == .readOnly || query == .status && probe.galera != nil }
 
-  /// Takes an answer. What is wrong with it; nil when nothing is.
+  /// Handles a query's result. Returns the failure, if any.
   mutating func take(_ rows: [[String]], of query: Query) -> ProbeOutcome? {
     switch query {
     case .variables, .status:

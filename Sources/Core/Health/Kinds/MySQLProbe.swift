@@ -16,7 +16,6 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
 
   /// Where the server listens.
   package var target: Target
-  /// Who logs in.
   package var user: String
   /// The file with the password, read for each new connection; nil for no password.
   package var passwordFile: String?

@@ -1,4 +1,5 @@
-// A login to MySQL or MariaDB, and then the queries of `MySQLFacts` in each attempt. Those that need a privilege are optional.
+// A login to MySQL or MariaDB, and then the queries of `MySQLFacts` in each attempt. Queries that need a privilege are
+// optional.
 
 import Base
 import Protocols
@@ -61,7 +62,7 @@ package struct MySQLSession: Dialogue {
       switch take(next) {
       case .incomplete: continue
       case .reply(let bytes): replies += bytes
-      // Whatever followed in the clear could be anybody's.
+      // Cleartext that follows may have been injected.
       case .startTLS where !reader.isEmpty: return .failed(.malformed("a packet out of turn"))
       case let end: return end
       }

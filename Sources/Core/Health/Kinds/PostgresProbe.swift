@@ -9,7 +9,6 @@ import Protocols
 package struct PostgresProbe: Codable, Hashable, Sendable {
   /// Where the server listens.
   package var target: Target
-  /// Who asks.
   package var user: String
   /// What for; nil for the database of the user's name.
   package var database: String?
@@ -108,7 +107,7 @@ package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
     if isAgreed { return inner.hear(bytes) }
     switch bytes.first {
     case nil: return .incomplete
-    // Whatever followed in the clear could be anybody's.
+    // Cleartext that follows may have been injected.
     case UInt8(ascii: "S") where bytes.count == 1:
       isAgreed = true
       return .startTLS(after: [])

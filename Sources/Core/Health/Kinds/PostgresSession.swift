@@ -138,7 +138,7 @@ private struct PostgresLogin {
 
   private let user: String
   private let credentials: Credentials
-  /// Whether the password, or a hash that is as good as the password, reaches nobody but the server.
+  /// Whether the password, or a hash that is as good as the password, reaches only the server.
   private let isPrivate: Bool
   private var state: State = .unasked
 

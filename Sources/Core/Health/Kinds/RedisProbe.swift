@@ -18,7 +18,7 @@ package struct RedisProbe: Codable, Hashable, Sendable {
   package var target: Target
   /// The user that logs in (Redis 6); nil for the default one.
   package var user: String?
-  /// The file with the password, read for each new connection; nil when nobody logs in.
+  /// The file with the password, read for each new connection; nil for no login.
   package var passwordFile: String?
   /// The part that the server must play; nil when either will do.
   package var role: Role?
@@ -58,7 +58,7 @@ package struct RedisDialogue: Dialogue {
   /// A login that failed is not tried again on the same connection: the password is read for a new one.
   package private(set) var canGoOn = true
 
-  /// - Parameter password: Given to the server once, at the beginning; nil when nobody logs in.
+  /// - Parameter password: Given to the server once, at the beginning; nil for no login.
   package init(user: String? = nil, password: [UInt8]? = nil, role: RedisProbe.Role? = nil) {
     self.role = role
     login = password.map { [Array("AUTH".utf8)] + (user.map { [Array($0.utf8)] } ?? []) + [$0] }

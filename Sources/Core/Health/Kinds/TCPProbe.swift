@@ -31,8 +31,8 @@ package struct Exchange: Codable, Hashable, Sendable {
   }
 }
 
-/// An exchange over a stream. Where an answer ends nobody knows, so it is read until all that is expected was in it, and
-/// not a byte further: how the network cuts it makes no difference.
+/// An exchange over a stream. The answer has no known end, so it is read until all that is expected was in it, and not
+/// a byte further: how the network cuts it makes no difference.
 package struct ExchangeDialogue: Dialogue {
   private let exchange: Exchange
   private var check: BodyCheck

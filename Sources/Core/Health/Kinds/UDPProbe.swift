@@ -1,4 +1,4 @@
-// What a UDP probe asks: something for something, since UDP has no handshake that would tell.
+// A UDP probe needs a request and a reply, since UDP has no handshake.
 
 import Base
 

@@ -1,8 +1,8 @@
 // What a probe can watch instead of asking a service: keepalived's trackers, as kinds of the one map of probes.
 //
-// A watching probe has the schedule, the counts and the consequence of any other. What differs is where its news comes
-// from: the kernel tells of an exit, a lost carrier or a renamed file at once, and the interval is there to look again
-// at what cannot be told.
+// A watching probe has the schedule, the counts and the consequence of any other. Only the source of its results
+// differs: the kernel tells of an exit, a lost carrier or a renamed file at once, and the interval is there to look
+// again at what cannot be told.
 
 import Base
 
@@ -102,7 +102,7 @@ package struct InterfaceWatch: Codable, Hashable, Sendable {
 package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   /// How reach is tested.
   package enum Method: String, Codable, Hashable, Sendable, CaseIterable {
-    /// Who has the address? ARP for IPv4, neighbour discovery for IPv6: hardly any host refuses to answer.
+    /// ARP for IPv4, neighbour discovery for IPv6: hardly any host refuses to answer.
     case arp
     /// An echo request (ping), which routers pass on.
     case icmp
@@ -136,9 +136,9 @@ package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package enum Rule: Codable, Hashable, Sendable {
     /// Its number, −254 to 254, is added to the priority; a file that is absent adds nothing.
     case weight
-    /// All is well while it exists.
+    /// Passes while it exists.
     case exists
-    /// All is well while it does not exist.
+    /// Passes while it does not exist.
     case isAbsent
   }
 
