@@ -1,4 +1,4 @@
-// The secret that lets somebody who is not root hand over, switch maintenance and drain a server. Only batond reads its file:
+// The secret that lets a non-root user hand over, switch maintenance and drain a server. Only batond reads its file:
 // baton-web passes on what an operator types, and so has no rights of its own.
 
 import Base

@@ -30,7 +30,7 @@ package struct ConfigurationReport: Hashable, Sendable {
     package let earliestTakeover: Duration
     /// How late a heartbeat may be before the gate has closed in spite of it; nil without a gate.
     package let margin: Duration?
-    /// How long the kernel keeps an address that nobody refreshes.
+    /// How long the kernel keeps an address that is not refreshed.
     package let lifetime: AddressLifetime
 
     /// What is between the two; the lease holds as long as it is above zero.
@@ -39,11 +39,10 @@ package struct ConfigurationReport: Hashable, Sendable {
 
   /// What a failing probe does on the node that holds the group.
   package enum Effect: Hashable, Sendable {
-    /// The group moves.
     case moves(from: String, to: String)
     /// The priority falls to this, which is not enough to move the group.
     case stays(on: String, priority: Int)
-    /// The addresses are given up and nobody else may hold them.
+    /// The VIPs are released, and no other node may hold them.
     case abandons(node: String)
     /// The move to this node waits for the operator.
     case waits(for: String)
@@ -57,10 +56,9 @@ package struct ConfigurationReport: Hashable, Sendable {
     case ignored
   }
 
-  /// One probe of a group.
   package struct Probe: Hashable, Sendable {
     package let specification: ProbeSpecification
-    /// What its failure does when it alone fails; nil when nobody takes part in the group.
+    /// The effect if only this probe fails; nil when the group has no nodes.
     package let effect: Effect?
     /// Whether the probe holds a connection, so that it notices at once when the service's process dies.
     package let holdsConnection: Bool
@@ -68,20 +66,19 @@ package struct ConfigurationReport: Hashable, Sendable {
     package let errorVerdict: Duration
     /// At most this long from a service that stops answering to the verdict.
     package let hangVerdict: Duration
-    /// Who else asks the service here; nil when nobody does.
+    /// The peers that also probe this node's service; nil if there are none.
     package let askers: Askers?
   }
 
   /// The other nodes that ask a service.
   package struct Askers: Hashable, Sendable {
     package let nodes: [String]
-    /// What they ask.
+    /// The target that the peers probe.
     package let target: String
     /// How much later than by this node's own probe they tell at the latest: what they find comes with a heartbeat.
     package let delay: Duration
   }
 
-  /// One group.
   package struct Group: Hashable, Sendable {
     package let settings: GroupSettings
     /// The nodes that take part, the one that wins when all are healthy first.
@@ -91,7 +88,6 @@ package struct ConfigurationReport: Hashable, Sendable {
     package let outage: ClosedRange<Duration>
   }
 
-  /// What it was made from.
   package let configuration: NodeConfiguration
   package let detection: Detection
   package let lease: Lease

@@ -37,7 +37,7 @@ final class DiagnosticCollector {
     error(at: position, message, suggestion)
   }
 
-  /// Whether more errors are only counted, so that nobody needs to look for the right words.
+  /// Whether further errors are only counted, so that callers can skip composing messages.
   var isFull: Bool { errorCount >= Self.limit }
 
   /// Whether more warnings are dropped.

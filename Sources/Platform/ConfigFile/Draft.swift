@@ -84,9 +84,9 @@ struct DraftInterface {
 struct DraftGroup {
   var name: Located<String>
   var virtualAddresses: [Located<VirtualAddress>]
-  /// Those whose interface may be without a carrier.
+  /// The VIPs whose interface may lack a carrier.
   var untracked: Set<VirtualAddress>
-  /// Those that VRRP's advertisements leave out.
+  /// The VIPs that VRRP advertisements omit.
   var unadvertised: [Located<VirtualAddress>] = []
   /// What each address says of the route to its network, where it says something.
   var prefixRoutes: [VirtualAddress: Bool] = [:]
@@ -101,7 +101,6 @@ struct DraftGroup {
   /// Nil when there is none to speak of.
   var priorities: [DraftPriority]?
   var mode: ModeKeys
-  /// Who elects the master, and how that is done by VRRP.
   var electionProtocol: Located<ElectionProtocol>?
   var vrrp: Located<DraftVRRP>?
   var safety: Located<Safety>?

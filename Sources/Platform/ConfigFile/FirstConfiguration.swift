@@ -1,5 +1,4 @@
-// The file that a cluster begins with: hosts, one group, and what is asked of the service. `baton init` writes it. People go on
-// from there, so it says in a few words what each part is for.
+// The file that `baton init` writes. Operators go on to edit it, so its comments explain each part.
 
 import Base
 import Settings
@@ -19,10 +18,9 @@ package struct FirstConfiguration: Hashable, Sendable {
     (self.name, self.nodes, self.virtualAddresses, self.probe) = (name, nodes, virtualAddresses, probe)
   }
 
-  /// All that run batond.
+  /// The nodes and the witness.
   package var hosts: [Node] { nodes + [witness].compactMap(\.self) }
 
-  /// A host.
   package struct Node: Hashable, Sendable {
     package let name: String
     package let address: IPAddress
@@ -47,9 +45,7 @@ package struct FirstConfiguration: Hashable, Sendable {
     }
   }
 
-  /// How a service is asked.
   package struct Probe: Hashable, Sendable {
-    /// The probe's name in the file.
     package let name: String
     /// The key that says how, such as `tcp` or `http`.
     package let key: String
@@ -66,13 +62,12 @@ package struct FirstConfiguration: Hashable, Sendable {
     /// Confirms a first failure in a fifth of a second instead of two seconds.
     package static let quickRetry: String = "fast-interval: 100ms"
 
-    /// Finds a new primary within half a second, and bears three seconds without an answer, as the defaults do.
+    /// Finds a new primary within half a second, and tolerates three seconds without an answer, as the defaults do.
     package static let primary: [String] = ["role: primary", "interval: 500ms", "fall: 6"]
 
     package var followsPrimary: Bool { options.contains(Self.primary[0]) }
 
-    /// - Parameter name: That of the service's program. One that is unfit for a probe, such as a title with a version in it, is
-    ///   not watched either.
+    /// - Parameter name: The service's program. If it is not a valid probe name, the process is not watched.
     package init(name: String, key: String, target: String, options: [String] = [], watchesProcess: Bool = false) {
       let isFit: Bool = (try? Name.check(name, "probe")) != nil
       self.name = isFit ? name : "service"
@@ -97,7 +92,6 @@ package struct FirstConfiguration: Hashable, Sendable {
       }
     }
 
-    /// For people.
     package var summary: String {
       "\(name), \(key) \(target)" + (process == nil ? "" : ", and its process") + (followsPrimary ? ", as primary" : "")
     }
@@ -141,8 +135,8 @@ extension FirstConfiguration {
     }
     let ranks = zip(nodes, priorities).map { "\($0.name): \($1)" }.joined(separator: ", ")
     return """
-      # The same file on every host. Each finds itself in it by its host name.
-      # `baton check` says what follows from it, and `systemctl reload batond` has it read again.
+      # Use the same file on every node. Each node finds its entry under `nodes` by its host name.
+      # After editing, validate it with `baton check` and roll it out with `baton apply`.
       cluster: \(name)
       key-file: key  # beside this file
       \(timeout)\(safety)
@@ -150,10 +144,10 @@ extension FirstConfiguration {
       \(hosts)
       groups:
         \(name):
-          # The addresses that move together.
+          # The virtual IP addresses (VIPs), which move together.
           virtual-addresses:
       \(addresses.joined())\
-          # \(probe?.followsPrimary == true ? "The hosts that may have them" : "The highest host whose service is well has them").
+          # \(probe?.followsPrimary == true ? "These nodes may hold" : "The healthy node with the highest priority holds") the VIPs.
           priority: { \(ranks) }
       \(drain)\(probes)
       """
@@ -164,7 +158,7 @@ extension FirstConfiguration {
     guard probe?.isOfWebServer == true, witness == nil else { return "" }
     // An odd number of nodes has a quorum unless the file says otherwise.
     let safety: String =
-      nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # needed for it; allows split brain\n"
+      nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # required for draining; allows split brain\n"
     return """
           # Lets open connections finish on the old master after a planned move. Two hosts serve meanwhile.
           #drain: 30s
@@ -176,7 +170,7 @@ extension FirstConfiguration {
   private var timeout: String {
     guard probe?.followsPrimary == true else { return "" }
     return """
-      # A host may be silent for this long before anything moves, so that a hiccup resets no connection.
+      # Failover waits this long for a silent node, so that a short stall resets no connection.
       heartbeat: { timeout: \(DurationText.format(TimeoutAdvice.usual)) }
 
       """
@@ -185,7 +179,7 @@ extension FirstConfiguration {
   private var safety: String {
     guard let witness else { return "" }
     return """
-      # Only a side of a split network that has a majority of the nodes answers. \(witness.name) votes, and serves nothing.
+      # In a network partition, only the majority serves the VIPs. \(witness.name) votes but holds no VIPs.
       safety: quorum
 
       """
@@ -199,7 +193,7 @@ extension FirstConfiguration {
   private var probes: String {
     guard let probe else {
       return """
-            # Only a host that dies is noticed as yet. To watch a service as well:
+            # Without a probe, a failed service causes no failover. To add a health check:
             #probes:
             #  service: { http: "http://127.0.0.1/" }
 
@@ -207,10 +201,10 @@ extension FirstConfiguration {
     }
     let effect: String =
       probe.followsPrimary
-      ? "The addresses follow the primary, and go down while there is none."
-      : "Where it fails, another host gets the addresses."
+      ? "The VIPs follow the primary, and go down while there is none."
+      : "If one fails on the master, the VIPs move to a healthy node."
     return """
-          # Asked on each host. \(effect)
+          # Health checks, run on each node. \(effect)
           probes:
             \(probe.lines.joined(separator: "\n      "))
 

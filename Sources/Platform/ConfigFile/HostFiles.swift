@@ -1,6 +1,5 @@
-// What this host has of the files that a configuration names: whether programs can run, and who could change what batond
-// obeys or runs. Whoever can do that has batond's rights, so it is refused as sshd refuses such files (sshd_config(5),
-// StrictModes). A group that may write is somebody's choice, and only warned of.
+// Checks the files that a configuration names. Write access to them grants batond's privileges, so unsafe permissions
+// are refused, as by StrictModes in sshd_config(5). Group write access may be deliberate, and is only a warning.
 
 import Base
 import Glibc
@@ -26,7 +25,7 @@ package enum HostFiles {
   /// A file that batond itself reads. That it cannot be read has been said where it is read.
   private static func check(_ role: String, at path: String) -> [Diagnostic] {
     let weaknesses = (try? PathWalk(to: path))?.weaknesses(trusting: HelperLink.trustedUsers) ?? []
-    // What belongs to the daemon's own user can be read, though a helper runs nothing that is said there.
+    // A file owned by the daemon's own user is accepted, but the helper runs no program that it names.
     return weaknesses.map { diagnostic($0, of: path, role, isRefused: $0.cause != .owner(geteuid())) }
   }
 
@@ -67,7 +66,7 @@ package struct NamedProgram {
   /// The words of which one is appended to each run; none for a program that runs as it is written.
   var actions: [String] = []
 
-  /// All that may be run.
+  /// Every command line that may be run.
   package var commandLines: [[String]] { actions.isEmpty ? [arguments] : actions.map { arguments + [$0] } }
 }
 

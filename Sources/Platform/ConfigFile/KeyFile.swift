@@ -1,18 +1,17 @@
-// The key file: who has it belongs to the cluster, so it must be nobody else's to read. One key a line, `ID SECRET`;
-// the first one that the peers have signs, every one is accepted. To replace a key, add the new one below the old on every node, then put
-// it first on every node, then remove the old one: at each step any two nodes have the signing keys of each other.
+// The key file grants cluster membership, so it must stay private. Each line is `ID SECRET`. All keys are accepted, and
+// the first that the peers also have signs. To rotate, append the new key on every node, then put it first on every
+// node, then remove the old one: at each step, any two nodes have each other's signing keys.
 
 import Base
 import Glibc
 import System
 import Wire
 
-/// Reads key files.
 package enum KeyFile {
   /// The largest key file that is read, in bytes: 256 keys with comments.
   package static let maximumSize = 64 << 10
 
-  /// Reads a key file that nobody but its owner (and group, for reading) may touch.
+  /// Reads a key file. Only its owner may write it, and only its owner and group may read it.
   ///
   /// - Returns: At least one key, the signing one first.
   /// - Throws: Every mistake in it, or why it could not be read. No message contains any part of a secret.
@@ -45,7 +44,6 @@ package enum KeyFile {
     return keys
   }
 
-  /// A line of a key file.
   package static func line(for key: SharedKey) -> String {
     let digits = Array("0123456789abcdef")
     return "\(key.id) " + String(key.secret.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })

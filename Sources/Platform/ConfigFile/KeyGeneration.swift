@@ -5,7 +5,6 @@ import Glibc
 import System
 import Wire
 
-/// Why no key file was made.
 package struct KeyGenerationError: Error, Hashable, Sendable, CustomStringConvertible {
   /// What could not be done, and to what: "create /etc/baton/key".
   package let operation: String

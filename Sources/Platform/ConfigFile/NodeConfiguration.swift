@@ -28,7 +28,7 @@ package struct NodeConfiguration: Hashable, Sendable {
   package var etcd: EtcdSettings?
   /// The BGP speaker of each node, in the order of `settings.nodes`.
   package var speakers: [BGPSettings?] = []
-  /// Where the file names each address, for who finds out more about it.
+  /// Where the file names each address, for later diagnostics.
   package var places: [IPAddress: SourcePosition] = [:]
   /// What is allowed but probably not meant, in the order of the file.
   package var warnings: [Diagnostic]

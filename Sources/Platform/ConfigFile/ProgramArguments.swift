@@ -58,7 +58,7 @@ package enum ProgramArguments {
     case .scalar(let text): note(node.position, isArgument: isCommand && text.contains(" "))
     case .sequence(let items) where isCommand:
       for (index, item) in items.enumerated() { note(item.position, isArgument: index > 0) }
-    // What an alias stands for is visited at its anchor.
+    // An alias's content is visited at its anchor.
     case .sequence(let items) where node.position.aliasLine == 0:
       for item in items { collect(item, isCommand: false, into: &starts) }
     case .mapping(let entries) where node.position.aliasLine == 0:

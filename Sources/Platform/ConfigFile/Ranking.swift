@@ -1,12 +1,10 @@
-// Who wins a group, and what a weight changes about it: the same order that the election uses (higher effective
-// priority, then the greater node address), worked out from the configuration alone.
+// The election order (effective priority, then node address), computed from the configuration alone.
 
 import Base
 import Settings
 
 /// A node that may hold a group.
 package struct Candidate: Hashable, Sendable {
-  /// The node's name.
   package let node: String
   /// Its priority, 1 to 254.
   package let priority: Int

@@ -58,7 +58,7 @@ extension ConfigurationReport {
     ]
   }
 
-  /// What holds when the network splits.
+  /// The guarantees during a network partition.
   private var safetyLines: [String] {
     let available = configuration.settings.groups.filter { $0.safety == .available && !$0.isAnycast }.map(\.name)
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
@@ -75,7 +75,7 @@ extension ConfigurationReport {
     return ["            groups fail over in batches, the last one up to \(settings.pacing.readable) after the first"]
   }
 
-  /// Who decides, and what may fail.
+  /// The voters, and the failures that the quorum survives.
   private var majorityLines: [String] {
     if let arbiter = configuration.settings.arbiter { return arbiterLines(arbiter) }
     let nodes = configuration.settings.nodes
@@ -246,7 +246,6 @@ extension ConfigurationReport.Group {
 }
 
 extension RouterSettings {
-  /// What VRRP makes of a group.
   fileprivate var lines: [String] {
     let all: String = multicastGroup.map { "all routers in \($0)" } ?? "all routers of the link"
     let place: String = interface.map { " on \($0)" } ?? ""
@@ -287,7 +286,7 @@ extension ConfigurationReport.Probe {
 }
 
 extension ConfigurationReport.Askers {
-  /// Who asks as well, and when the service is sick then.
+  /// Names the peers that also probe the service, and how soon they find it unhealthy.
   fileprivate func lines(_ rule: PeerRule?, _ error: Duration, _ hang: Duration) -> [String] {
     let (error, hang) = ((error + delay).readable, (hang + delay).readable)
     let bound = "within \(error) on errors, within \(hang) on timeouts"

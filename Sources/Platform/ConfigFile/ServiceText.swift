@@ -1,4 +1,4 @@
-// What `baton check` says of virtual services: who gets connections, when a server is left out, and what must be so on the hosts.
+// The `baton check` report on virtual services: real servers, their probes, and the required host settings.
 
 import Balancing
 import Base
@@ -63,7 +63,6 @@ extension ServiceSpecification {
     }
   }
 
-  /// The first few of many.
   private static func list(_ texts: [String]) -> String { abridged(texts, to: 8) }
 }
 

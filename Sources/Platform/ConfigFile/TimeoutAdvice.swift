@@ -26,7 +26,6 @@ package struct TimeoutAdvice {
       + "and a host's death takes that long to detect"
   }
 
-  /// The timeout to advise.
   package static func timeout(for settings: ClusterSettings) -> Duration {
     settings.groups.compactMap(\.vrrp).map { longest(besideVRRP: $0.interval) }.reduce(usual, min)
   }

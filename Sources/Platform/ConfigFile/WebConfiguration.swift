@@ -1,17 +1,15 @@
-// The options of baton-web: where it listens, and who may read there. Without a file it is for this host alone. From
-// elsewhere it answers only over TLS and with a token, so that nobody opens it to the world by one wrong line.
+// The options of baton-web. By default it listens on loopback. Remote access needs both TLS and a token, so that one
+// wrong line cannot expose it.
 
 import Base
 import Glibc
 import System
 
-/// What an operator decided about the status over HTTP.
 package struct WebConfiguration: Hashable, Sendable {
-  /// Where it listens.
   package var listen = Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 7113)
   /// The files for TLS; nil to serve plain HTTP.
   package var tls: TLSFiles?
-  /// What whoever asks must know; nil to answer everybody.
+  /// The token that clients must present; nil for no authentication.
   package var token: String?
   /// The names that a request may have as its `Host`, besides localhost and IP literals.
   package var hostNames: [String] = []
@@ -61,7 +59,7 @@ package struct WebConfiguration: Hashable, Sendable {
     return configuration
   }
 
-  /// The token in a file that strangers cannot read; nil when it will not do, which has been reported then.
+  /// Reads the token from a file that is not world-readable; nil after reporting an error.
   private static func token(
     in file: FileContent,
     _ path: String,
@@ -122,7 +120,7 @@ extension Reader where Value == WebDraft {
         hostNames: map.optional("host-names", .oneOrMore(of: .webHostName, "name", plural: "names", count: 1...64))
           ?? []
       )
-      // What is there and wrong has been reported; it is not missing.
+      // An invalid `tls` has been reported, and must not also be called missing.
       return tls && draft.tls == nil ? nil : draft
     }
   }

@@ -1,7 +1,6 @@
 // The asking side of the control socket: opens a connection for each request, waits for the answer, and turns what can
 // go wrong into errors that say what to do. It blocks: for the CLI and the drill, not for an event loop.
 
-/// Asks a daemon.
 package struct ControlClient: Sendable {
   private let expectedPath: String
   /// The socket's path. It is looked up each time, because a witness may start after its client.
@@ -73,7 +72,6 @@ extension ControlClient {
     throw answer.asError
   }
 
-  /// Enters or leaves maintenance.
   package func maintenance(on: Bool, forSeconds: Int? = nil) throws(ControlError) -> MaintenanceOutcome {
     let answer = try ask(.maintenance(on: on, forSeconds: forSeconds))
     if case .maintenance(let outcome) = answer { return outcome }
@@ -142,7 +140,6 @@ extension ControlClient {
     throw answer.asError
   }
 
-  /// What has been counted and measured.
   package func stats() throws(ControlError) -> StatsReport {
     let answer = try ask(.stats)
     if case .stats(let report) = answer { return report }

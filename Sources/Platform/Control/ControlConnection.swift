@@ -17,7 +17,7 @@ struct ControlConnection: ~Copyable {
 
   /// Connects to the socket at `path`.
   static func open(path: String) throws(ControlError) -> ControlConnection {
-    // Non-blocking, so that a daemon that accepts nobody (stopped, its queue full) shows as EAGAIN instead of hanging.
+    // Non-blocking, so that a daemon that does not accept (stopped, backlog full) shows as EAGAIN instead of hanging.
     let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
     let descriptor = socket(AF_UNIX, type, 0)
     guard descriptor >= 0 else { throw .system(.last("open a Unix socket")) }
@@ -100,7 +100,6 @@ struct ControlConnection: ~Copyable {
 
 /// A span of time that began at its creation.
 struct Deadline {
-  /// How long it was.
   let span: Duration
   private let end: ContinuousClock.Instant
 

@@ -6,7 +6,7 @@ import System
 
 /// A request that was not answered, or was refused.
 package enum ControlError: Error, Hashable, Sendable {
-  /// Nobody listens on the socket at this path.
+  /// No process listens on the socket at this path.
   case notRunning(path: String)
   /// The socket may not be opened by this user; carries the group that may, where that can be told.
   case permissionDenied(path: String, group: String?)
@@ -27,7 +27,7 @@ package enum ControlError: Error, Hashable, Sendable {
 }
 
 extension ControlError {
-  /// Whether no daemon answers at present, which is an answer, too, to whoever asks how it is.
+  /// Whether the daemon is unresponsive, which is itself a result for a status query.
   package var isSilence: Bool {
     switch self {
     case .notRunning, .timeout, .truncated: true

@@ -1,4 +1,4 @@
-// Which events somebody wants to see.
+// Selects the events to show.
 
 /// What an event has to be like; whatever is nil admits all.
 package struct EventFilter: Hashable, Sendable {
@@ -31,7 +31,6 @@ package struct EventFilter: Hashable, Sendable {
   /// Whether events from before the agent began are asked for, too.
   package var reachesBack: Bool { from != nil || until != nil || before != nil }
 
-  /// Whether an event is wanted.
   package func admits(_ record: EventRecord) -> Bool {
     if let group, record.group != group, record.groups?.contains(group) != true { return false }
     if !kinds.isEmpty, !kinds.contains(record.kind) { return false }

@@ -16,9 +16,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
 
   /// Strictly increasing within one incarnation of the agent.
   package var sequence: UInt64
-  /// When it happened.
   package var time: Timestamp
-  /// How much it matters.
   package var level: Level
   /// The group it concerns; nil when it concerns the node, or several groups.
   @Nullable package var group: String?
@@ -61,7 +59,6 @@ extension EventRecord {
 
 /// The answer to `why`: how a group came to stand as it does.
 package struct WhyReport: Codable, Hashable, Sendable {
-  /// The group as it stands.
   package var group: GroupReport
   /// When the report was made.
   package var time: Timestamp
@@ -80,11 +77,10 @@ package struct WhyReport: Codable, Hashable, Sendable {
 
 /// The answer to `handover`, once it is done.
 package struct HandoverReport: Codable, Hashable, Sendable {
-  /// The group that moved.
   package var group: String
-  /// Who held it before; nil when nobody did.
+  /// The previous master; nil if there was none.
   @Nullable package var from: String?
-  /// Who holds it now.
+  /// The new master.
   package var to: String
   /// The new term.
   package var term: UInt64
@@ -102,7 +98,6 @@ package struct HandoverReport: Codable, Hashable, Sendable {
 
 /// The answer to `record`.
 package struct RecordingReport: Codable, Hashable, Sendable {
-  /// The file.
   package var path: String
 
   package init(path: String) { self.path = path }
@@ -112,7 +107,6 @@ package struct RecordingReport: Codable, Hashable, Sendable {
 package struct MaintenanceOutcome: Codable, Hashable, Sendable {
   /// The node whose maintenance was switched.
   package var node: String
-  /// How it stands now.
   package var maintenance: MaintenanceReport
   /// The groups that the node goes on holding although in maintenance, because no other node can take them.
   package var stillHeld: [String]

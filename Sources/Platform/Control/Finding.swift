@@ -1,10 +1,9 @@
-// What an operator should look at, the gravest first. What is wrong with many groups is said once.
+// Problems for the operator, most severe first. A problem shared by many groups is reported once.
 
 import Base
 
 /// Something that is not as it should be.
 package struct Finding: Hashable, Sendable {
-  /// How much it matters.
   package enum Gravity: Int, Comparable, Sendable {
     /// The service runs; its safety is less than was meant.
     case warning

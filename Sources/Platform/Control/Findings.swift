@@ -1,5 +1,4 @@
-// What a report amounts to for its reader: who would take a group over, and what is not as it should be. The command line and
-// the page say it in the same words.
+// Derives successors and problems from a report, so that the command line and the status page use the same words.
 
 import Base
 
@@ -29,7 +28,7 @@ extension GroupReport {
     }
   }
 
-  /// That the service is sick wherever it runs, and what has become of the group; nil while a live node may hold it.
+  /// Reports that the service is unhealthy on every node, and the effect; nil while a live node is eligible.
   package var sicknessNote: String? {
     let live = nodes.filter { $0.eligible != nil }
     guard !live.isEmpty, manualStandbys.isEmpty, live.allSatisfy({ $0.eligible == false }) else { return nil }
@@ -108,7 +107,7 @@ extension StatusReport {
 }
 
 extension StatusReport {
-  /// Whether nobody would take a group over if the node that holds it died now.
+  /// Whether no node would take the group over if its master died now.
   package func hasNoSuccessor(_ group: GroupReport) -> Bool {
     if group.isAnycast { return group.reachableServers.count == 1 }
     guard let master = group.master else { return false }
@@ -153,8 +152,7 @@ extension StatusReport {
       + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
   }
 
-  /// How long clients would have no answer if the node that holds a group died now, at most; nil when nobody would take it over.
-  /// What the heartbeats from here to there are like, they are taken to be the other way.
+  /// The longest outage if the master died now; nil without a successor. Assumes that heartbeat paths are symmetric.
   package func takeoverTime(of group: GroupReport) -> Duration? {
     // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
     guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }

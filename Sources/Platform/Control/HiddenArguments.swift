@@ -45,7 +45,7 @@ extension GroupReport {
 }
 
 extension ProbeReport {
-  /// A path with a space in it is cut there too: it may be a command line that somebody wrote as one word.
+  /// A path with a space in it is cut there too: it may be a command line written as one word.
   fileprivate var withoutArguments: ProbeReport {
     guard kind == "exec" else { return self }
     var report: ProbeReport = self

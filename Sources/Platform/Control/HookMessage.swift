@@ -18,13 +18,11 @@ package struct HookMessage: Codable, Hashable, Sendable {
   package var term: UInt64
   /// Why, as the journal says it.
   package var reason: String
-  /// What moves.
   package var addresses: [Address]
   /// The virtual service and its server, for hooks about one; nil for all others.
   @Nullable package var service: String?
   @Nullable package var server: String?
 
-  /// A virtual address.
   package struct Address: Codable, Hashable, Sendable {
     package var address: String
     package var prefixLength: Int
@@ -61,7 +59,6 @@ package struct HookMessage: Codable, Hashable, Sendable {
     self.addresses = addresses
   }
 
-  /// The line.
   package func line() throws(ProtocolError) -> [UInt8] { try JSONLine.encode(self) }
 
   /// The same facts in the environment, for scripts that read no JSON.

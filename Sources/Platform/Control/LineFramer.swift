@@ -16,7 +16,6 @@ package struct LineFramer: Sendable {
     self.limit = limit
   }
 
-  /// Adds what arrived.
   package mutating func append(_ bytes: some Sequence<UInt8>) {
     if start > 0 {
       buffer.removeFirst(start)

@@ -1,4 +1,4 @@
-// What keeps a group from moving, and which of its VIPs nobody serves.
+// Notes on blocked moves and unserved VIPs.
 
 import Base
 
@@ -22,7 +22,7 @@ extension GroupReport {
     return (isAnycast ? servers : standbys).filter { $0.unrouted ?? 0 <= own?.unrouted ?? 0 }.map(\.node)
   }
 
-  /// The VIPs that nobody serves, and those that a failover would lose.
+  /// The VIPs that no node serves, and those that a failover would lose.
   package var addressNotes: [String] {
     guard let master, !isAnycast else { return [] }
     var notes: [String] = []

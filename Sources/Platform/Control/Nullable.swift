@@ -1,5 +1,5 @@
-// An optional that is always written: `"master": null` tells a script that nobody holds the group, where an absent
-// key would leave it wondering whether this version has the key at all.
+// An optional that is always written: `"master": null` tells a script that no node holds the group, where an absent key
+// would leave it wondering whether this version has the key at all.
 
 /// Wraps an optional property of a report so that nil is encoded as `null`; an absent key still reads as nil, so that
 /// reports of an older daemon can be read.
@@ -37,7 +37,7 @@ extension KeyedDecodingContainer {
 /// An enumeration of a report in which words of a newer daemon read as a stand-in, so that one new state does not make
 /// a whole status unreadable to an older CLI.
 package protocol LenientWord: RawRepresentable, Codable, Hashable, Sendable where RawValue == String {
-  /// What an unknown word reads as.
+  /// The fallback for an unknown word.
   static var standIn: Self { get }
 }
 

@@ -28,7 +28,7 @@ extension ProtocolError: CustomStringConvertible {
     }
   }
 
-  /// How a daemon tells an asker.
+  /// The error as sent to the client.
   package var failure: Failure {
     switch self {
     case .lineTooLong, .malformed: Failure(.badRequest, description)

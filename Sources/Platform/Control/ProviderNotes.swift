@@ -7,7 +7,7 @@ extension GroupReport {
     return provider?.addresses ?? healthPort.map { ["health port \($0.port)"] } ?? []
   }
 
-  /// What the reporting node knows of the cloud while all is well; nil when there is nothing, or a finding says it.
+  /// The provider's state on the reporting node; nil if unknown, or if a finding already reports it.
   package func providerNote(on node: String) -> String? {
     guard let provider, provider.failure == nil else { return nil }
     switch provider.view {

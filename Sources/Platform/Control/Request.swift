@@ -22,7 +22,6 @@ package enum ControlProtocol {
   package static let maximumMaintenance = 366 * 86_400
 }
 
-/// What is asked.
 package enum Command: Hashable, Sendable {
   /// The whole cluster, or one group of it; `watch` for a report now and at each change.
   case status(group: String?, watch: Bool)
@@ -117,11 +116,9 @@ package struct DrainRequest: Hashable, Sendable {
   }
 }
 
-/// One request.
 package struct Request: Hashable, Sendable {
   /// The version of the protocol that the asker speaks.
   package var version: Int
-  /// What is asked.
   package var command: Command
   /// The action token. With one, it alone decides whether the command is permitted, even for root.
   package var token: String?

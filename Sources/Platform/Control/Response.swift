@@ -4,7 +4,6 @@
 
 import FoundationEssentials
 
-/// One answer.
 package enum Response: Hashable, Sendable {
   /// To `status`; one line of many when watching.
   case status(StatusReport)
@@ -120,15 +119,13 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     package static let unknownCommand = Code(rawValue: "unknownCommand")
     /// The daemon speaks an older protocol.
     package static let unsupportedVersion = Code(rawValue: "unsupportedVersion")
-    /// There is no such group.
     package static let unknownGroup = Code(rawValue: "unknownGroup")
     /// There is no such probe, or several.
     package static let unknownProbe = Code(rawValue: "unknownProbe")
     /// There is no such virtual service, or several; or it has no such server, or several.
     package static let unknownService = Code(rawValue: "unknownService")
-    /// There is no such node.
     package static let unknownNode = Code(rawValue: "unknownNode")
-    /// The asker may not do this.
+    /// The client lacks permission.
     package static let notPermitted = Code(rawValue: "notPermitted")
     /// The cluster's state forbids it; the message says why.
     package static let refused = Code(rawValue: "refused")
@@ -140,7 +137,6 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     package static let `internal` = Code(rawValue: "internal")
   }
 
-  /// The sort of failure.
   package var code: Code
   /// What is wrong, for people: one line.
   package var message: String
@@ -153,7 +149,6 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     self.hint = hint
   }
 
-  /// The message and the hint.
   package var description: String { hint.map { "\(message)\n\($0)" } ?? message }
 
   /// That a token was sent to a node that has none.

@@ -1,4 +1,4 @@
-// What reports amount to where routers carry the VIPs: sessions that are down, VIPs that nobody announces, and anycast.
+// Notes on routed groups: BGP sessions that are down, unannounced VIPs, and anycast.
 
 import Base
 
@@ -14,7 +14,7 @@ extension BGPSessionReport {
 }
 
 extension BGPReport {
-  /// What is wrong with speaker and sessions, a sentence each. What that means for clients is said of the groups.
+  /// One sentence per speaker or session problem. The groups' notes give the effect on clients.
   package var notes: [String] {
     if let problem { return ["the BGP speaker is not running: \(problem)"] }
     return sessions.flatMap { (session: BGPSessionReport) -> [String] in

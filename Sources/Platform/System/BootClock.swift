@@ -5,7 +5,6 @@ import Glibc
 
 /// CLOCK_BOOTTIME: never set, never stops, counts while the host is suspended (clock_gettime(2)).
 package enum BootClock {
-  /// Now.
   package static var now: Instant {
     var time = timespec()
     clock_gettime(CLOCK_BOOTTIME, &time)

@@ -5,7 +5,7 @@ import Glibc
 package enum Directories {
   /// Makes a directory, unless it is there.
   ///
-  /// - Parameter mode: Who may do what in a new one.
+  /// - Parameter mode: The permissions of a new directory.
   package static func make(_ path: String, mode: mode_t) throws(SystemError) {
     guard mkdir(path, mode) == 0 || errno == EEXIST else { throw .last("make \(path)") }
   }

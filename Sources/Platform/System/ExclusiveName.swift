@@ -10,16 +10,17 @@ package struct ExclusiveName: ~Copyable, Sendable {
 
   /// Takes the name in the network namespace of the calling thread.
   ///
-  /// - Throws: EADDRINUSE when somebody has it.
+  /// - Throws: EADDRINUSE when the name is taken.
   package init(_ name: String) throws(Errno) {
     let socket = try Self.newSocket()
     let number = socket.number
-    // It listens so that others can ask who has the name. Nobody is ever let in, so each question takes a place in the queue for good.
+    // Listen, so that other processes can identify the holder. Nothing is accepted, so each query uses up a backlog
+    // slot.
     if Self.withAddress(name, { bind(number, $0, $1) }) != 0 || listen(number, 100) != 0 { throw .current }
     self.socket = socket
   }
 
-  /// The process that has a name, whoever that is; nil when the name is free.
+  /// The process that holds a name, trusted or not; nil when the name is free.
   ///
   /// - Returns: 0 for a process that cannot be told, such as one in another container, or one that was asked for a hundred times.
   package static func holder(of name: String) -> pid_t? { holder(of: name) { _ in true } }

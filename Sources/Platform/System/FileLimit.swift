@@ -1,9 +1,8 @@
 // How many files this process may have open. Services begin with a soft limit of 1024, because select(2) takes no more;
-// whoever does without that call may raise it up to the hard one (getrlimit(2), systemd.exec(5), LimitNOFILE).
+// a process that avoids that call may raise it up to the hard one (getrlimit(2), systemd.exec(5), LimitNOFILE).
 
 import Glibc
 
-/// The limit of open files.
 package enum FileLimit {
   /// How many there may be now.
   package static var current: Int {

@@ -23,7 +23,6 @@ package struct GroupDatabase: Sendable {
     self.init(text: try SystemFile.text(of: path))
   }
 
-  /// The system's group file.
   package static let systemPath = "/etc/group"
 
   /// The number of a group given by name, or by its number; nil when there is no such group.

@@ -1,14 +1,11 @@
-// The addresses of this host and what their interfaces are like, for whoever asks now and then.
+// This host's addresses and their interfaces, for occasional queries.
 
 import Base
 import Glibc
 
-/// An address of this host.
 package struct InterfaceAddress: Hashable, Sendable {
   package let address: IPAddress
-  /// The name of its interface.
   package let interface: String
-  /// Whether that is up.
   package let isUp: Bool
   /// Whether neighbours ask for what is on it; not on loopback interfaces, dummies and tunnels.
   package let hasNeighbours: Bool
@@ -32,7 +29,7 @@ package struct InterfaceAddress: Hashable, Sendable {
     }
   }
 
-  /// Those that no neighbour can ask for, with their interfaces: there a real server has the virtual address of its balancer.
+  /// Addresses on interfaces without neighbours, where a real server keeps its balancer's VIP.
   package static func quiet() -> [IPAddress: String] {
     let quiet = all().filter { !$0.hasNeighbours }.map { ($0.address, $0.interface) }
     return Dictionary(quiet, uniquingKeysWith: { first, _ in first })

@@ -1,4 +1,4 @@
-// Random numbers that nobody can guess, without asking the kernel for each: a call costs more than the number.
+// Unpredictable random numbers, fetched from the kernel in batches to save system calls.
 
 import Glibc
 

@@ -5,7 +5,6 @@
 import CLinux
 import Glibc
 
-/// The process's memory.
 package enum Memory {
   /// Lets go of the pages of the program's code (madvise(2), MADV_DONTNEED: they are clean, and come back when used).
   /// Does nothing to locked memory.

@@ -1,4 +1,4 @@
-// A descriptor with exactly one owner, so that it is closed once, by whoever holds it last.
+// A descriptor with exactly one owner, so that it is closed exactly once.
 
 import Base
 import Glibc
@@ -8,7 +8,7 @@ package struct OwnedDescriptor: ~Copyable, Sendable {
   /// The number, valid as long as this value lives.
   package let number: Int32
 
-  /// Takes over a descriptor that nobody else will close.
+  /// The caller must not close the descriptor.
   package init(owning number: Int32) {
     self.number = number
   }
@@ -50,8 +50,8 @@ package func setSocketOption(_ descriptor: Int32, level: Int32, _ option: Int32,
 ///
 /// - Parameter hopLimit: How many links a packet may cross, also to a group; nil for what is usual.
 package func sendAsNetworkControl(_ descriptor: Int32, _ family: IPAddress.Family, hopLimit: UInt8? = nil) {
-  // What waits for a neighbour that is switched off counts against the buffer, up to 208 KiB for each (arp(7), unres_qlen_bytes). That
-  // is all that a socket has by default, and then nothing leaves for the others.
+  // Packets queued for an unreachable neighbour count against the buffer, up to 208 KiB each (arp(7),
+  // unres_qlen_bytes). That would fill a default buffer, and block sends to all other hosts.
   setSendBuffer(descriptor, bytes: 8 << 20)
   let isV4 = family == .v4
   let level = Int32(isV4 ? IPPROTO_IP : IPPROTO_IPV6)

@@ -1,5 +1,4 @@
-// The way that the kernel goes to a file: every directory and link that it passes. Two questions are answered by it. Who
-// could put something else in the file's place? And can a user get there?
+// Walks every directory and link of a path, to find which users could replace the file and which can reach it.
 
 import CLinux
 import Glibc
@@ -85,10 +84,10 @@ package struct PathWalk: Hashable, Sendable {
   }
 }
 
-// MARK: Who could change it
+// MARK: Write access
 
 extension PathWalk {
-  /// A place at which somebody could put something else in the way.
+  /// A path component that an untrusted user could replace.
   package struct Weakness: Hashable, Sendable {
     package enum Cause: Hashable, Sendable {
       /// It belongs to a user who is not trusted.
@@ -102,14 +101,14 @@ extension PathWalk {
     package let place: Place
     package let cause: Cause
 
-    /// Whether only a group has the right, which is somebody's choice; else it is a mistake, or worse.
+    /// Whether only a group has write access, which may be deliberate.
     package var isOfGroup: Bool {
       if case .group = cause { true } else { false }
     }
   }
 
-  /// The places at which others than the trusted users could change what is found at the end. In a directory with the
-  /// sticky bit, such as /tmp, everybody can make new names, and nobody can replace another's.
+  /// The components that untrusted users could replace. In a sticky directory, such as /tmp, users cannot replace each
+  /// other's entries.
   package func weaknesses(trusting users: Set<uid_t>) -> [Weakness] {
     places.compactMap { place in
       if !users.contains(place.owner) { return Weakness(place: place, cause: .owner(place.owner)) }
@@ -121,7 +120,7 @@ extension PathWalk {
 }
 
 extension PathWalk.Weakness: CustomStringConvertible {
-  /// Who could change it, and by what right: `everybody may write to /srv (mode 0777)`.
+  /// For example, `everybody may write to /srv (mode 0777)`.
   package var description: String {
     let mode = String(place.mode & 0o7777, radix: 8)
     return switch cause {
@@ -142,7 +141,7 @@ extension PathWalk.Weakness: CustomStringConvertible {
   }
 }
 
-// MARK: Who can run it
+// MARK: Execute access
 
 extension PathWalk {
   /// The first place where the permissions stop a user who wants to run the file; nil when they do not. Root passes all

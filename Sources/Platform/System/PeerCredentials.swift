@@ -1,4 +1,4 @@
-// Who is at the other end of a Unix socket.
+// The credentials of a Unix socket's peer.
 
 import Glibc
 

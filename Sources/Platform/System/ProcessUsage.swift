@@ -5,12 +5,10 @@ import Glibc
 
 /// The memory and the processor time of this process.
 package struct ProcessUsage: Hashable, Sendable {
-  /// The memory that is resident.
   package let residentBytes: Int64
   /// The processor time of all threads since the start.
   package let processorSeconds: Double
 
-  /// How things are now.
   package static var current: ProcessUsage {
     // proc(5), /proc/pid/statm: the second number counts resident pages.
     let pages = (try? SystemFile.text(of: "/proc/self/statm"))?.split(separator: " ").dropFirst().first

@@ -1,5 +1,5 @@
-// The executable that all processes of batond are, and how they start each other. What people gave as arguments is passed on,
-// so that `ps` shows whose they are, and one internal option says as what the new process begins.
+// Starts batond's processes, which share one executable. The user's arguments are passed on, so that `ps` shows the
+// instance, and an internal option selects the role.
 
 import CLinux
 import Glibc
@@ -20,7 +20,6 @@ package enum Role: String, CaseIterable, Sendable {
 
 /// The executable and its arguments.
 package struct Program: Sendable {
-  /// Where it is.
   private let path: String
   /// What it was started with, without the internal option.
   private let arguments: [String]
@@ -48,8 +47,8 @@ package struct Program: Sendable {
   /// executable itself where that path leads nowhere any more. Blocked signals stay blocked in the new process, which
   /// finds them pending when it is ready to obey.
   ///
-  /// - Parameter descriptors: What the new process has beside standard input, output and error, from number 3 on. The first
-  ///   one connects it with whoever started it.
+  /// - Parameter descriptors: What the new process has beside standard input, output and error, from number 3 on. The
+  ///   first one connects it with its parent.
   /// - Returns: Its process id.
   package func start(as role: Role, _ descriptors: Int32...) throws(SystemError) -> pid_t {
     let descriptors: [Int32] = descriptors + (role == .agent || role == .guardian ? heritage : [])

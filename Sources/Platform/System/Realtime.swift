@@ -37,8 +37,8 @@ package enum Realtime {
   /// How long a real-time thread may run without ever sleeping. Ten thousand IPv6 addresses take the kernel almost as long.
   package static let longestRun: Duration = .seconds(30)
 
-  /// Has the kernel end this process when a real-time thread of it runs on and on (setrlimit(2), RLIMIT_RTTIME): on a host
-  /// with one processor nobody else would get to do that.
+  /// Has the kernel end this process when a real-time thread of it runs on and on (setrlimit(2), RLIMIT_RTTIME): on a
+  /// host with one processor no other process would get to do that.
   private static func limitRuns() {
     let microseconds = rlim_t(longestRun.components.seconds * 1_000_000)
     var limit = rlimit(rlim_cur: microseconds, rlim_max: microseconds)

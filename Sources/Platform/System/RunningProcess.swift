@@ -1,4 +1,4 @@
-// The processes of this host, for whoever has to name one: whose socket that is, and whether a program runs here.
+// Looks up this host's processes: the owner of a socket, and whether a program is running.
 
 import Glibc
 

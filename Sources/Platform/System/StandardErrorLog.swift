@@ -48,7 +48,7 @@ package struct StandardErrorLog: LogHandler {
     line += message
     for (key, value) in fields { line += " \(key)=\(Self.quoted(value))" }
     line += "\n"
-    // One write a line, so that lines of several threads never mix. A reader that is gone is nobody's problem here.
+    // One write per line, so that threads never interleave. Write errors are ignored.
     _ = line.withUTF8 { write(STDERR_FILENO, $0.baseAddress, $0.count) }
   }
 

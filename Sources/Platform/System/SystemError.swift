@@ -38,7 +38,6 @@ extension Errno: CustomStringConvertible {
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
   /// What was tried, and on what: `connect to /run/baton/control.sock`.
   package let operation: String
-  /// Why it failed.
   package let cause: Errno
 
   package init(_ operation: String, cause: Errno) {
@@ -51,7 +50,6 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The failure of the call just made: reads `errno`.
   package static func last(_ operation: String) -> SystemError { SystemError(operation, cause: .current) }
 
-  /// The error number.
   package var code: Int32 { cause.code }
 
   /// `connect to /run/baton/control.sock: EACCES (Permission denied)`

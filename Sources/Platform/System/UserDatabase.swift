@@ -33,14 +33,13 @@ package struct UserDatabase: Sendable {
     self.init(text: try SystemFile.text(of: path))
   }
 
-  /// The system's passwd file.
   package static let systemPath = "/etc/passwd"
 
   /// The user of this name, or of these numbers, `UID:GID`; nil when there is none.
   package func user(_ nameOrNumbers: String) -> User? {
     if let user = entries.first(where: { $0.name == nameOrNumbers }) { return user }
     let numbers = nameOrNumbers.split(separator: ":", omittingEmptySubsequences: false).map { UInt32($0) }
-    // All ones means "leave as it is" to setresuid(2), so it is nobody.
+    // All ones means "leave as it is" to setresuid(2), so it is not a valid id.
     guard numbers.count == 2, let id = numbers[0], let group = numbers[1], id != .max, group != .max else { return nil }
     let entry = entries.first { $0.id == id }
     return User(name: entry?.name ?? "\(id)", id: id, group: group, home: entry?.home ?? "/")

@@ -17,7 +17,7 @@ package enum WholeFile {
     isDurable: Bool
   ) throws(SystemError) {
     let temporary = "\(path).new"
-    // What stands there is left of a crash, or a trap: somebody's link to another file. A new file follows no link.
+    // An existing file is left from a crash, or is a symlink attack. O_EXCL follows no link.
     unlink(temporary)
     let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, permissions)
     guard descriptor >= 0 else { throw .last("write \(temporary)") }
@@ -32,7 +32,7 @@ package enum WholeFile {
     if isDurable { try keepName(of: path) }
   }
 
-  /// Makes a file that is not there yet, and has it on the disk when this returns. What is there already stays as it is.
+  /// Creates a file and syncs it to disk. An existing file is not touched.
   ///
   /// - Throws: EEXIST among others. Nothing is left behind then.
   package static func create(

@@ -76,7 +76,7 @@ package struct BGPPasswords: Equatable, Sendable {
         "write only the password, as the router has it"
       )
     }
-    // The router would stay silent, and nobody could see why.
+    // With a wrong password the router stays silent, so stray whitespace would be hard to diagnose.
     guard Set(" \t".utf8).isDisjoint(with: Array(line.prefix(1)) + line.suffix(1)) else {
       throw UnreadableText("the BGP password begins or ends with white space", "remove it")
     }

@@ -3,12 +3,12 @@
 import BGP
 import Base
 
-/// `bgp:` as written. What a node says replaces what the top of the file says, key by key.
+/// `bgp:` as written. A node's section overrides the top-level one, key by key.
 struct DraftBGP {
   var position: SourcePosition
   var autonomousSystem: UInt32?
   var routerID: Located<IPAddress>?
-  /// What holds for peers that say nothing else.
+  /// The default for peers that set none.
   var holdTime: Duration?
   var passwordFile: String?
   /// Nil when the key is absent; without those that could not be read.

@@ -4,7 +4,6 @@ import BGP
 import Base
 import Settings
 
-/// Those keys as written.
 struct ModeKeys {
   /// Where `anycast` stands; nil in a group with one master.
   let anycast: SourcePosition?

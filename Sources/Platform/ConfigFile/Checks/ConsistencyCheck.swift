@@ -314,7 +314,7 @@ struct ConsistencyCheck {
         }
       }
     }
-    // Hosts behind different translations may well have the same ones.
+    // Hosts behind different NAT gateways may bind to the same addresses.
     for node in draft.nodes {
       for bound in node.bind where owners[bound.value] == nil { owners[bound.value] = node.name.value }
     }

@@ -3,7 +3,6 @@
 import Base
 import System
 
-/// Reads those lists.
 enum LinkRoutes {
   /// The networks by interface, without those of single addresses.
   static var current: [String: [LocalNetwork.Address]] {

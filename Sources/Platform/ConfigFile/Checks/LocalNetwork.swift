@@ -34,7 +34,6 @@ package struct LocalNetwork: Hashable, Sendable {
 
   package init(_ interfaces: [String: [Address]]) { self.interfaces = interfaces }
 
-  /// All of them.
   package var addresses: [IPAddress] { interfaces.values.joined().map(\.address) }
 
   /// The network of this host, as getifaddrs(3) lists it; nil when it cannot be listed.

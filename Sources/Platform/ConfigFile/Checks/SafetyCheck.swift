@@ -7,9 +7,9 @@ extension Draft {
   /// The kernel counts a lease in whole ticks. At 5 ms what is left of one is at times shorter than the way to the voters and back.
   fileprivate static let shortestQuorum: Duration = .milliseconds(10)
 
-  /// What holds where nobody says anything: a quorum, where that bears the loss of a node and no node is there in vain.
+  /// Quorum with an arbiter, or where a majority survives the loss of a node and the number of nodes is odd.
   var defaultSafety: Safety {
-    // Whoever names an arbiter wants it to decide.
+    // An arbiter has no effect without a quorum.
     if arbiter != nil { return .quorum }
     let interval = heartbeat.interval?.value ?? ClusterSettings.defaultInterval
     return nodes.count >= 3 && !nodes.count.isMultiple(of: 2) && gate && interval >= Self.shortestQuorum

@@ -6,7 +6,7 @@ import Base
 /// Reads the keys of one service that must fit its servers.
 struct ServiceCheck {
   let map: MappingReader
-  /// Those of the group.
+  /// The group's VIPs.
   let addresses: [IPAddress]
   let servers: [DraftServer]
   let sorryServer: DraftServer?

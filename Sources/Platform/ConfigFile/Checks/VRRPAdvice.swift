@@ -1,5 +1,4 @@
-// Settings that do less in a group that speaks VRRP than their names promise. Those that do nothing there are errors, see
-// `rejectBesidesVRRP`.
+// Warns of settings that have a reduced effect under VRRP. `rejectBesidesVRRP` refuses settings that have none.
 
 import Base
 import Settings

@@ -3,7 +3,6 @@
 import Base
 import Health
 
-/// The keys of an exchange.
 enum ExchangeKeys {
   static let all = ["send", "expect", "expect-lacks", "expect-matches", "expect-lacks-match"]
 

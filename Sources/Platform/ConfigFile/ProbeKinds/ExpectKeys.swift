@@ -92,7 +92,6 @@ extension Reader where Value == Int {
   }
 }
 
-/// The name of a header field.
 private enum HeaderName {
   /// A token (RFC 9110, section 5.6.2).
   static func isValid(_ name: String) -> Bool {

@@ -25,7 +25,7 @@ extension ProbeKind {
       let body = bodyRules(map, method: method)
       let role: DatabaseRole? = map.optional("role", Reader<DatabaseRole>.word)
       let longest = map.optional("max-body", .size(in: 1024...64 << 20))
-      // Of a URL that cannot be read nobody knows whether it is one with TLS.
+      // An invalid URL may have meant `https`, so do not report its TLS keys.
       let speaksTLS = target?.speaksTLS ?? true
       if !speaksTLS {
         map.reject(TLSKeys.all, because: "only a probe with TLS has it", "use an `https://` URL, or remove it")

@@ -71,7 +71,7 @@ enum ServerName {
 }
 
 extension Reader where Value == String {
-  /// The path of a file from the root directory, since a daemon's working directory is nobody's business.
+  /// A path must not depend on the daemon's working directory.
   static var absolutePath: Reader {
     scalar("the path of a file", example: "/etc/ssl/certs/ca.pem") { (text) throws(UnreadableText) in
       guard text.hasPrefix("/"), text.utf8.count < 4096, text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f }) else {

@@ -4,7 +4,6 @@ import Base
 import Health
 
 extension Reader where Value == Target {
-  /// A target of a stream probe.
   static func target(example: String) -> Reader {
     scalar("an address and a port, or `unix:` and a path", example: example, TargetText.target)
   }

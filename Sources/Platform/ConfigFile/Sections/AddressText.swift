@@ -108,7 +108,6 @@ enum AddressText {
     return address
   }
 
-  /// A port in text.
   static func port(_ text: String) throws(UnreadableText) -> UInt16 {
     if text.hasPrefix("0"), let port = UInt16(text), port > 0 {
       throw UnreadableText("the port \(quoted(text)) has leading zeros", "write `\(port)`")

@@ -1,4 +1,4 @@
-// `arbiter: { etcd: { endpoints: [https://10.0.0.21:2379] } }`: who decides from outside of the cluster.
+// `arbiter: { etcd: { endpoints: [https://10.0.0.21:2379] } }`: the external tie-breaker.
 
 import Base
 import Etcd

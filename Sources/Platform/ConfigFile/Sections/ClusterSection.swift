@@ -5,7 +5,6 @@ import Health
 import Settings
 
 extension Reader where Value == Draft {
-  /// The whole file.
   static var configuration: Reader {
     section(
       "a mapping with `cluster`, `key-file`, `nodes` and `groups`",

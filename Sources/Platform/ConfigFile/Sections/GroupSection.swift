@@ -1,4 +1,4 @@
-// `groups:`, the virtual addresses that move together, and who may hold them.
+// `groups:`, the virtual addresses that move together, and the nodes that may hold them.
 
 import Base
 import Settings

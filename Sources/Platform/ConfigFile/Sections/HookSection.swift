@@ -2,9 +2,7 @@
 
 import Settings
 
-/// What holds for a hook unless the file says otherwise.
 package enum HookDefaults {
-  /// How long one may take.
   package static let timeout: Duration = .seconds(10)
   /// What hooks are for, such as services, routes and fencing, is root's to do.
   package static let user = "root"

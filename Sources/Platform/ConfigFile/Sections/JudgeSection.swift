@@ -101,7 +101,7 @@ extension Reader {
   }
 }
 
-/// Probes that a rule mentions forbid nothing by themselves: one that says otherwise contradicts it.
+/// The rule decides the effect of the probes that it names, so a probe setting that contradicts it is reported.
 func judged(_ probes: [DraftProbe], by rule: ProbeRule?, _ diagnostics: DiagnosticCollector) -> [DraftProbe] {
   guard let rule else { return probes }
   let mentioned = Set(rule.names)

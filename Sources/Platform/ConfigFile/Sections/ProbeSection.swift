@@ -16,7 +16,7 @@ package enum ProbeDefaults {
   /// Three failures: a single lost packet or slow answer moves nothing. A service whose process dies is noticed at once
   /// all the same when it holds an HTTP probe's connection, because that breaks.
   package static let fall = 3
-  /// How long a service that flaps must be well at most.
+  /// The longest time for which a flapping service must stay healthy.
   package static let longestHoldDown: Duration = .seconds(60)
   /// Success and redirection, as load balancers have it.
   package static let expectedStatus = [200...399]

@@ -63,7 +63,7 @@ extension Reader where Value == VirtualRoute {
       let sizes = VirtualRoute.mtuRange
       let mtu = map.optional("mtu", .integer(in: Int(sizes.lowerBound)...Int(sizes.upperBound)))
       let isOnLink = map.optional("onlink", .bool)
-      // What could not be read has been reported.
+      // Invalid values have already been reported.
       let isLacking = ["via": gateway == nil, "source": source == nil, "device": device == nil, "table": table == nil]
       guard let destination, !isLacking.contains(where: { $0.value && map.has($0.key) }) else { return nil }
       return map.combined { () throws(UnreadableText) in

@@ -22,7 +22,6 @@ struct DraftServer {
 }
 
 extension Reader where Value == DraftServer {
-  /// A server in either form.
   static func server(_ defaults: ServerDefaults) -> Reader {
     let mapping = mapping(defaults)
     let short = Reader<ServerText>.scalar("a server", example: "10.0.0.11", ServerText.init)

@@ -1,10 +1,9 @@
-// `protocol:` of a group and what belongs to it: who elects the master, the nodes of the cluster or VRRP.
+// A group's `protocol:` and `vrrp:` keys.
 
 import Base
 import Settings
 import VRRP
 
-/// Who elects the master of a group.
 enum ElectionProtocol: String {
   /// The nodes, by their heartbeats.
   case baton

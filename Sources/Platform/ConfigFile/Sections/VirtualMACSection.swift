@@ -80,7 +80,7 @@ struct VirtualMACCheck {
     }
   }
 
-  /// What makes a virtual MAC address impossible.
+  /// Reports settings that exclude a virtual MAC address.
   private func checkCompany(of group: DraftGroup, at position: SourcePosition) {
     if !draft.gate {
       diagnostics.error(

@@ -43,7 +43,6 @@ package enum ConfigurationTree: Hashable, Sendable {
     entries(of: bytes)?.first { $0.key.value == key }?.key.position
   }
 
-  /// The text of a scalar.
   package var word: String? { if case .scalar(let text) = self { text } else { nil } }
 
   /// The entries of a mapping; none of anything else.

@@ -16,7 +16,6 @@ struct Subject {
   }
 }
 
-/// How a value is read.
 struct Reader<Value> {
   /// The value; nil when the node is not one, which has been reported then.
   let read: (YAMLNode, Subject) -> Value?
@@ -54,9 +53,9 @@ struct Reader<Value> {
 }
 
 extension Reader {
-  /// A list of values; those that cannot be read are reported.
+  /// A list of values; invalid items are reported.
   ///
-  /// - Parameter complete: Whether the list is worth nothing without them; otherwise they are left out.
+  /// - Parameter complete: Whether an invalid item invalidates the list; otherwise it is skipped.
   static func list<Item>(
     of item: Reader<Item>,
     _ noun: String,

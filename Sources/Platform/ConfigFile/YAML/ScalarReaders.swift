@@ -51,7 +51,6 @@ extension Reader where Value == Double {
 }
 
 extension Reader where Value == UInt16 {
-  /// A TCP or UDP port.
   static var port: Reader {
     Reader { node, subject in
       Reader<Int>.integer(in: 1...65535).read(node, subject).map { UInt16($0) }

@@ -4,7 +4,6 @@
 import Base
 import CYAML
 
-/// Reads one YAML document.
 struct YAMLComposer: ~Copyable {
   /// How deep lists and mappings may nest; a Baton configuration needs 6.
   static let maximumDepth = 16

@@ -12,7 +12,6 @@ struct Located<Value> {
 extension Located: Equatable where Value: Equatable {}
 extension Located: Sendable where Value: Sendable {}
 
-/// One node of a YAML document.
 struct YAMLNode {
   /// One `key: value`.
   struct Entry {

@@ -4,13 +4,13 @@ import Base
 
 /// How a group was answered for over a time.
 package struct AvailabilityReport: Codable, Hashable, Sendable {
-  /// A time in which nobody answered.
+  /// A time in which no node served the group.
   package struct Outage: Codable, Hashable, Sendable {
     package var from: Timestamp
-    /// When somebody answered again; nil while nobody does.
+    /// Nil while the outage lasts.
     @Nullable package var until: Timestamp?
     package var seconds: Double
-    /// Whether somebody wanted it, or had it arranged so.
+    /// Whether the outage was requested or configured.
     package var planned: Bool
     /// Where it came from: `hardware`, `software`, `people`, `environment` or `unknown`.
     package var origin: String
@@ -28,15 +28,14 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
   package var group: String
   package var from: Timestamp
   package var until: Timestamp
-  /// How long somebody answered, how long nobody did, and of how long nothing is known.
   package var servedSeconds: Double
   package var unservedSeconds: Double
   package var unknownSeconds: Double
-  /// The share of the known time in which somebody answered, in percent; nil when nothing is known.
+  /// The share of the known time in which the group was served, in percent; nil when nothing is known.
   @Nullable package var availability: Double?
   /// What it should be; nil when the configuration names no target.
   @Nullable package var target: Double?
-  /// For how much longer nobody may answer in this time without missing the target; negative once it is missed.
+  /// The downtime that the target still allows in this period; negative once the target is missed.
   @Nullable package var budgetSeconds: Double?
   /// In the order of time.
   package var outages: [Outage]

@@ -3,7 +3,7 @@
 
 import Base
 
-/// What a journal says of who became master when.
+/// The changes of master in a journal.
 private struct Terms {
   struct Key: Hashable {
     let group: String

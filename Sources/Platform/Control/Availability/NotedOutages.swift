@@ -7,9 +7,9 @@ import Base
 struct NotedOutages {
   private typealias Outage = Availability.Outage
 
-  /// Those that are over, by their ids.
+  /// Finished outages, by id.
   private var measured: [String: Outage] = [:]
-  /// Those whose end nobody has told, up to when something else happened to the master.
+  /// Outages with no recorded end, cut off at the next event about the master.
   private var unfinished: [Outage] = []
   private var ongoing: (outage: Outage, master: String)?
 
@@ -78,7 +78,7 @@ struct NotedOutages {
     return Self.union(noted + others)
   }
 
-  /// Makes one of those that overlap or touch, with the cause of the first.
+  /// Merges outages that overlap or touch, keeping the cause of the first.
   private static func union(_ outages: [Outage]) -> [Outage] {
     var union: [Outage] = []
     for outage in outages.sorted(by: { $0.from < $1.from }) {

@@ -28,7 +28,7 @@ extension ServiceHistory {
     var histories = Dictionary(groups.map { ($0, ServiceHistory()) }, uniquingKeysWith: { first, _ in first })
     for record in records.sorted(by: { ($0.time, $0.sequence) < ($1.time, $1.sequence) }) {
       for (sighting, time) in record.sightings {
-        // What is about the node is about all of its groups.
+        // A node-wide event applies to all groups.
         for group in record.groups ?? record.group.map({ [$0] }) ?? groups {
           histories[group]?.take(sighting, at: time.instant)
         }

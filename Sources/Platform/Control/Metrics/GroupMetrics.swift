@@ -1,4 +1,4 @@
-// Metrics of the groups: who holds them, who could, and how they moved.
+// Per-group metrics: masters, eligibility and moves.
 
 extension Metrics {
   static let ofGroups: [Definition] = [

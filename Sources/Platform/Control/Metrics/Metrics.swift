@@ -1,13 +1,10 @@
-// The agent's metrics for Prometheus, written once for `baton metrics` and for whoever else shows them. Docs/Reference/Metrics.md
-// lists them.
+// The agent's Prometheus metrics, listed in Docs/Reference/Metrics.md.
 //
 // A state is never a label: each change would make new series, and the old ones would seem to go on.
 
-/// What Prometheus gets to read.
 package enum Metrics {
   package typealias Definition = Metric<StatsReport>
 
-  /// The media type of the text.
   package static let mediaType = "text/plain; version=0.0.4; charset=utf-8"
 
   /// All metrics but `up`. Each series has the label `cluster`, since groups of several clusters may have the same name.

@@ -16,7 +16,6 @@ package struct BGPReport: Codable, Hashable, Sendable {
   }
 }
 
-/// The session with one router.
 package struct BGPSessionReport: Codable, Hashable, Sendable {
   /// The states of RFC 4271, section 8.
   package enum State: String, LenientWord {

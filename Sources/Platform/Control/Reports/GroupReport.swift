@@ -1,7 +1,5 @@
-// One group as one node sees it: who holds it, why, since when, and what each node says of itself. Part of the same
-// schema as StatusReport; `baton status GROUP --json` prints exactly this.
+// One group as one node sees it. Part of StatusReport's schema; `baton status GROUP --json` prints exactly this.
 
-/// One group.
 package struct GroupReport: Codable, Hashable, Sendable {
   /// The states that operators know (architecture: "Words").
   package enum State: String, Codable, Hashable, Sendable, CaseIterable {
@@ -27,7 +25,6 @@ package struct GroupReport: Codable, Hashable, Sendable {
     package static var standIn: Mode { .failover }
   }
 
-  /// The group's name.
   package var name: String
   /// The reporting node's own state.
   package var state: State
@@ -61,7 +58,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var probes: [ProbeReport]
   /// Its hooks on the reporting node; nil when there are none.
   @Nullable package var hooks: [HookReport]?
-  /// The share of the time in which somebody should answer, in percent; nil when the configuration names none.
+  /// In percent; nil if not configured.
   @Nullable package var availabilityTarget: Double?
   /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
   @Nullable package var heartbeatsBlocked: Bool?
@@ -141,7 +138,7 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
   package var present: Bool
   /// The MAC address at which neighbours find it on whatever node; nil for that of the node's interface.
   @Nullable package var virtualMAC: String?
-  /// Whether nobody serves it, because the master's configuration lacks it; nil from an agent that does not compare them.
+  /// Whether the master's configuration lacks this VIP; nil from an agent that does not compare VIPs.
   @Nullable package var unserved: Bool?
   /// Whether the reporting node announces it to at least one router; nil in a group without `bgp`.
   @Nullable package var announced: Bool? = nil
@@ -165,7 +162,6 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
 
 /// What one node says of itself in one group.
 package struct GroupNodeReport: Codable, Hashable, Sendable {
-  /// The node's name.
   package var node: String
   /// Its state; nil when it is not heard.
   @Nullable package var state: GroupReport.State?
@@ -241,7 +237,6 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
 
 /// What a node's heartbeat says of one of its probes.
 package struct PeerProbeReport: Codable, Hashable, Sendable {
-  /// The probe's name.
   package var name: String
   /// The kind of its last outcome: `passed`, `connection refused`, …; `unknown` before the first.
   package var outcome: String
@@ -297,7 +292,6 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   package var kind: String
   /// Whom it asks, such as `127.0.0.1:80` or `GET http://127.0.0.1:80/health`.
   package var target: String
-  /// What the last attempts amount to.
   package var verdict: Verdict
   /// What the last attempt found, in the words of the journal; nil before the first.
   @Nullable package var lastOutcome: String?

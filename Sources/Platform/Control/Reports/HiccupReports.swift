@@ -18,7 +18,6 @@ package struct LatenessReport: Codable, Hashable, Sendable {
   package var isClose: Bool { worstMilliseconds * 2 >= toleratedMilliseconds }
 }
 
-/// A group's ride-through.
 package struct RideThroughReport: Codable, Hashable, Sendable {
   /// How long a takeover is provisional.
   package var limitMilliseconds: Int64

@@ -4,7 +4,6 @@
 package struct LeaseReport: Codable, Hashable, Sendable {
   /// Whether the kernel closes a gate when the lease runs out.
   package enum Gate: String, LenientWord {
-    /// It does.
     case on
     /// The configuration wants none.
     case off
@@ -16,13 +15,12 @@ package struct LeaseReport: Codable, Hashable, Sendable {
 
   /// For how long the node may still answer unless it renews the lease; nil while it holds nothing.
   @Nullable package var remainingMilliseconds: Double?
-  /// Whether there is a gate.
   package var gate: Gate
-  /// Why there is none that was wanted.
+  /// The reason why it is missing although wanted.
   @Nullable package var gateProblem: String?
   /// Why the lease is renewed by transactions of nf_tables, and not by packets.
   @Nullable package var renewalProblem: String?
-  /// How long the kernel keeps an address that nobody refreshes.
+  /// How long the kernel keeps an address that is not refreshed.
   package var addressLifetimeSeconds: Int
   /// The process that watches the agent; nil when there is none at the moment.
   @Nullable package var guardian: Int?

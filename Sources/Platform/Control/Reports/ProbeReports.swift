@@ -15,9 +15,7 @@ package struct ProbesReport: Codable, Hashable, Sendable {
   }
 }
 
-/// The probes of one group.
 package struct ProbesOfGroup: Codable, Hashable, Sendable {
-  /// The group's name.
   package var name: String
   /// Its probes on the reporting node, in the order of the configuration.
   package var probes: [ProbeReport]
@@ -76,9 +74,8 @@ package struct ProbeHistoryReport: Codable, Hashable, Sendable {
   }
 }
 
-/// One attempt that was made because somebody asked for it. It counts for nothing.
+/// A probe attempt made on request. It does not affect the verdict.
 package struct ProbeTrialReport: Codable, Hashable, Sendable {
-  /// One step of it.
   package struct Step: Codable, Hashable, Sendable {
     /// What was done, such as `connected`.
     package var name: String
@@ -95,7 +92,6 @@ package struct ProbeTrialReport: Codable, Hashable, Sendable {
   package var probe: String
   package var kind: String
   package var target: String
-  /// Whether it passed.
   package var passed: Bool
   /// What it found, in the words of the journal.
   package var outcome: String

@@ -30,7 +30,7 @@ package struct ProviderReport: Codable, Hashable, Sendable {
 
   /// Without its arguments, which may hold secrets.
   package var program: String
-  /// What the cloud moves.
+  /// The addresses that the provider moves.
   package var addresses: [String]
   /// The last answer; only a master asks.
   package var view: View = .unknown

@@ -15,9 +15,7 @@ package struct ServicesReport: Codable, Hashable, Sendable {
   }
 }
 
-/// The services of one group.
 package struct ServicesOfGroup: Codable, Hashable, Sendable {
-  /// The group's name.
   package var name: String
   /// The node that serves now; nil when none is known to.
   @Nullable package var master: String?
@@ -28,11 +26,10 @@ package struct ServicesOfGroup: Codable, Hashable, Sendable {
   }
 }
 
-/// One virtual service.
 package struct ServiceReport: Codable, Hashable, Sendable {
-  /// Who gets new connections.
+  /// Which servers get new connections.
   package enum State: String, LenientWord {
-    /// The fit servers.
+    /// The healthy servers.
     case serving
     /// The sorry server alone, since the others have too little weight.
     case sorry

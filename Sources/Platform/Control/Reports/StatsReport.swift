@@ -80,7 +80,7 @@ package struct SpansReport: Codable, Hashable, Sendable {
   package var count: UInt64
   /// Their sum.
   package var seconds: Double
-  /// In rising order. What took longer than the last one says is in `count` alone.
+  /// In ascending order. Samples above the last bucket appear only in `count`.
   package var buckets: [Bucket]
 
   package init(_ histogram: Histogram) {
@@ -124,7 +124,6 @@ package struct TransitionStats: Codable, Hashable, Sendable {
   }
 }
 
-/// What came of a probe's attempts.
 package struct ProbeStats: Codable, Hashable, Sendable {
   package var group: String
   package var probe: String
@@ -140,7 +139,6 @@ package struct ProbeStats: Codable, Hashable, Sendable {
   }
 }
 
-/// What came of a hook's runs.
 package struct HookStats: Codable, Hashable, Sendable {
   package var group: String
   package var hook: String

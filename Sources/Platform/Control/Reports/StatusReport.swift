@@ -10,7 +10,6 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var schema: Int
   /// When the report was made.
   package var time: Timestamp
-  /// The cluster's name.
   package var cluster: String
   /// The name of the node that reports.
   package var node: String
@@ -20,7 +19,6 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var uptimeMilliseconds: Int64
   /// The fingerprint of its configuration, 16 hexadecimal digits: equal on nodes that are configured alike.
   package var configuration: String
-  /// The heartbeat interval.
   package var intervalMilliseconds: Double
   /// Whether the agent got real-time scheduling.
   package var realtime: Bool
@@ -130,7 +128,7 @@ package struct NodeReport: Codable, Hashable, Sendable {
     case suspect
     /// It answers no more.
     case dead
-    /// It said that it stops.
+    /// The node has announced its shutdown.
     case leaving
     /// It was not heard yet.
     case unknown
@@ -138,7 +136,6 @@ package struct NodeReport: Codable, Hashable, Sendable {
     package static var standIn: State { .unknown }
   }
 
-  /// What a node is there for.
   package enum Role: String, LenientWord {
     /// It may hold VIPs.
     case node
@@ -148,11 +145,9 @@ package struct NodeReport: Codable, Hashable, Sendable {
     package static var standIn: Role { .node }
   }
 
-  /// The node's name.
   package var name: String
   /// Whether it is the reporting node itself.
   package var isHere: Bool
-  /// What is known of its incarnation.
   package var state: State
   /// Its software version; nil before it was heard.
   @Nullable package var version: String?
@@ -223,7 +218,6 @@ package struct PathReport: Codable, Hashable, Sendable {
     case up
     /// A heartbeat is missing.
     case suspect
-    /// Silent.
     case down
     /// Nothing arrived yet.
     case unknown
@@ -233,9 +227,7 @@ package struct PathReport: Codable, Hashable, Sendable {
 
   /// The path's number, from 1: the position of both addresses in the nodes' lists.
   package var index: Int
-  /// This end's address.
   package var local: String
-  /// The other end's address.
   package var remote: String
   /// Whether heartbeats get through.
   package var state: State
@@ -245,7 +237,6 @@ package struct PathReport: Codable, Hashable, Sendable {
   @Nullable package var lossInPercent: Double?
   /// The share of this node's recent heartbeats that the other reports as lost, 0 to 100; nil before it reported.
   @Nullable package var lossOutPercent: Double?
-  /// Datagrams sent on this path.
   package var sent: UInt64
   /// Datagrams received on this path and accepted.
   package var received: UInt64

@@ -1,4 +1,4 @@
-// Who decides about a group where a master needs a majority. Part of the same schema as StatusReport.
+// The voters of a group that needs a quorum. Part of StatusReport's schema.
 
 /// How a group's voters stand, as the reporting node knows it.
 package struct VoteReport: Codable, Hashable, Sendable {
@@ -6,7 +6,7 @@ package struct VoteReport: Codable, Hashable, Sendable {
   package enum Answer: String, LenientWord {
     /// It has promised the group to the reporting node.
     case granted
-    /// It has promised the group to another node, or to nobody.
+    /// It has promised the group to another node, or to none.
     case withheld
     /// It does not know yet that it is asked.
     case unaware
@@ -45,7 +45,7 @@ package struct VoteReport: Codable, Hashable, Sendable {
     }
 
     package var answer: Answer
-    /// The node that has its vote; nil when that is this one, or nobody is known to have it.
+    /// The node that has its vote; nil when that is this one, or no node is known to have it.
     @Nullable package var holder: String?
     /// For how long its vote counts from now on, unless it is renewed; nil without one.
     @Nullable package var remainingMilliseconds: Double?
@@ -77,9 +77,8 @@ package struct VoteReport: Codable, Hashable, Sendable {
   package var majority: Int
   /// Whether it needs them as yet. While a configuration or a release is being changed, it does not.
   package var inForce: Bool
-  /// Whom the reporting node has promised the group to; nil for nobody.
+  /// The node that has the reporting node's vote, if any.
   @Nullable package var promisedTo: String?
-  /// The other voters.
   package var others: [Voter]
   /// An arbiter outside of the cluster; nil where there is none.
   @Nullable package var arbiter: Arbiter?

@@ -6,13 +6,11 @@ import Base
 ///
 /// The buckets are the same for everything: each reaches twice as far as the one before, from 100 µs to 13 s.
 package struct Histogram: Sendable {
-  /// How many buckets there are. What is longer than the last one reaches is in `count` alone.
+  /// The number of buckets. Samples above the last one appear only in `count`.
   package static let size = 18
 
   private var buckets = InlineArray<18, UInt64>(repeating: 0)
-  /// How many spans there were.
   package private(set) var count: UInt64 = 0
-  /// Their sum.
   package private(set) var sum: Duration = .zero
 
   package init() {}

@@ -5,18 +5,14 @@ import System
 
 /// One address that could not be added, removed or announced, while others of the same call may have been.
 package struct AddressFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What was to be done with the address.
   package enum Operation: String, Hashable, Sendable {
     case add
     case remove
     case announce
   }
 
-  /// What was to be done.
   package let operation: Operation
-  /// With which address.
   package let address: VirtualAddress
-  /// Why it was not.
   package let cause: Errno
 
   package init(operation: Operation, address: VirtualAddress, cause: Errno) {

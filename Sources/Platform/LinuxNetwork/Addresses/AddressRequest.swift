@@ -86,7 +86,6 @@ struct AddressRequest: ~Copyable {
     return request
   }
 
-  /// The request to remove it.
   func delete() throws(Errno) -> RouteRequest {
     var message: OpaquePointer?
     let result = rtnl_addr_build_delete_request(object, 0, &message)

@@ -1,14 +1,13 @@
 // Puts virtual addresses onto interfaces and takes them off again: what makes a host the master for its clients.
 //
-// Both directions mean a state, not a step: after `add` the address is there, after `remove` it is not, whatever was
-// there before, so either may be repeated. Each address succeeds or fails by itself, with its cause. What others put onto
-// the host is never touched, even where it is the same address.
+// `add` and `remove` are idempotent. Each address succeeds or fails by itself, with its cause. An address that Baton
+// did not add is never touched, even if it equals a VIP.
 
 import Base
 import Synchronization
 import System
 
-/// The kernel's address and link tables. Calls block while the kernel works; one that comes while another runs waits.
+/// The kernel's address and link tables. Calls block, and are serialized.
 package final class AddressTable: Sendable {
   private let host: Mutex<HostAddresses>
 
@@ -21,7 +20,7 @@ package final class AddressTable: Sendable {
     }
   }
 
-  /// Makes the host hold the addresses, in the order given. One that Baton has put there is brought up to date.
+  /// Adds the addresses in the order given, and updates any that Baton has already added.
   ///
   /// Each is alone in its network (/32 or /128) and gets Baton's protocol tag. So no own address of the host depends on it,
   /// or it on them. Clients in its configured network are answered by the host's own addresses there, or else by a route
@@ -39,8 +38,8 @@ package final class AddressTable: Sendable {
     }
   }
 
-  /// Makes the host no longer hold the addresses for Baton, whatever has become of their interfaces' names. One that is not
-  /// there is a success. So is one that the host has by itself: it stays.
+  /// Removes Baton's addresses, even from renamed interfaces. An absent address counts as a success, as does one of the
+  /// host's own, which stays.
   ///
   /// - Returns: The addresses that failed, each with its cause; the others are gone.
   package func remove(_ addresses: [VirtualAddress]) -> [AddressFailure] {
@@ -70,7 +69,7 @@ package final class AddressTable: Sendable {
   /// Removes services, routes, rules and interfaces that another process of Baton's has left, the last ones first. Routes, rules and
   /// interfaces that others have put there stay.
   ///
-  /// - Returns: Those that were there, each with the cause if it still is.
+  /// - Returns: The entries found, each with the error if it could not be removed.
   package func withdraw(_ entries: [RoutingEntry]) -> [(entry: RoutingEntry, cause: Errno?)] {
     let services = entries.compactMap { if case .service(let traffic) = $0 { traffic } else { nil } }
     let interfaces = entries.compactMap { if case .interface(let interface) = $0 { interface } else { nil } }
@@ -92,15 +91,14 @@ package final class AddressTable: Sendable {
 
   // MARK: Virtual services
 
-  /// Says which virtual services the host is to have, and with which addresses. What differs is changed at once. They are there
-  /// before the first address; call `settleServices` after the last one has gone.
+  /// Says which virtual services the host is to have, and with which addresses. Changes apply at once. Services are
+  /// added before the first address; call `settleServices` after the last one has gone.
   package func balance(_ groups: [GroupServices]) { host.withLock { $0.balance(groups) } }
 
-  /// Has the kernel's sync daemon tell other directors of connections, and hear of theirs; nil for no longer. One that somebody
-  /// else has started is left alone.
+  /// Configures the IPVS connection sync daemon; nil stops it. A daemon that Baton did not start is left alone.
   package func synchronize(_ sync: ServiceSync?) { host.withLock { $0.synchronize(sync) } }
 
-  /// Puts back what somebody has removed, and tries again what was refused.
+  /// Restores removed services, and retries refused ones.
   package func reviewServices() { host.withLock { $0.reviewServices() } }
 
   /// Removes the services of groups that have no address here any more. It may take long for thousands of servers, so it is apart
@@ -123,8 +121,7 @@ package final class AddressTable: Sendable {
     }
   }
 
-  /// The addresses with the interfaces that their neighbours are to know them at. One that should have a virtual MAC address
-  /// and is not here is left out.
+  /// The addresses with the interfaces to announce them on. Omits virtual-MAC addresses that this host does not hold.
   package func placed(_ addresses: [VirtualAddress]) -> [VirtualAddress] {
     host.withLock { host in addresses.compactMap { host.place(of: $0) } }
   }

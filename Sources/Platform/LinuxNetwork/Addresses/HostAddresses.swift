@@ -1,6 +1,5 @@
-// The host's addresses, changed over one socket. What this process has put there is remembered with the interface's index:
-// names change, and an address stays where it is when they do. All else is looked up, and only what has Baton's mark is
-// taken away.
+// Changes the host's addresses over one socket. Addresses that this process added are tracked by interface index, which
+// survives a rename. Others are looked up, and removed only if they have Baton's tag.
 
 import Base
 import CLinux
@@ -83,8 +82,8 @@ struct HostAddresses: ~Copyable, Sendable {
     return outcomes
   }
 
-  /// Brings up to date what is there already and has Baton's mark: left by an earlier incarnation, or added with an answer
-  /// that got lost. What the host has by itself remains a failure.
+  /// Updates existing addresses that have Baton's tag: left by an earlier incarnation, or added with a lost
+  /// acknowledgement. An address of the host's own remains a failure.
   private mutating func takeOver(
     _ addresses: [VirtualAddress],
     _ places: AddressPlaces,
@@ -177,7 +176,7 @@ struct HostAddresses: ~Copyable, Sendable {
   private mutating func remove(_ stray: InstalledAddress, for address: VirtualAddress) -> Errno? {
     let dependents = dependents(of: stray)
     let outcome = socket.perform(count: 1) { _ throws(Errno) in try AddressRequest(stray).delete() }
-    // The kernel refuses those that have stayed, and that is well.
+    // The kernel refuses addresses that are still present, which is harmless.
     _ = socket.perform(count: dependents.count) { number throws(Errno) in
       try RouteRequest(Int32(RTM_NEWADDR), NLM_F_CREATE | NLM_F_EXCL, dependents[number])
     }
@@ -226,7 +225,7 @@ struct HostAddresses: ~Copyable, Sendable {
     _ = places(of: held.keys.filter { interfaces.interface(of: $0) != nil })
   }
 
-  /// Learns what goes with which addresses; those that are on another interface now.
+  /// Applies the plan, and returns the addresses whose interface has changed.
   mutating func configure(_ plan: RoutingPlan) -> [VirtualAddress] {
     let changed = routes.unwanted.symmetricDifference(plan.withoutPrefixRoute)
     routes.unwanted = plan.withoutPrefixRoute

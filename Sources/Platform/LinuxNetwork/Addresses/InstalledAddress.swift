@@ -33,17 +33,14 @@ package struct InstalledAddress: Hashable, Sendable {
     package static let noPrefixRoute = Flags(rawValue: UInt32(IFA_F_NOPREFIXROUTE))
   }
 
-  /// The address.
   package let address: IPAddress
   /// The prefix length, 0 to 32 or 128.
   package let prefixLength: Int
-  /// The interface's name.
   package let interface: String
-  /// The interface's index.
   package let interfaceIndex: Int32
   /// The state and options of the address.
   package let flags: Flags
-  /// Who added it (IFA_PROTO); 0 where nobody said or the kernel is older than 5.18.
+  /// IFA_PROTO, which identifies the address's creator; 0 if unset, or before Linux 5.18.
   package let protocolTag: UInt8
   /// How long it stays from the moment it was reported, in whole seconds; nil for ever.
   package let lifetime: Duration?

@@ -10,11 +10,11 @@ import System
 
 private typealias CTA = ConntrackAttribute
 
-/// A translated connection.
+/// A DNAT connection.
 package struct Translation: Hashable, Sendable {
   /// As the client addressed it.
   package let connection: LocalConnection
-  /// Where it is led.
+  /// The DNAT target.
   package let target: IPAddress
 
   /// Reads an `IPCTNL_MSG_CT_NEW` message; nil for any other connection, and for one that is not established.
@@ -91,7 +91,7 @@ package struct Conntrack: ~Copyable {
     }
   }
 
-  /// Deletes the entries of translations, or of sockets.
+  /// Deletes the entries of NAT connections, or of sockets.
   ///
   /// - Returns: For each nil, or the cause. ENOENT means that it was gone.
   package mutating func delete(_ connections: [LocalConnection]) -> [Errno?] {

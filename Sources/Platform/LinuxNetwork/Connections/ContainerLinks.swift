@@ -1,4 +1,4 @@
-// Whether a translated connection ends on this host. One that is forwarded to another host can survive a move, with conntrackd.
+// Whether a NAT connection ends on this host. A forwarded connection can survive a move, with conntrackd.
 
 import Base
 import CLinux

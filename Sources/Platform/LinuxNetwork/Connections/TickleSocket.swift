@@ -26,7 +26,7 @@ package struct TickleSocket: ~Copyable {
         protocolNumber: Int32(IPPROTO_TCP)
       )
       [sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 0)].attach(to: socket.number)
-      // What waits for a neighbour that is switched off counts against the buffer.
+      // Packets queued for an unreachable neighbour count against the buffer.
       setSendBuffer(socket.number, bytes: 1 << 20)
       let name = SocketName(address, interface: scope)
       if (try? name.use(socket.number, bind)) == nil {

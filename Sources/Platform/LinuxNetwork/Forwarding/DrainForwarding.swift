@@ -23,7 +23,7 @@ package final class DrainForwarding: Sendable {
 
   private struct State: ~Copyable, Sendable {
     var socket: NetfilterSocket
-    /// What the kernel has not refused yet.
+    /// The features that the kernel has not refused yet.
     var features: ForwardingFeatures
     var installed: [String: Installed] = [:]
   }

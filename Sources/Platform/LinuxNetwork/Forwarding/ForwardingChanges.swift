@@ -101,7 +101,7 @@ struct ForwardingChanges {
     let ingress = UInt32(NF_NETDEV_INGRESS.rawValue)
     if isNew { table.create(chain: device.arriving, hook: ingress, device: device.name, &batch) }
     table.append(link.arrivingRules(on: device), to: device.arriving, &batch)
-    // What leaves by a bridge's port may be another host's.
+    // A packet that leaves by a bridge's port may be another host's.
     guard features.hasEgressHook, !device.isBridgePort else { return }
     if isNew { table.create(chain: device.leaving, hook: Self.egress, device: device.name, &batch) }
     table.append([[.goTo(ForwardingFamily.opening)]], to: device.leaving, &batch)

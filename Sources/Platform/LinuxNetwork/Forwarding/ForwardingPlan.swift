@@ -10,8 +10,8 @@ package struct ForwardingPlan: Hashable, Sendable {
     /// As it is configured, so the one below a virtual MAC address.
     package var interface: String
     package var addresses: [IPAddress]
-    /// The own MAC addresses of the nodes that drain, mostly one. A packet goes to the first. What comes from one of them goes to the
-    /// next, and what comes from the last stays here, so nothing goes round for ever.
+    /// The MAC addresses of the draining nodes, usually one. A packet goes to the first; if it comes from one of them,
+    /// to the next; and if from the last, it stays here. So packets cannot loop.
     package var hops: [HardwareAddress]
     package var virtualMACs: [HardwareAddress]
     package var inlets: [Inlet] = []

@@ -107,7 +107,7 @@ struct ForwardingLink {
 
   /// Tells this host's connections from older ones.
   func sortingRules(_ family: ForwardingFamily, _ features: ForwardingFeatures) -> [[NetfilterExpression]] {
-    // Those that are known by now are named again, since nft(8) lists headers by them.
+    // Protocol matches are repeated, because nft(8) needs them to decode the headers when listing.
     let tcp: [NetfilterExpression] = family.matches + .isTCP
     let syn: [NetfilterExpression] = tcp + ForwardingFamily.isSYN(orAnswer: !features.hasEgressHook)
     let rules: [[[NetfilterExpression]]] = [

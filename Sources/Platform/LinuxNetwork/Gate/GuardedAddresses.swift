@@ -8,7 +8,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   package let all: [VirtualAddress]
   /// Those of them that also take packets for a real server, see `LeaseGateTable`.
   package private(set) var direct: [VirtualAddress]
-  /// Those of them that need a quorum lease.
+  /// The addresses that need a quorum lease.
   package let elected: Set<VirtualAddress>
   /// Those of them that have a virtual MAC address; nil when none has.
   package var virtual: Virtual?
@@ -18,7 +18,7 @@ package struct GuardedAddresses: Hashable, Sendable {
   package var mayDrain: Bool = false
   /// The health ports, which are guarded whatever the address.
   package var ports = GuardedPorts()
-  /// Those that drain while they are held. The gate keeps this itself.
+  /// The addresses that drain while held. Maintained by the gate.
   var drain = GateDrain()
   /// All, to look one up among thousands.
   private let known: Set<VirtualAddress>

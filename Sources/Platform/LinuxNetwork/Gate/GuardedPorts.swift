@@ -10,7 +10,7 @@ import CNetlink
 /// The TCP ports of this host that answer only under a lease.
 package struct GuardedPorts: Hashable, Sendable {
   package var all: [UInt16] = []
-  /// Those of them that need a quorum lease as well.
+  /// The ports that also need a quorum lease.
   package var elected: [UInt16] = []
   /// Whether they can be reached by IPv6.
   package var hasIPv6: Bool = false

@@ -1,7 +1,7 @@
-// The first layer of the lease: the kernel lets the virtual addresses be answered for only as long as somebody keeps
-// saying so. When the agent dies, hangs or is late, nobody says so, and the gate closes by itself, to the kernel's tick,
-// with no process needed. (The tables are described in LeaseGateTable.swift, the transactions in LeaseGateChanges.swift.
-// LeaseGateSetup.swift puts them up. RenewalSender.swift renews the lease without a transaction.)
+// The first layer of the lease: the kernel answers for the VIPs only while the agent keeps renewing. If the agent dies,
+// hangs or is late, the gate closes by itself, to the kernel's tick. (See LeaseGateTable.swift for the tables,
+// LeaseGateChanges.swift for transactions, LeaseGateSetup.swift for installation, and RenewalSender.swift for renewal
+// without a transaction.)
 //
 // There is one lease for all addresses, and a list of those that are held, that is, open while the lease lives. So to
 // renew costs the same however many they are. And the lease is a chain: each renewal stands on the one before, and fails
@@ -34,7 +34,7 @@ package final class LeaseGate: Sendable {
   let state: Mutex<State>
   /// Whether there is a socket for `renewByPackets`.
   package let sendsPackets: Bool
-  /// Why there is none that was wanted.
+  /// The reason why it is missing although wanted.
   package let packetProblem: Errno?
 
   /// The socket, and what is known of the tables.
@@ -93,7 +93,7 @@ package final class LeaseGate: Sendable {
   /// It is even. The next one is for interfaces that are about to go.
   package static func interfaceGroup(of name: String) -> UInt32 { max(WireID(name: name).rawValue & 0x7fff_fffe, 2) }
 
-  /// What the names of all clusters' gates begin with.
+  /// The name prefix of every cluster's gate.
   static let prefix = "baton-"
 
   /// The kernel's tick, to which it counts the time of the gate.
@@ -211,7 +211,7 @@ extension LeaseGate {
   package func close(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
     guard addresses.contains(where: self.addresses.contains) else { return }
     let drained: [VirtualAddress] = state.withLock { $0.addresses.drain.end(addresses) }
-    // What is not guarded yet cannot be closed.
+    // An address must be guarded before it can be closed.
     if isBehind { try enter(addresses) { _ in false } }
     var batch = changes.close(self.addresses, holding: addresses, drained: drained)
     try commit(&batch, .close, isCounted: true)
@@ -320,7 +320,7 @@ extension LeaseGate {
     }
   }
 
-  /// More than anybody waits, and what the kernel's arithmetic bears.
+  /// Effectively unlimited, without overflowing the kernel's arithmetic.
   private static let longest = Duration.seconds(1_000_000_000)
 
   /// Whole milliseconds as the kernel takes them.

@@ -1,11 +1,11 @@
 // The gate's transactions, spelled out.
 //
 // The time of an element cannot be set anew by adding it again, so to renew means: delete the lease and add it with new
-// time, in one transaction, between which no packet comes. That it must be deleted first is the point: the deletion of an
-// element whose time is up fails, and with it the whole. So whoever comes late, because the process was stopped, starved
-// or waiting for another's transaction, changes nothing, whatever it believed when it sent. What opens addresses does so
-// behind such a renewal; what begins a new lease takes every address out of what is held, in the same transaction.
-// (Kernels from 6.12 on can also change an element in place, but then a late renewal opens the gate.)
+// time, in one transaction, between which no packet comes. That it must be deleted first is the point: the deletion of
+// an element whose time is up fails, and with it the whole. So a process that is late, because it was stopped, starved
+// or waiting for another's transaction, changes nothing, whatever it believed when it sent. A transaction that opens
+// addresses starts with such a renewal; a transaction that begins a new lease also empties the held set. (Kernels from
+// 6.12 on can also change an element in place, but then a late renewal opens the gate.)
 
 import Base
 import CLinux
@@ -75,7 +75,7 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Enters more addresses. What is held of them opens only while a lease lives, and the next one begins with nothing held.
+  /// Guards more addresses. Held ones are open only during a lease, and the next lease begins with nothing held.
   func enter(_ addresses: GuardedAddresses, holding: [VirtualAddress]) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases { enter(addresses, holding, in: table, &batch) }
@@ -107,7 +107,7 @@ struct LeaseGateChanges {
 
   /// Gives the lease new time, if it lives, and holds some of the addresses besides.
   ///
-  /// - Parameter drained: Those that drain no more.
+  /// - Parameter drained: The addresses whose drain has ended.
   func open(_ addresses: GuardedAddresses, holding: [VirtualAddress], drained: [VirtualAddress], milliseconds: UInt64)
     -> NetfilterBatch
   {
@@ -240,7 +240,7 @@ extension LeaseGateChanges {
 
   private func addRules(in table: LeaseGateTable, around addresses: GuardedAddresses, _ batch: inout NetfilterBatch) {
     for chain in table.chains(around: addresses) {
-      // One that only some configurations need stays, empty, until the tables are made anew.
+      // An optional chain stays, empty, until the tables are recreated.
       if !table.chains.contains(chain) { self[table].create(chain: chain.name, hook: chain.hook, &batch) }
       self[table].append(chain.rules(in: table, around: addresses), to: chain.name, &batch)
     }

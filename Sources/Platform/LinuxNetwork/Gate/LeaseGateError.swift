@@ -7,7 +7,6 @@ import System
 
 /// Why the gate could not do what it was asked for.
 package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What was to be done.
   package enum Operation: String, Hashable, Sendable {
     case install
     case update
@@ -26,8 +25,8 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
   case unavailable(Errno)
   /// It came too late: the time of the lease was up, or it was ended. Nothing was changed: what had closed stayed closed.
   case expired(Operation)
-  /// The gate's tables, or parts of them, are gone: never installed, or removed by somebody else, `nft flush ruleset` for
-  /// instance. Nothing was changed. The addresses may be unguarded until the gate is restored.
+  /// The gate's tables, or parts of them, are gone: never installed, or removed by another program, `nft flush ruleset`
+  /// for instance. Nothing was changed. The addresses may be unguarded until the gate is restored.
   case notInstalled(Operation)
   /// Anything else that the kernel refused. Nothing was changed.
   case refused(Operation, Errno)

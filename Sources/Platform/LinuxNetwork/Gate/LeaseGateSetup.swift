@@ -34,8 +34,7 @@ extension LeaseGate {
   /// Whether a gate of this name stands, whichever process put it up.
   package var isInstalled: Bool { (try? list(.lease, in: .ip)) != nil }
 
-  /// Puts the gate up again that somebody has removed or changed, open for the addresses in `holding`, with a lease of this time and,
-  /// where there is one, a quorum lease of that.
+  /// Reinstalls a gate that was removed or changed, open for `holding`, with the given lease and quorum lease.
   ///
   /// Unlike all else this opens with no chain to protect it, because the chain went with the tables. So the caller must ask
   /// its own clock whether its lease lives, before the call and again after it, and `end` what came too late.
@@ -51,7 +50,7 @@ extension LeaseGate {
   ) throws(LeaseGateError) {
     let addresses: GuardedAddresses = withDrain(addresses)
     let milliseconds = try Self.milliseconds(time, .restore)
-    // One that is as good as over stays over.
+    // A quorum lease that has almost expired is not restored.
     let rest = quorum.flatMap { try? Self.milliseconds($0, .restore) }
     let first = addresses.first(most)
     let held = holding.filter(first.contains)

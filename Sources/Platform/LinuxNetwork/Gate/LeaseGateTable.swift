@@ -1,5 +1,5 @@
-// The gate as nf_tables sees it: a table of Baton's own for each of IPv4, IPv6 and ARP. What answers for a guarded address
-// passes while the address is held and the lease lives, and is dropped otherwise; no chain of anybody else is touched.
+// The gate as nf_tables sees it: a table of Baton's own for each of IPv4, IPv6 and ARP. Traffic for a guarded address
+// passes while the address is held and the lease lives, and is dropped otherwise; no other program's chain is touched.
 // This is IPv4, as nft(8) lists it:
 //
 //     table ip baton {
@@ -18,26 +18,27 @@
 //       }
 //     }
 //
-// What is held under a quorum lease as well, so that a majority of the nodes has to let this host answer, stands in a set of its own:
+// Addresses that also need a quorum lease have their own set:
 //
 //         ip daddr @elected meta protocol @lease meta protocol @mandate accept
 //
 // The lease is one element, and the one key that every packet of a table has is its protocol. Each look into a set costs
 // a packet some 50 ns and each hook as much again, so there are as few of both as can be.
 //
-// Arriving packets are caught in `prerouting`, before connection tracking and address translation (priority −450), not
-// in `input`: a published port (DNAT) leaves the path to `input` before it gets there, and connections that are tracked
-// already must stop as well. What this host merely forwards to the holder is not local (`fib`) and passes. `fib` looks
-// into the main local table: a virtual address inside a VRF is closed by what is not resolved alone.
+// Arriving packets are caught in `prerouting`, before connection tracking and NAT (priority −450), not in `input`: a
+// published port (DNAT) leaves the path to `input` before it gets there, and connections that are tracked already must
+// stop as well. Traffic that this host merely forwards to the holder is not local (`fib`) and passes. `fib` looks into
+// the main local table: a virtual address inside a VRF is closed by what is not resolved alone.
 //
-// In ARP and neighbour discovery it is the answers that are stopped, not the questions, so a closed host still hears the
-// announcements of the holder and its own packets find their way to it. An ARP answer names the address as its sender
-// (RFC 826); the kernel sends a neighbour advertisement for an address of its own from that address, so it is caught
-// with all ICMPv6 that leaves from there. (A rule on the target field would be one that nft 1.0 lists but cannot load
-// again.) What else a closed host sends from the address is no answer, since nothing arrives, and may leave.
+// In ARP and neighbour discovery it is the answers that are stopped, not the questions, so a closed host still hears
+// the announcements of the holder and its own packets find their way to it. An ARP answer names the address as its
+// sender (RFC 826); the kernel sends a neighbour advertisement for an address of its own from that address, so it is
+// caught with all ICMPv6 that leaves from there. (A rule on the target field would be one that nft 1.0 lists but cannot
+// load again.) Other traffic that a closed host sends from the address is no answer, since nothing arrives, and may
+// leave.
 //
 // A real server behind a balancer that lets it answer directly has the virtual address as well, on `lo`. There `direct` lets
-// packets through that the balancer sends it, whoever is master; ARP and neighbour discovery stay closed. An address on the
+// packets through that the balancer sends it, on backups too; ARP and neighbour discovery stay closed. An address on the
 // interface that a packet came in by is the one that moves, and is not meant, unless that is a tunnel.
 //
 // Addresses with a virtual MAC address are on interfaces of their own, which a group number tells from others. There are rules for
@@ -53,15 +54,14 @@
 // RenewalPacket.swift has the rules by which a packet renews the lease, GateDrain.swift those for addresses that drain, and
 // GuardedPorts.swift those for health ports.
 //
-// Traffic over the loopback interface passes: a host's talk to itself makes nobody else believe anything. Packet
-// sockets pass too, they lie below these hooks: what Baton announces itself is for the agent to withhold.
+// Traffic over the loopback interface passes: no other host sees it. Packet sockets pass too, they lie below these
+// hooks: the agent must withhold its own announcements.
 
 import Base
 import CLinux
 import CNetlink
 import Glibc
 
-/// One of the gate's tables.
 enum LeaseGateTable: CaseIterable {
   case ip
   case ip6
@@ -103,7 +103,7 @@ enum LeaseGateTable: CaseIterable {
     }
   }
 
-  /// Those that it has around some addresses.
+  /// The chains that this table needs to guard the addresses.
   func chains(around addresses: GuardedAddresses) -> [LeaseGateChain] {
     let guardsOutput: Bool = addresses.virtual != nil || !addresses.ports.all.isEmpty
     let usual: [LeaseGateChain] = self == .ip && guardsOutput ? [.arriving, .leaving] : chains
@@ -128,26 +128,25 @@ struct LeaseGateKey: Hashable {
   func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
 }
 
-/// One of the sets of a table.
 enum LeaseGateSet: String {
   /// All virtual addresses that the host may ever answer for. Of link-local ones the address without its interface, so
   /// that packets for others need but one look.
   case guarded
-  /// Those that are open while the lease lives.
+  /// Addresses that are open while the lease lives.
   case held
-  /// Those that are open while the quorum lease lives as well.
+  /// Addresses that are open while the quorum lease lives as well.
   case elected
   /// The same for link-local addresses, which may be used on several interfaces and count together with one.
   case guardedLink = "guardedlink"
   case heldLink = "heldlink"
   case electedLink = "electedlink"
-  /// Those that are open for TCP alone while the lease lives.
+  /// Addresses that are open for TCP alone while the lease lives.
   case draining
   /// A map from interfaces to the host's own IPv6 addresses there.
   case solicitors
-  /// Those that a real server has.
+  /// VIPs that this host also has as a real server (direct return).
   case direct
-  /// Those that have a virtual MAC address.
+  /// VIPs that have a virtual MAC address.
   case virtual
   /// The leases: one timed element each, or none.
   case lease

@@ -1,10 +1,10 @@
-// Whether somebody else has been at the gate: `nft flush ruleset`, a firewall that loads its rules again, a saved copy of the
+// Detects outside changes to the gate: `nft flush ruleset`, a firewall that loads its rules again, a saved copy of the
 // gate itself. The gate does not listen to the events of nf_tables, because the kernel makes one for each element of
 // each set then, for everybody (Docs/Design/Rationale.md). It looks instead:
 //
 // 1. Every transaction gives nf_tables a new generation. A renewal names the one that is known, and the kernel says if that
 //    is not the present one. Where nothing is renewed, to ask for the number costs a few microseconds.
-// 2. Only when somebody else has made a transaction, the gate's tables are compared with what should be there.
+// 2. Only when another program has made a transaction, the gate's tables are compared with what should be there.
 //
 // A table or rule that was removed and put back has another handle. So a copy is told from the original.
 
@@ -22,7 +22,7 @@ struct LeaseGateMark: Hashable, Sendable {
 }
 
 extension LeaseGate {
-  /// Whether nobody else has changed anything in nf_tables since the gate was last found to be in order. Never waits.
+  /// Whether no other program has changed nf_tables since the gate was last verified. Never blocks.
   package func isUndisturbed() -> Bool {
     state.withLock { state in
       defer { state.isConfirmed = false }

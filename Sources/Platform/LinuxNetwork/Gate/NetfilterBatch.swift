@@ -7,7 +7,7 @@
 import CLinux
 import CNetlink
 
-/// A message of nf_tables while it is filled. What does not fit is remembered until the message is finished.
+/// An nf_tables message under construction. An overflow is remembered until the message is finished.
 struct NetfilterMessage: ~Copyable {
   private let message: OpaquePointer
   private var fits: Bool

@@ -48,9 +48,8 @@ enum NetfilterExpression {
   case forward
   /// The same with a copy.
   case duplicate
-  /// Lets the packet go on to the next chain, of somebody else.
+  /// Passes the packet on to other programs' chains.
   case accept
-  /// Drops the packet.
   case drop
   /// Drops a TCP segment, and answers it with a reset.
   case reset

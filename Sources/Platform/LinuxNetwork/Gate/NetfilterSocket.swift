@@ -100,7 +100,7 @@ struct NetfilterSocket: ~Copyable, Sendable {
     -> [Element]
   {
     var question: NetfilterBatch = question
-    // Somebody's transaction may come in between; a few attempts get through all but a storm of them.
+    // A concurrent transaction can interrupt the dump, so retry a few times.
     for _ in 1..<Self.listAttempts {
       do throws(NetfilterRefusal) {
         return try ask(&question, read)
@@ -113,7 +113,7 @@ struct NetfilterSocket: ~Copyable, Sendable {
 
   private static let listAttempts: Int = 8
 
-  /// The number of the last transaction, whoever made it; nil where the kernel does not say.
+  /// The ruleset generation, which every program's transactions advance; nil if the kernel does not report it.
   mutating func generation() -> UInt32? {
     sequence &+= 1
     generationQuestion.setSequence(sequence)
@@ -152,7 +152,6 @@ struct NetfilterSocket: ~Copyable, Sendable {
 /// Why a request was not carried out. The kernel goes through a transaction to its end and names every message of it that
 /// fails, so that what fails and what does not tells more than the first cause alone.
 struct NetfilterRefusal: Error {
-  /// A message that failed.
   struct Failure {
     /// The message's type; nil when it is not about one message.
     var type: Int32?

@@ -5,9 +5,8 @@ import CLinux
 import CNetlink
 import Glibc
 
-/// A rule of somebody's packet filter.
+/// A rule of the host's firewall.
 struct PacketFilterRule {
-  /// What happens to a packet that matches.
   enum Verdict: Equatable {
     case accept
     case drop

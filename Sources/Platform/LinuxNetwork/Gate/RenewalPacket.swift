@@ -23,7 +23,7 @@ import CLinux
 import CNetlink
 import Glibc
 
-/// What asks one table of the gate for a renewal.
+/// A packet that renews the lease in one of the gate's tables.
 struct RenewalPacket {
   let table: LeaseGateTable
   let kind: LeaseKind
@@ -55,7 +55,7 @@ struct RenewalPacket {
       for _ in 0..<2 { packet += IPAddress(v6: 1).bytes }
     case .arp: packet = [0, 1, 0x08, 0x00, 6, 4, 0, code]
     }
-    // To everybody, since somebody may have given `lo` a MAC address.
+    // Broadcast, since `lo` may have been given a MAC address.
     var frame: [UInt8] = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0]
     frame += table.packetProtocol
     frame += packet

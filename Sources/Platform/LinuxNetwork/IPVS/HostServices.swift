@@ -1,8 +1,8 @@
 // Virtual services that come and go with addresses. They are there while one of their group's addresses is: added before the first,
 // so that no client comes in vain, and removed after the last.
 //
-// The kernel does not say whose a service is. Those that a group is configured with are Baton's, and what somebody else has set there
-// is put right. All others stay as they are. The kernel has no events for services either, so somebody has to look.
+// The kernel does not say whose a service is. Configured services count as Baton's, and outside changes to them are
+// reverted. All others stay as they are. The kernel has no events for services either, so they are polled.
 
 import Balancing
 import Base
@@ -32,7 +32,7 @@ struct HostServices: ~Copyable, Sendable {
   private var wanted: [VirtualService] = []
   /// What the kernel has of Baton's, as far as is known.
   private var installed: [ServiceTraffic: InstalledService] = [:]
-  /// Those that should be there, and why they are not, or not as they should be.
+  /// The errors of wanted services that are missing or wrong.
   private var faults: [ServiceTraffic: Errno] = [:]
   private var news: [RoutingNews] = []
   private var sync = HostSync()
@@ -63,7 +63,7 @@ struct HostServices: ~Copyable, Sendable {
 
   // MARK: What is wanted
 
-  /// Learns what the groups have now. What differs is changed at once.
+  /// Applies the groups' new services at once.
   mutating func configure(_ new: [GroupServices], while isHeld: (VirtualAddress) -> Bool) {
     guard new != groups else { return }
     groups = new
@@ -89,15 +89,14 @@ struct HostServices: ~Copyable, Sendable {
     groups.indices.filter { groups[$0].isOnStandby || groups[$0].addresses.contains(where: isHeld) }
   }
 
-  /// Puts back what somebody has removed or changed, and tries again what was refused. All services are looked at, and the servers
-  /// of some, in turn.
+  /// Reverts outside changes and retries refused ones. Checks every service, and the real servers of a few in turn.
   mutating func review() {
     sync.settle(over: &table)
     guard !wanted.isEmpty else { return }
     let turn = (0..<min(Self.servicesAtOnce, wanted.count)).map { wanted[(next + $0) % wanted.count].traffic }
     next = (next + turn.count) % wanted.count
     let former = installed
-    // What cannot be read now is taken for what it was.
+    // If the read fails, assume that nothing has changed.
     if !installed.isEmpty { try? read(Set(installed.keys), servers: Set(turn)) }
     // So all is still as it was when it was right.
     guard installed != former || !faults.isEmpty else { return }
@@ -133,7 +132,7 @@ struct HostServices: ~Copyable, Sendable {
       for daemon in left {
         do throws(Errno) { try table.stop(daemon) } catch { failure = error }
       }
-      // One that takes its time to end may do so after the kernel's answer was given up.
+      // A slow sync daemon may stop after the request has timed out.
       return try table.daemons().contains { $0.sync == sync } ? failure : nil
     } catch {
       return error

@@ -8,7 +8,6 @@ import CNetlink
 import Glibc
 import System
 
-/// Requests to IPVS.
 enum ServiceRequest {
   /// What follows the netlink header.
   static func header(_ command: Int) -> [UInt8] {
@@ -35,7 +34,7 @@ enum ServiceRequest {
 
   // MARK: Services
 
-  /// What tells a service from others.
+  /// The attributes that identify a service.
   static func identity(_ traffic: ServiceTraffic) -> [UInt8] {
     let family = attribute(IPVS_SVC_ATTR_AF, bytes(of: number(of: traffic.family)))
     return switch traffic {
@@ -62,7 +61,7 @@ enum ServiceRequest {
   static func flags(of service: VirtualService) -> UInt32 {
     let persistence = service.persistence == nil ? 0 : UInt32(IP_VS_SVC_F_PERSISTENT)
     return switch service.scheduler {
-    // A client whose server takes nobody gets another one, and not a refusal. `mh` has the same flag for that.
+    // If a client's server is unavailable, choose another instead of refusing. `mh` uses the same flag.
     case .sh, .mh: persistence | UInt32(IP_VS_SVC_F_SCHED_SH_FALLBACK)
     case .rr, .wrr, .lc, .wlc: persistence
     }

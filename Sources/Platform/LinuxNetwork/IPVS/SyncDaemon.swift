@@ -1,10 +1,11 @@
 // The kernel's sync daemon, which tells other directors of the connections that pass here, and hears of theirs. It has two roles, and a
 // host has both at all times: a daemon that stops forgets what it was about to tell, and a takeover is the wrong moment for that.
 //
-// What it tells depends on net.ipv4.vs. By default (sync_threshold "3 50") it tells of a connection with its third packet, so one on
-// which the client has not spoken yet is lost. With sync_threshold "0 0" and sync_refresh_period 10 it tells of each as soon as it is
-// established, and again every ten seconds. Of 100 such connections none outlives a takeover with the defaults, and all do with that.
-// With sloppy_tcp 1, the schedulers `sh` and `mh` find the server of a connection that nobody has told of.
+// Its updates depend on net.ipv4.vs. By default (sync_threshold "3 50") it tells of a connection with its third packet,
+// so one on which the client has not spoken yet is lost. With sync_threshold "0 0" and sync_refresh_period 10 it tells
+// of each as soon as it is established, and again every ten seconds. Of 100 such connections none outlives a takeover
+// with the defaults, and all do with that. With sloppy_tcp 1, the schedulers `sh` and `mh` find the server of a
+// connection that was never synchronized.
 
 import Base
 import CNetlink
@@ -14,9 +15,9 @@ import System
 /// A daemon in one of its roles.
 struct SyncDaemon: Hashable {
   enum Role: UInt32, CaseIterable, CustomStringConvertible {
-    /// Tells.
+    /// Sends connection updates.
     case master = 1
-    /// Hears.
+    /// Receives connection updates.
     case backup = 2
 
     var description: String { self == .master ? "master" : "backup" }
@@ -63,16 +64,16 @@ struct SyncDaemon: Hashable {
 /// The sync daemon of this host as it should be: in both roles, or in none.
 struct HostSync {
   var wanted: ServiceSync?
-  /// Those that Baton has started, or found as it would have started them.
+  /// The daemons that Baton started, or found running with the same settings.
   private var own: Set<SyncDaemon> = []
   private(set) var refused: Errno?
-  /// What happened since somebody asked.
+  /// Events not yet collected.
   var news: [RoutingNews] = []
 
   /// Whether there is nothing to do, now or later.
   var isIdle: Bool { wanted == nil && own.isEmpty }
 
-  /// Starts what is missing, and stops what is not wanted any more. What somebody else has started stays as it is.
+  /// Starts missing daemons and stops unwanted ones. Daemons that other programs started are left alone.
   mutating func settle(over table: inout ServiceTable) {
     guard !isIdle else { return refused = nil }
     var (failure, isLost) = (nil as Errno?, false)

@@ -1,12 +1,13 @@
 // Interfaces for virtual MAC addresses. Each is a macvlan that is there while the host has one of its addresses, and at no other
 // time: a host that only waits must not send a single frame from such a MAC address, or switches would send its frames there.
 //
-// To remove one takes the kernel some 20 ms, and whoever takes over is not to wait for that. So it is retired at first: it gets
-// another group number, for which the gate lets nothing pass.
+// To remove one takes the kernel some 20 ms, and the successor must not wait for that. So it is retired at first: it
+// gets another group number, for which the gate lets nothing pass.
 //
-// The kernel answers ARP for any address of the host on any interface, and asks for others in the name of whoever it answers.
-// So the interface below says nothing of these addresses: the gate stops its answers, and `arp_announce` makes it ask in its own
-// name. What that was before stands in the alias of the macvlan, so that whoever removes the last one can put it back.
+// The kernel answers ARP for any address of the host on any interface, and sends ARP requests from the source address
+// of the waiting packet. So the interface below says nothing of these addresses: the gate stops its answers, and
+// `arp_announce` makes it ask in its own name. The previous value is kept in the macvlan's alias, so that any process
+// that removes the last macvlan can restore it.
 
 import Base
 import CLinux
@@ -23,7 +24,7 @@ struct HostInterfaces: Sendable {
   private var made: [VirtualInterface: Made] = [:]
   /// Those whose addresses drain. They are in the group of retired ones, and so receive but do not send.
   private var silent: Set<VirtualInterface> = []
-  /// Those that somebody had removed or changed, since somebody asked.
+  /// Interfaces restored after an outside change, and not yet reported.
   var restored: [VirtualInterface] = []
 
   /// By indexes, since anybody may give interfaces other names.
@@ -114,8 +115,7 @@ struct HostInterfaces: Sendable {
       let alias = Array(mark.description.utf8)
       try socket.carryOut(try InterfaceRequest.set(Int(IFLA_IFALIAS), alias, of: index))
       try Self.quieten(parent, over: &socket)
-      // In all else, such as forwarding, it is like the interface below. Some of it nobody may set, and which that is differs between
-      // kernels. So each setting is a request of its own.
+      // Copy the parent's other settings, one request each: some are read-only, depending on the kernel.
       let copied = settings.filter { Self.ownSettings[$0.key] == nil }.map { [$0.key: $0.value] }
       _ = socket.perform(count: copied.count) { number throws(Errno) in
         try InterfaceRequest.set(copied[number], of: index)
@@ -134,7 +134,7 @@ struct HostInterfaces: Sendable {
     return Made(index: index, number: number, mark: mark)
   }
 
-  /// What `arp_announce` was before Baton changed it. What is there now may be its own doing.
+  /// `arp_announce` before Baton changed it. The present value may be Baton's own.
   private func former(_ present: UInt32, of parent: Int32, over socket: inout NetlinkSocket) throws(Errno) -> UInt32 {
     guard present == Self.ownAddressOnly else { return present }
     if let own = made.values.first(where: { $0.mark.parentIndex == parent }) { return own.mark.arpAnnounce }
@@ -163,11 +163,11 @@ struct HostInterfaces: Sendable {
     throw Errno(code: EEXIST, detail: "no name is free from \(Self.prefix)0 on")
   }
 
-  /// What the names of the interfaces begin with.
+  /// The prefix of interface names.
   static let prefix = "vmac"
   private static let names = 100_000
 
-  /// It answers for its own addresses only, wherever the way back to whoever asks leads.
+  /// The macvlan answers ARP only for its own addresses, whatever the route back to the requester.
   private static let ownSettings: [IPv4Setting: UInt32] = [
     .arpIgnore: 1, .arpAnnounce: 2, .arpFilter: 0, .reversePathFilter: 2, .proxyARP: 0, .proxyARPForPrivateVLAN: 0,
   ]
@@ -219,14 +219,14 @@ struct HostInterfaces: Sendable {
 
   private typealias Marked = (index: Int32, mark: InterfaceMark)
 
-  /// All of Baton's, whoever has made them.
+  /// All of Baton's interfaces, including those created by its other processes.
   private static func marked(over socket: inout NetlinkSocket) throws(Errno) -> [Marked] {
     try socket.dump(Int(RTM_GETLINK)) { message in
       Link(message).flatMap { link in link.mark.map { (link.index, $0) } }
     }
   }
 
-  /// Silences those that nobody uses any more.
+  /// Silences unused interfaces.
   mutating func retire(over socket: inout NetlinkSocket, using used: Set<Int32>) {
     let idle = made.filter { !$0.value.isRetired && !used.contains($0.value.index) }
     let indexes = idle.map(\.value.index)
@@ -265,7 +265,7 @@ struct HostInterfaces: Sendable {
     guard let left = try? Set(marked(over: &socket).map(\.mark.parentIndex)) else { return answers }
     let parents = Dictionary(idle.map { ($0.mark.parentIndex, $0.mark.arpAnnounce) }, uniquingKeysWith: min)
     for (parent, former) in parents where !left.contains(parent) && former < ownAddressOnly {
-      // What somebody has changed since is theirs.
+      // Keep a value that was changed from outside in the meantime.
       guard (try? settings(of: parent, over: &socket))?[.arpAnnounce] == ownAddressOnly else { continue }
       try? socket.carryOut(try InterfaceRequest.set([.arpAnnounce: former], of: parent))
     }

@@ -7,7 +7,6 @@ import CNetlink
 import Glibc
 import System
 
-/// Requests about one interface.
 enum InterfaceRequest {
   /// Makes a macvlan, which is down. It fails (EEXIST) where the name is taken.
   ///
@@ -104,7 +103,7 @@ struct IPv4Setting: RawRepresentable, Hashable {
   }
 }
 
-/// What the alias of an interface of Baton's says, for people and for whoever has to clear up behind an agent.
+/// The alias of an interface of Baton's, read by operators and by the cleanup after an agent's exit.
 package struct InterfaceMark: Hashable, Sendable, LosslessStringConvertible {
   /// What it is there for. Its own MAC address may have been changed since.
   package let interface: VirtualInterface

@@ -11,9 +11,7 @@ import System
 
 /// An interface, as the kernel reports it.
 package struct Link: Hashable, Sendable {
-  /// The interface's index.
   package let index: Int32
-  /// Its name.
   package let name: String
   /// Its MAC address; nil for a kind of interface that has none of 48 bits.
   package let hardwareAddress: HardwareAddress?

@@ -42,7 +42,7 @@ struct VirtualIPv6 {
     try? socket.carryOut(try SubnetRoute(subnet: subnet, source: nil).request(.install(nil)))
   }
 
-  /// Changes a setting that differs. One that cannot be read, as on a kernel without IPv6, is left alone.
+  /// Changes a setting if it differs. An unreadable setting, as on a kernel without IPv6, is left alone.
   private func set(_ setting: String, to wanted: Int) throws(Errno) {
     guard let present = Self.value(setting, of: name), present != wanted else { return }
     let file: Int32 = open(Self.path(setting, of: name), O_WRONLY | O_CLOEXEC)

@@ -43,7 +43,7 @@ package enum ARPFrame {
     message(.request, from: source, at: hardwareAddress, to: target, at: .zero)
   }
 
-  /// Who an ARP message, from its own header on, is a reply from; nil when it is none.
+  /// The sender of an ARP reply, given from the ARP header on; nil for any other message.
   package static func answerer(_ message: ArraySlice<UInt8>) -> IPAddress? {
     let form: [UInt8] = [0, 1, 0x08, 0x00, 6, 4, 0, Form.reply.rawValue]
     guard message.count >= 28, message.starts(with: form) else { return nil }

@@ -1,5 +1,5 @@
-// The question whether anybody else has an address, asked without a source address, so that nobody learns anything from it: an
-// ARP probe (RFC 5227, section 2.1.1), or the neighbour solicitation of duplicate address detection (RFC 4862, section 5.4.2).
+// Asks whether another host has an address, with no source address so that no neighbour cache changes: an ARP probe
+// (RFC 5227, section 2.1.1), or the neighbour solicitation of duplicate address detection (RFC 4862, section 5.4.2).
 
 import Base
 

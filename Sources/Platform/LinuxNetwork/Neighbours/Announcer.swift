@@ -30,9 +30,9 @@ package final class Announcer: Sendable {
 
   /// Announces each address once: IPv4 by an ARP request and an ARP reply, IPv6 by a neighbour advertisement.
   ///
-  /// An address on an interface without neighbours (loopback, dummies, tunnels: IFF_NOARP) is answered for on others. So it is
-  /// announced on all that have an address of its family; where there is none, nobody is to be told. The interfaces' indexes
-  /// and MAC addresses are asked for anew in each call.
+  /// An address on an interface without neighbours (loopback, dummies, tunnels: IFF_NOARP) is answered for on others.
+  /// So it is announced on all that have an address of its family; where there is none, nothing is sent. The
+  /// interfaces' indexes and MAC addresses are asked for anew in each call.
   ///
   /// - Parameters:
   ///   - chosen: The interfaces to announce on; where there are none, or none can be used, that of each address.
@@ -68,7 +68,7 @@ package final class Announcer: Sendable {
     }
   }
 
-  /// Asks whether another host has one of the addresses. The answers come to whoever listens, see `ConflictListener`.
+  /// Asks whether another host has one of the addresses. `ConflictListener` receives the answers.
   ///
   /// - Parameters:
   ///   - chosen: The interfaces to ask on; where there are none, that of each address.
@@ -171,7 +171,7 @@ package struct AnnouncementTargets {
     let others = others ?? InterfaceAddress.all().filter { $0.isUp && $0.hasNeighbours && !$0.address.isLinkLocal }
     self.others = others
     let names = Set(others.filter { $0.address.family == address.address.family }.map(\.interface))
-    // One that cannot be used just now is no failure of the others.
+    // Skip an unusable interface, so that the others still work.
     return names.sorted().compactMap { name in try? target(named: name) }
   }
 

@@ -50,7 +50,7 @@ package struct ConflictListener: ~Copyable, Sendable {
     }
   }
 
-  /// Waits until somebody says something, and returns what; a bounded number at once.
+  /// Waits for address claims, and returns a bounded batch of them.
   ///
   /// - Parameter milliseconds: How long at most; -1 for ever.
   package func wait(atMost milliseconds: Int32 = -1) -> [Binding] {
@@ -79,7 +79,7 @@ package struct ConflictListener: ~Copyable, Sendable {
     return Binding(address: address, hardwareAddress: hardwareAddress)
   }
 
-  /// Reads a neighbour advertisement, from the ICMPv6 header on. One that does not say where the address is says nothing.
+  /// Reads a neighbour advertisement, from the ICMPv6 header on; nil if it has no link-layer address.
   package static func discoveryBinding(_ message: ArraySlice<UInt8>) -> Binding? {
     var options = message.dropFirst(24)
     guard message.first == 136, let address = IPAddress(bytes: message.dropFirst(8).prefix(16)) else { return nil }
@@ -109,8 +109,7 @@ struct ConflictFilter {
   /// As many as a jump can pass over. More are told apart by the range that they are in, and by the reader.
   private static let most = 200
 
-  /// ARP messages of these senders. What a switch or a promiscuous interface lets through to others is no news for this host, and
-  /// there may be much of it.
+  /// ARP messages of these senders. Drops frames for other hosts, of which a promiscuous interface may see many.
   static func arp(of addresses: [IPAddress]) -> ConflictFilter {
     var filter = ConflictFilter()
     filter.program.append(sock_filter(code: word, jt: 0, jf: 0, k: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)))

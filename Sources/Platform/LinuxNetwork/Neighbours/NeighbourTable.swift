@@ -40,7 +40,7 @@ package enum NeighbourTable {
         let isOpen = state & UInt16(NUD_INCOMPLETE | NUD_FAILED) != 0
         return isOpen && message.payload.read(Int32.self, at: 4) == interface ? message.payload : nil
       }
-      // What is not known any more is asked for with the next datagram.
+      // After the deletion, the next datagram triggers a new resolution.
       _ = socket.perform(count: unanswered.count) { number throws(Errno) in
         try RouteRequest(Int32(RTM_DELNEIGH), 0, unanswered[number])
       }

@@ -1,12 +1,12 @@
-// Receives the replies to `PingFrame`s on all interfaces. Its filter runs for every frame of the host, so it is open only while
-// somebody pings.
+// Receives the replies to `PingFrame`s on all interfaces. Its filter runs for every frame of the host, so it is open
+// only during pings.
 
 import Base
 import CLinux
 import Glibc
 import System
 
-/// A packet socket for replies. Whoever opens it calls `close`.
+/// A packet socket for replies. The owner must call `close`.
 package struct PingSocket: Sendable {
   private let descriptor: Int32
 

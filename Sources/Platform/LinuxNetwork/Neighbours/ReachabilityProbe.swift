@@ -1,7 +1,7 @@
 // Is an address within reach? Asked by packets of its own, not of the kernel's neighbour table, which remembers for
-// minutes who was there.
+// minutes which hosts were there.
 //
-// Three ways. ARP (RFC 826) and a neighbour solicitation (RFC 4861, section 4.3) reach whoever is on the link and are
+// Three ways. ARP (RFC 826) and a neighbour solicitation (RFC 4861, section 4.3) reach hosts on the link and are
 // answered below any firewall that hosts usually have; an echo request (RFC 792, RFC 4443) passes routers.
 
 import Base
@@ -11,7 +11,6 @@ import System
 
 /// One target, asked as often as wanted until it has answered.
 package struct ReachabilityProbe: ~Copyable, Sendable {
-  /// How to ask.
   package enum Method: Sendable {
     /// ARP or neighbour discovery.
     case neighbor
@@ -26,7 +25,6 @@ package struct ReachabilityProbe: ~Copyable, Sendable {
     case echo(identifier: UInt16)
   }
 
-  /// Who is asked.
   package let target: IPAddress
   private let form: Form
   private let socket: OwnedDescriptor

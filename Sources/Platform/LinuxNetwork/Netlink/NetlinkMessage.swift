@@ -8,7 +8,6 @@ import CLinux
 import Glibc
 import System
 
-/// One netlink message.
 struct NetlinkMessage {
   /// What it is: `RTM_…`, `NLMSG_…`.
   let type: UInt16
@@ -16,7 +15,6 @@ struct NetlinkMessage {
   let flags: UInt16
   /// The sequence number of the request that it answers; 0 in an event.
   let sequence: UInt32
-  /// What follows the header.
   let payload: ArraySlice<UInt8>
 
   /// Every complete message in a datagram.

@@ -66,7 +66,7 @@ extension NetlinkSocket {
   ///
   /// - Parameters:
   ///   - count: How many requests there are.
-  ///   - request: Builds the request with this number; one that cannot be built does not stop the others.
+  ///   - request: Builds the request with this number; a failure does not stop the others.
   /// - Returns: For each request nil when the kernel carried it out, else the cause.
   mutating func perform(
     count: Int,
@@ -111,7 +111,6 @@ extension NetlinkSocket {
     }
   }
 
-  /// Has one request carried out.
   mutating func carryOut(_ request: borrowing RouteRequest) throws(Errno) { _ = try ask(request) }
 
   /// Reads a whole table of the kernel's, such as all addresses.

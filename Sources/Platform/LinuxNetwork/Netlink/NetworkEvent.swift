@@ -11,7 +11,6 @@ import Glibc
 package enum NetworkEvent: Hashable, Sendable {
   /// An address was added, or one that is there changed its flags or lifetime.
   case addressAdded(InstalledAddress)
-  /// An address is gone.
   case addressRemoved(InstalledAddress)
   /// An interface appeared or changed: carrier, flags, MAC address, MTU.
   case link(Link)

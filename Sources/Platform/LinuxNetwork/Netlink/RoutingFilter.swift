@@ -5,7 +5,7 @@ import CLinux
 import CNetlink
 import System
 
-/// Lets pass what is no news of routes or rules, and of those only the end of one that may be Baton's.
+/// Drops route and rule events, except deletions of entries that may be Baton's. All other events pass.
 enum RoutingFilter {
   private static let half = UInt16(BPF_LD | BPF_H | BPF_ABS)
   private static let byte = UInt16(BPF_LD | BPF_B | BPF_ABS)

@@ -21,7 +21,7 @@ package struct GroupRouting: Hashable, Sendable {
 
 /// All that a host has with its virtual addresses.
 package struct RoutingPlan: Hashable, Sendable {
-  /// Those groups that have routes or rules.
+  /// The groups that have routes or rules.
   package var groups: [GroupRouting] = []
   /// The addresses whose network gets no route on their account.
   package var withoutPrefixRoute: Set<VirtualAddress> = []
@@ -60,9 +60,9 @@ package enum RoutingNews: Hashable, Sendable, CustomStringConvertible {
 struct HostRouting: Sendable {
   private var groups: [GroupRouting] = []
   private var installed: Set<RoutingEntry> = []
-  /// Those that should be there, and why they are not.
+  /// The errors of wanted entries that are missing.
   private(set) var refused: [RoutingEntry: Errno] = [:]
-  /// What happened since somebody asked.
+  /// Events not yet collected.
   var news: [RoutingNews] = []
 
   /// When a refresh may compare everything with the kernel's tables again.
@@ -84,7 +84,7 @@ struct HostRouting: Sendable {
       .uniqued()
   }
 
-  /// Learns new groups. What none of them wants any more goes.
+  /// Applies the new groups, and removes entries that none of them needs.
   mutating func configure(
     _ new: [GroupRouting],
     over socket: inout NetlinkSocket,
@@ -141,7 +141,7 @@ struct HostRouting: Sendable {
     guard !routes.isEmpty else { return }
     var outcomes: [Errno?] = Self.add(routes, over: &socket)
     if isCompared { compare(routes, &outcomes, over: &socket) }
-    // What an earlier incarnation has left there, or another process of Baton's, may go. Another group's route stays.
+    // A route left by another Baton process or incarnation may be replaced. Another group's route stays.
     var taken: [Int] = routes.indices.filter { outcomes[$0]?.code == EEXIST && !installed.contains(.route(routes[$0])) }
     if !taken.isEmpty {
       let added: [VirtualRoute] = routes.indices.filter { outcomes[$0] == nil }.map { routes[$0] }
@@ -156,8 +156,8 @@ struct HostRouting: Sendable {
     for (route, outcome) in zip(routes, outcomes) { note(.route(route), outcome) }
   }
 
-  /// Checks that the routes which were in their own way are still what was added. One that was changed is put back. One that was
-  /// replaced by a route without Baton's tag counts as missing.
+  /// Verifies installed routes that gave EEXIST. A changed route is restored; a route replaced by one without Baton's
+  /// tag counts as missing.
   private mutating func compare(_ routes: [VirtualRoute], _ outcomes: inout [Errno?], over socket: inout NetlinkSocket)
   {
     let believed: [Int] = routes.indices.filter {

@@ -54,7 +54,7 @@ struct InstalledRoute: Sendable {
 
   /// Whether it is the configured route of its place.
   func matches(_ route: VirtualRoute, _ query: InterfaceQuery) -> Bool {
-    // Somebody has appended a next hop, which is theirs.
+    // A next hop appended from outside is left alone.
     if isMultipath { return true }
     guard gateway == route.gateway, isOnLink == route.isOnLink, source == route.source,
       mtu == route.mtu.map({ min($0, Self.largestMTU) })

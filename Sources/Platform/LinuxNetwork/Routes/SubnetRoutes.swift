@@ -28,7 +28,7 @@ struct SubnetRoutes {
   private struct Way {
     /// The addresses that are held in the subnet.
     var addresses: Set<IPAddress> = []
-    /// Whether they need a route; nil as long as nobody has looked.
+    /// Whether they need a route; nil until checked.
     var isNeeded: Bool?
   }
 
@@ -81,7 +81,6 @@ struct SubnetRoutes {
   }
 }
 
-/// A route to a subnet.
 struct SubnetRoute {
   let subnet: Subnet
   /// The virtual address that it belongs to: with that the kernel removes an IPv4 route by itself.

@@ -1,6 +1,6 @@
 // Whether the host's packet filter lets heartbeats pass, found by going through its rules with a made-up datagram. Much of what
 // rules ask is unknown before a real packet comes: sets, connection tracking, limits. So there are three answers, and only
-// one that is certain is worth a word. A filter that lets answers in is no obstacle, since both hosts send all the time,
+// a certain one is reported. A filter that lets answers in is no obstacle, since both hosts send all the time,
 // from the same port to the same port.
 //
 // Rules of iptables are seen where they are kept in nf_tables, as everywhere today.

@@ -25,7 +25,7 @@ struct Descriptor: ~Copyable {
   func read(into excerpt: inout Excerpt) -> Bool {
     var isOpen = true
     withUnsafeTemporaryAllocation(byteCount: 4096, alignment: 1) { buffer in
-      // Bounded: whoever writes faster than this reads is not waited for, and everything has its turn.
+      // Bounded, so that a fast writer cannot starve other work.
       for _ in 0..<64 {
         let count = Glibc.read(number, buffer.baseAddress, buffer.count)
         if count < 0 && errno == EINTR { continue }
@@ -40,7 +40,7 @@ struct Descriptor: ~Copyable {
 
 /// The process of a command.
 package struct Child: ~Copyable {
-  /// Who waits for its end, as its parent.
+  /// The process that reaps the child.
   private enum Parent {
     case this(pid_t)
     /// What is sent over the connection are signals for it. Its end comes back.
@@ -53,7 +53,6 @@ package struct Child: ~Copyable {
   let output: Descriptor
   let error: Descriptor
 
-  /// Has the helper start it.
   init(byHelper command: Invocation) throws(StartFailure) {
     let input = try Self.input(command.input)
     let request = HelperRequest.run(
@@ -153,7 +152,7 @@ package struct Child: ~Copyable {
     }
   }
 
-  /// How it ended, for whoever asked the helper for it. The child is still to be collected.
+  /// The wait status for the helper's client. Does not reap the child.
   package var waitStatus: Int32 {
     switch parent {
     case .this(let pid): peek_wait_status(pid)
@@ -169,7 +168,7 @@ package struct Child: ~Copyable {
     return CommandEnd(waitStatus: status)
   }
 
-  /// What the process reads: a file in memory, which needs nobody to write while it reads.
+  /// Standard input as an in-memory file, which unlike a pipe needs no concurrent writer.
   static func input(_ bytes: [UInt8]) throws(StartFailure) -> Descriptor {
     if bytes.isEmpty { return try Descriptor(open("/dev/null", O_RDONLY | O_CLOEXEC), "open /dev/null") }
     let file = try Descriptor(memfd_create("baton-input", UInt32(MFD_CLOEXEC)), "make a file in memory")

@@ -8,7 +8,7 @@ package struct Identity {
   package let user: User
   /// All groups, the user's own first.
   package let groups: [gid_t]
-  /// Whether it is who this process is already, so that nothing has to be changed.
+  /// Whether this process already has this identity, so that nothing has to be changed.
   let isOwn: Bool
 
   /// Looks a user up.

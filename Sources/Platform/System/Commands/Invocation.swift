@@ -9,7 +9,7 @@ package struct Invocation: Hashable, Sendable {
   package var user: String
   /// What is added to its environment, which is otherwise PATH, HOME, USER, LOGNAME and SHELL.
   package var environment: [String: String]
-  /// What it can read from its standard input.
+  /// Standard input.
   package var input: [UInt8]
   /// How long after it was told to end (SIGTERM) it is killed.
   package var grace: Duration
@@ -29,13 +29,12 @@ package struct Invocation: Hashable, Sendable {
   }
 }
 
-/// How a command ended.
 package enum CommandEnd: Hashable, Sendable {
   /// By itself, with this status.
   case exited(Int32)
   /// By this signal, which was not ours.
   case killed(Int32)
-  /// It was stopped by whoever started it.
+  /// The caller stopped it.
   case stopped
   /// It could not be started; says why.
   case notStarted(String)
@@ -49,7 +48,6 @@ package enum CommandEnd: Hashable, Sendable {
   }
 }
 
-/// What a command left behind.
 package struct CommandResult: Hashable, Sendable {
   package let end: CommandEnd
   /// What it wrote to standard output and to standard error.

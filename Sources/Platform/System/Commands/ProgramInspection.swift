@@ -1,4 +1,4 @@
-// What can be said of a program before it runs: whether its user can run it, and who could put another in its place.
+// Checks before a program runs that its user can execute it, and that no untrusted user can replace it.
 
 import CLinux
 import Glibc
@@ -7,9 +7,9 @@ import Glibc
 package struct ProgramInspection: Hashable, Sendable {
   /// Why it could not be run as things are; nil when nothing speaks against it.
   package private(set) var obstacle: String?
-  /// Where others than those who may, and its own user, could change it.
+  /// Where a user other than the trusted ones and the program's own could replace it.
   package private(set) var weaknesses: [PathWalk.Weakness] = []
-  /// Whether it runs with rights that not everybody may have who could change it.
+  /// Whether replacing the program could gain a user privileges.
   package private(set) var hasOwnRights = false
 
   /// - Parameters:

@@ -1,8 +1,8 @@
 // One run of a command, on a thread of its own, because starting a program waits for the disk and everything after that
-// for the program. What is waited for is the process that was started (pidfd_open(2)), never the end of its output: a
+// for the program. The thread waits for the process that was started (pidfd_open(2)), never the end of its output: a
 // grandchild can hold that open for ever.
 //
-// Whoever started it keeps the time, since a disk may hold up this thread before there is a process. Asked to stop it,
+// The caller enforces the timeout, since a disk may hold up this thread before there is a process. Asked to stop it,
 // this sends SIGTERM to the process group, which is the command's own; after the grace SIGKILL; and when the first
 // process is gone, SIGKILL for what is left of the group, while the process id is still taken.
 
@@ -11,7 +11,6 @@ import CLinux
 import Glibc
 import Synchronization
 
-/// A command that was started.
 package final class RunningCommand: Sendable {
   private enum Phase {
     case starting
@@ -24,7 +23,7 @@ package final class RunningCommand: Sendable {
     var phase = Phase.starting
     /// Becomes readable when it is to be stopped.
     let stopped: Int32
-    /// Nil when it has been called, or nobody wants to know.
+    /// Nil once called or abandoned.
     var ended: (@Sendable (CommandResult) -> Void)?
     var output = Excerpt()
     var error = Excerpt()
@@ -73,13 +72,13 @@ package final class RunningCommand: Sendable {
   /// Waits for it no longer: unless it was, `ended` is called now, by this thread, whatever the kernel still keeps.
   package func leave() { finish(.stopped) }
 
-  /// Stops it, and lets nobody know: once this returns, `ended` is not called any more.
+  /// Stops the command. Once this returns, `ended` is never called.
   package func abandon() {
     state.withLock { $0.ended = nil }
     stop()
   }
 
-  /// Whether it has ended, though `ended` may only be about to be called: whoever is late has it over before time is up.
+  /// Whether the command has exited, even if `ended` is still pending, so that a late caller reports no false timeout.
   package var hasEnded: Bool {
     state.withLock { state in
       switch state.phase {
@@ -117,7 +116,7 @@ package final class RunningCommand: Sendable {
     finish(end)
   }
 
-  /// Only root can run a program as somebody else, and whoever gave that up has a helper for it.
+  /// Only root can run a program as another user, so an unprivileged process asks the helper.
   private func start() throws(StartFailure) -> Child {
     if HelperLink.isThere { return try Child(byHelper: command) }
     let identity = try Identity(of: command.user)
@@ -151,14 +150,14 @@ package final class RunningCommand: Sendable {
         isStopped = true
         deadline = .now + command.grace
         child.signal(SIGTERM)
-        // One that is stopped would not notice.
+        // A stopped process would not handle SIGTERM.
         child.signal(SIGCONT)
       } else if let due = deadline, .now >= due {
         deadline = nil
         child.signal(SIGKILL)
       }
     }
-    // What the process itself wrote is in the pipes by now.
+    // The process's own output is in the pipes by now.
     _ = readOutput(of: child)
     _ = readError(of: child)
     guard isStopped else { return child.collect() }
@@ -194,7 +193,7 @@ package struct StartFailure: Error {
   init(_ error: SystemError) { (cause, isShortage) = ("\(error)", error.cause.isShortage) }
 }
 
-/// A thread that nobody waits for.
+/// A detached thread.
 private enum Thread {
   /// Enough for what runs here, and small enough for a limit on locked memory.
   private static let stackSize = 512 * 1024

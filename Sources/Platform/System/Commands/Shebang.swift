@@ -1,5 +1,4 @@
-// How the kernel begins a program: by itself, or through the interpreter that a script's first line names (execve(2)). Whoever writes
-// scripts on another system, or for a host with other programs, learns here what the kernel would say when it is too late.
+// Reads a script's `#!` line as execve(2) does, to report a bad interpreter before the script has to run.
 
 import CLinux
 import Glibc

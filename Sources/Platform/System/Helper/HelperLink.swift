@@ -1,5 +1,4 @@
-// How a process without rights comes by what needs them. Which helper it has is a fact about the process, like its user, so it is
-// kept for all of it: whoever opens a file or starts a program need not be told.
+// An unprivileged process's link to the helper. It is process-wide, like the user id, so callers need not pass it on.
 
 import CLinux
 import Glibc
@@ -39,7 +38,7 @@ package enum HelperLink {
   /// Whether there is a helper to be asked.
   package static var isThere: Bool { way.withLock { $0 != nil } }
 
-  /// Who may change what this process obeys and runs: root, and its own user, unless a helper keeps root's rights from that one.
+  /// The users that may change configuration and programs: root and, without a helper, this process's own user.
   package static var trustedUsers: Set<uid_t> { isThere ? [0] : [0, geteuid()] }
 
   /// Asks the helper.

@@ -21,7 +21,7 @@ package enum HelperRequest: Hashable, Sendable {
   case raise(thread: Int32)
   /// Give the control socket to the group that the configuration names.
   case share(path: String, group: UInt32)
-  /// End when everybody is gone: nobody comes back. This has no answer.
+  /// Exit once all clients are gone, since none will return. Has no reply.
   case leave
 
   package init?(_ bytes: some Collection<UInt8>) {

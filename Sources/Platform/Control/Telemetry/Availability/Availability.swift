@@ -5,7 +5,7 @@ import Base
 
 /// How a group was answered for over a time.
 package struct Availability: Hashable, Sendable {
-  /// A time in which nobody answered.
+  /// A time in which no node served the group.
   package struct Outage: Hashable, Sendable {
     package var from: Instant
     package var until: Instant
@@ -16,7 +16,6 @@ package struct Availability: Hashable, Sendable {
     package var length: Duration { until - from }
   }
 
-  /// How long somebody answered, how long nobody did, and of how long nothing is known.
   package private(set) var served: Duration = .zero
   package private(set) var unserved: Duration = .zero
   package private(set) var unknown: Duration = .zero
@@ -69,13 +68,13 @@ package struct Availability: Hashable, Sendable {
     served = whole - unserved - unknown
   }
 
-  /// The share of the known time in which somebody answered, 0 to 1; nil when nothing is known.
+  /// The share of the known time in which the group was served, 0 to 1; nil when nothing is known.
   package var ratio: Double? {
     let known = served + unserved
     return known > .zero ? served / known : nil
   }
 
-  /// How long nobody may answer in the whole time for a target, a share of 0 to 1.
+  /// The downtime that a target (0 to 1) allows over the whole period.
   package func budget(for target: Double) -> Duration { (served + unserved + unknown) * (1 - target) }
 
   private mutating func extend(from: Instant, until: Instant, _ cause: OutageCause) {
@@ -86,7 +85,7 @@ package struct Availability: Hashable, Sendable {
     if last.cause.origin == .unknown { outages[outages.count - 1].cause = cause }
   }
 
-  /// Why nobody answered, by who knows most; nil when somebody may have answered.
+  /// The outage's cause according to the best-informed node; nil if some node may have served the group.
   private static func cause(_ standings: [ServiceHistory.Standing], isComplete: Bool) -> OutageCause? {
     var seen: [OutageCause] = []
     var absences: [OutageCause] = []

@@ -1,7 +1,6 @@
-// Why nobody answered, in the classes that studies of availability have (J. Gray, "Why do computers stop and what can be done
-// about it?", Tandem TR 85.7).
+// Outage causes, classified as in availability studies (J. Gray, "Why do computers stop and what can be done about
+// it?", Tandem TR 85.7).
 
-/// Why nobody answered for a group.
 package struct OutageCause: Hashable, Sendable {
   /// Where an outage came from, as far as the journal can tell.
   package enum Origin: String, Hashable, Sendable, CaseIterable {
@@ -9,7 +8,7 @@ package struct OutageCause: Hashable, Sendable {
     case hardware
     /// The service, a hook, or Baton.
     case software
-    /// Somebody's deed.
+    /// An operator's action.
     case people
     /// The network.
     case environment
@@ -17,7 +16,7 @@ package struct OutageCause: Hashable, Sendable {
   }
 
   package var origin: Origin
-  /// Whether somebody wanted it, or had it arranged so.
+  /// Whether the outage was requested or configured.
   package var isPlanned: Bool
   /// What the journal says.
   package var text: String

@@ -19,7 +19,7 @@ package enum Sighting: Hashable, Sendable {
   case held(by: String, term: String? = nil)
   /// Another node has answered for an anycast group, whatever has just become of this or a third one.
   case shared
-  /// Nobody has answered for so long.
+  /// The group has been unserved for this long.
   case vacant(for: Duration)
   /// Another node is gone. It was last heard so long before.
   case lost(String, silence: Duration, OutageCause)
