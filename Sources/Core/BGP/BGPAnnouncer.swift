@@ -29,7 +29,7 @@ struct BGPAnnouncer: Sendable {
   var families: [IPAddress.Family] { writers.map(\.family) }
   var count: Int { sent.count }
 
-  /// What follows the first routes of a session.
+  /// The End-of-RIB markers that follow a session's first routes.
   var end: [UInt8] { writers.flatMap(\.end) }
 
   /// The UPDATEs for the difference. A route whose attributes change is replaced, and not withdrawn in between.

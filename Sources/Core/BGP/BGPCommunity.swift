@@ -52,7 +52,6 @@ package enum BGPCommunity: Hashable, Comparable, Sendable, CustomStringConvertib
   }
 }
 
-/// As text.
 extension BGPCommunity: Codable {
   package init(from decoder: any Decoder) throws {
     let container: any SingleValueDecodingContainer = try decoder.singleValueContainer()

@@ -63,7 +63,6 @@ struct BGPConnection: Sendable {
     state == .openSent && end == .closed ? diagnosis.turnedAway(from: local.address) : diagnosis.lost(end)
   }
 
-  /// The bytes that are to be sent.
   mutating func takeOutput() -> [UInt8] {
     defer { output = [] }
     return output

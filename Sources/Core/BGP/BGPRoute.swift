@@ -2,7 +2,6 @@
 
 import Base
 
-/// A prefix to announce.
 package struct BGPRoute: Hashable, Codable, Sendable {
   package var network: IPNetwork
   package var attributes: Attributes

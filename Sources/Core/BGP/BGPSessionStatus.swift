@@ -2,7 +2,6 @@
 
 import Base
 
-/// The state of the session with one router.
 package struct BGPSessionStatus: Hashable, Codable, Sendable {
   /// The states of RFC 4271, section 8. Active is missing, since this speaker does not listen.
   package enum State: String, Hashable, Codable, CaseIterable, Sendable {

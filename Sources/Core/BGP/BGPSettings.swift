@@ -2,9 +2,7 @@
 
 import Base
 
-/// The speaker of one host.
 package struct BGPSettings: Hashable, Codable, Sendable {
-  /// The AS of this host.
   package var autonomousSystem: UInt32
   /// The BGP identifier, an IPv4 address; nil for the address of each session, or one made of the node's name.
   package var routerID: IPAddress?
@@ -15,7 +13,7 @@ package struct BGPSettings: Hashable, Codable, Sendable {
     (self.autonomousSystem, self.routerID, self.peers) = (autonomousSystem, routerID, peers)
   }
 
-  /// What stands for an AS of four bytes where only two fit (RFC 6793).
+  /// AS_TRANS, which stands for a four-byte AS where only two bytes fit (RFC 6793).
   package static let transitionalAS: UInt32 = 23456
 
   /// Whether a speaker can have this AS: not 0 (RFC 7607), 23456, 65535 or 4294967295 (RFC 7300).

@@ -3,7 +3,6 @@
 import Base
 import Health
 
-/// A server and how it stands.
 package struct BalancedServer: Hashable, Sendable {
   package internal(set) var specification: ServerSpecification
   /// What its probe has found. Without a verdict it counts as fit: a host that has just begun must serve at once.
@@ -15,7 +14,7 @@ package struct BalancedServer: Hashable, Sendable {
   /// How many connections it had when the kernel was last asked; nil when the kernel does not have it.
   package internal(set) var connections: Int?
 
-  /// No new connections by an operator's word.
+  /// An operator's drain: no new connections.
   package struct Drain: Hashable, Sendable {
     package let since: Instant
     /// When it ends by itself; nil for never.
@@ -50,11 +49,9 @@ package struct BalancedServer: Hashable, Sendable {
   }
 }
 
-/// Something that happened to a service.
 package enum BalanceEvent: Hashable, Sendable {
   /// A server gets connections again.
   case serverUp(RealServer)
-  /// A server has failed.
   case serverDown(RealServer, ProbeOutcome)
   /// The remaining servers have too little weight together. The sorry server, if any, gets new connections.
   case quorumLost(weight: Int, of: Int, sorryServer: RealServer?)

@@ -12,7 +12,6 @@
 import Base
 import Health
 
-/// One virtual service while it runs.
 package struct Balancer: Hashable, Sendable {
   package private(set) var specification: ServiceSpecification
   /// In the order of the configuration.
@@ -164,7 +163,7 @@ package struct Balancer: Hashable, Sendable {
     return entry
   }
 
-  /// What it has begun it may finish; but a client that comes back to the same server would see it for ever.
+  /// The sorry server's connections may finish; but a client that comes back to the same server would see it for ever.
   private var sorryEntry: RealServer? {
     guard var entry = specification.sorryServer else { return nil }
     if !isSorry {

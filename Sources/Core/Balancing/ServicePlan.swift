@@ -26,7 +26,6 @@ package enum ServiceChange: Hashable, Sendable {
   case editServer(RealServer, ServiceTraffic)
   case removeServer(RealServer, ServiceTraffic)
 
-  /// The service that it is about.
   package var traffic: ServiceTraffic {
     switch self {
     case .add(let service), .edit(let service): service.traffic
@@ -44,7 +43,6 @@ package enum ServiceChange: Hashable, Sendable {
   }
 }
 
-/// Compares what is there with what should be.
 package enum ServicePlan {
   /// The changes from one to the other, in an order in which no service is without servers on the way.
   ///
@@ -90,7 +88,7 @@ extension VirtualService {
     let prefix: Int?
   }
 
-  /// How connections are spread. The prefix means nothing without persistence, and all bits are what it is without saying so.
+  /// How connections are spread. The prefix means nothing without persistence, and defaults to all bits.
   fileprivate var spreading: Spreading {
     let prefix = persistence == nil || persistencePrefix == traffic.family.width ? nil : persistencePrefix
     return Spreading(scheduler: scheduler, persistence: persistence, prefix: prefix)

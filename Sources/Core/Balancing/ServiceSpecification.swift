@@ -3,7 +3,6 @@
 import Base
 import Health
 
-/// One server of a service, as configured.
 package struct ServerSpecification: Hashable, Codable, Sendable {
   /// The server while it is fit.
   package var server: RealServer
@@ -13,11 +12,10 @@ package struct ServerSpecification: Hashable, Codable, Sendable {
   package init(_ server: RealServer, probe: ProbeSpecification? = nil) { (self.server, self.probe) = (server, probe) }
 }
 
-/// One virtual service, as configured.
 package struct ServiceSpecification: Hashable, Codable, Sendable {
   /// Its name, unique in its group.
   package var name: String
-  /// What belongs to it: the same port of several addresses, or one mark; at least one, all of one family.
+  /// The same port of several addresses, or one mark; at least one, all of one family.
   package var traffic: [ServiceTraffic]
   package var scheduler: VirtualService.Scheduler
   /// As `VirtualService` has them.
@@ -25,7 +23,6 @@ package struct ServiceSpecification: Hashable, Codable, Sendable {
   package var persistencePrefix: Int?
   /// Each address and port once, of the family of the traffic.
   package var servers: [ServerSpecification]
-  /// What becomes of a server that failed.
   package var onFailure: FailureRule = .remove
   /// How much weight the servers that get connections must have together, 1 or more.
   package var quorum = 1
@@ -36,7 +33,6 @@ package struct ServiceSpecification: Hashable, Codable, Sendable {
   /// How long it takes until a server that comes back has its whole share; nil for no time.
   package var slowStart: Duration?
 
-  /// What becomes of a server that failed.
   package enum FailureRule: String, Hashable, Codable, Sendable, CaseIterable {
     /// It leaves the service, and with it clients that would come back to it.
     case remove
@@ -53,7 +49,6 @@ package struct ServiceSpecification: Hashable, Codable, Sendable {
     (self.name, self.traffic, self.scheduler, self.servers) = (name, traffic, scheduler, servers)
   }
 
-  /// The weight of all servers together.
   package var totalWeight: Int { servers.reduce(0) { $0 + Int($1.server.weight) } }
 
   /// By how much weights are multiplied in the kernel, so that a small one can grow in steps: shares stay as they are.

@@ -10,13 +10,11 @@ public struct AddressSpans: Hashable, Codable, Sendable {
   /// The most spans that a group's addresses are described by.
   package static let most = 24
 
-  /// Spans as they were read.
   package init(spans: [ClosedRange<IPAddress>]) { self.spans = spans }
 
   /// No address.
   public init() { spans = [] }
 
-  /// The spans of some addresses.
   package init(of addresses: some Sequence<IPAddress>, most: Int = most) {
     var spans: [ClosedRange<IPAddress>] = []
     for address in addresses.sorted() {
@@ -32,7 +30,6 @@ public struct AddressSpans: Hashable, Codable, Sendable {
   /// Whether there is no address.
   public var isEmpty: Bool { spans.isEmpty }
 
-  /// Whether an address is among them.
   package func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }
 
   /// Whether gaps may have been closed, so that not every address of the spans need be there.

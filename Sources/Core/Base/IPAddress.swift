@@ -3,9 +3,7 @@
 // Both families live in one type, because a cluster may mix them; order is family first, then numeric, so that
 // "the greater address wins" (RFC 9568, section 6.4.3) is total. Text follows RFC 4291 (reading) and RFC 5952 (writing).
 
-/// An IPv4 or IPv6 address.
 package struct IPAddress: Hashable, Sendable {
-  /// The address family.
   package enum Family: UInt8, Comparable, Codable, Sendable {
     case v4 = 4
     case v6 = 6
@@ -24,7 +22,6 @@ package struct IPAddress: Hashable, Sendable {
     package static func < (a: Family, b: Family) -> Bool { a.rawValue < b.rawValue }
   }
 
-  /// IPv4 or IPv6.
   package let family: Family
   /// The address as a number; an IPv4 address uses the lowest 32 bits.
   package let number: UInt128
@@ -35,7 +32,6 @@ package struct IPAddress: Hashable, Sendable {
     self.number = UInt128(number)
   }
 
-  /// An IPv6 address from its 128-bit number.
   package init(v6 number: UInt128) {
     family = .v6
     self.number = number
@@ -191,9 +187,7 @@ extension Substring {
   }
 }
 
-/// An IP address and a port.
 package struct Endpoint: Codable, Hashable, Sendable, CustomStringConvertible {
-  /// The address.
   package let address: IPAddress
   /// The TCP or UDP port, 1 to 65535.
   package let port: UInt16
@@ -207,7 +201,6 @@ package struct Endpoint: Codable, Hashable, Sendable, CustomStringConvertible {
   package var description: String { address.family == .v4 ? "\(address):\(port)" : "[\(address)]:\(port)" }
 }
 
-/// As text.
 extension IPAddress: Codable {
   package init(from decoder: any Decoder) throws {
     let container = try decoder.singleValueContainer()

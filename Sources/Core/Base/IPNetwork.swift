@@ -1,6 +1,5 @@
 // The addresses that have their first bits in common, as a route or a rule names them.
 
-/// An IP network.
 package struct IPNetwork: Hashable, Codable, Sendable, CustomStringConvertible {
   /// Its first address.
   package let address: IPAddress

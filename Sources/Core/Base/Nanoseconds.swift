@@ -8,7 +8,7 @@ extension Duration {
     return Int64(clamping: attoseconds / 1_000_000_000)
   }
 
-  /// What the standard library's operators come to, without their detour over any kind of integer.
+  /// Like the standard library's operators, without their detour over any kind of integer.
   public static func * (span: Duration, factor: Int) -> Duration {
     Duration(attoseconds: span.attoseconds * Int128(factor))
   }
@@ -28,6 +28,6 @@ extension Duration {
     min(self * (1 << min(times, 47)), limit)
   }
 
-  /// What `nanoseconds(_:)` makes of it, without the detour over any kind of number.
+  /// Like `nanoseconds(_:)`, without the detour over any kind of number.
   public init(wholeNanoseconds: Int64) { self.init(attoseconds: Int128(wholeNanoseconds) * 1_000_000_000) }
 }

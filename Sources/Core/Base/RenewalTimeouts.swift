@@ -22,7 +22,6 @@ package struct RenewalTimeouts: Hashable, Sendable {
     coarseTicks = max(longestTicks / 44, 1)
   }
 
-  /// All of them.
   package var all: [Duration] { (0..<Self.most).compactMap(timeout(at:)) }
 
   /// The longest one that does not exceed this time, and its position. Nil if there is none, or if it would cut the lease short by

@@ -1,6 +1,5 @@
 // Routes and rules as people write them for ip(8): a word says what the next one is.
 
-/// Reads the words of a route or a rule.
 struct RoutingWords {
   /// `route` or `rule`.
   let noun: String

@@ -1,6 +1,5 @@
 // What the kernel has counted for a virtual service and its servers.
 
-/// The counters of a virtual service.
 package struct ServiceCounters: Hashable, Codable, Sendable {
   package let traffic: ServiceTraffic
   package var total: TrafficCounters

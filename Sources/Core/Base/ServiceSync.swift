@@ -4,7 +4,7 @@
 package struct ServiceSync: Hashable, Codable, Sendable {
   /// Where the other directors hear it. It goes by multicast, and no further than the link.
   package let interface: String
-  /// What the directors of one cluster have in common, 1 to 255. The kernel takes 0 for any.
+  /// The sync id shared by a cluster's directors, 1 to 255. The kernel takes 0 for any.
   package let id: UInt8
   /// The family of the multicast group. The interface has an address of it.
   package let family: IPAddress.Family

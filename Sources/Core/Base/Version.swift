@@ -18,6 +18,5 @@ package struct Version: Hashable, Comparable, Sendable, CustomStringConvertible,
 
   package var description: String { "\(major).\(minor).\(patch)" }
 
-  /// The version of this software.
   package static let current = Version(0, 3, 0)
 }

@@ -1,8 +1,6 @@
 // A VIP: an address, its prefix length and the interface that carries it.
 
-/// One virtual IP address of a group.
 package struct VirtualAddress: Hashable, Sendable, CustomStringConvertible, Codable {
-  /// The address itself.
   package let address: IPAddress
   /// The length of its network's prefix, 0 to 32 or 128.
   package let prefixLength: Int

@@ -1,6 +1,5 @@
 // A MAC address that moves with the addresses of a group, so that their neighbours need not learn a new one.
 
-/// What a group has for a virtual MAC address.
 package enum VirtualMAC: Hashable, Codable, Sendable, CustomStringConvertible {
   /// That of a virtual router with this number, 1 to 255 (RFC 9568, section 7.3): one for IPv4 and one for IPv6.
   case router(UInt8)

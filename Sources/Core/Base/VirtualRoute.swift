@@ -1,8 +1,6 @@
 // A route that a host has for as long as it has the addresses of a group.
 
-/// One route of a group.
 package struct VirtualRoute: Hashable, Codable, Sendable {
-  /// Where it leads to.
   package let destination: IPNetwork
   /// The router; nil for what is on the link itself.
   package let gateway: IPAddress?
@@ -10,7 +8,6 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
   package var device: String?
   /// The address that the host's own packets come from; nil where the kernel chooses it.
   package let source: IPAddress?
-  /// The number of the routing table.
   package let table: UInt32
   /// Of two routes to the same destination the lower one counts; nil for the kernel's default.
   package let metric: UInt32?
@@ -58,7 +55,7 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
     return route
   }
 
-  /// What tells it from other routes of the kernel: of two with the same there can be only one.
+  /// The route's key in the kernel, which allows one route per key.
   package struct Place: Hashable, Sendable {
     package let destination: IPNetwork
     package let table: UInt32

@@ -1,6 +1,5 @@
 // A rule that a host has for as long as it has the addresses of a group: which packets go by another routing table.
 
-/// One rule of a group.
 package struct VirtualRule: Hashable, Codable, Sendable {
   /// Where the packets come from; nil for anywhere.
   package let from: IPNetwork?

@@ -1,10 +1,10 @@
 // Virtual services of IPVS: traffic for one address and port is spread over several servers.
 
-/// What belongs to a virtual service. The kernel has at most one service for each.
+/// The traffic of a virtual service. The kernel has at most one service for each.
 package enum ServiceTraffic: Hashable, Codable, Sendable {
-  /// What comes for a port of an address.
+  /// Packets for a port of an address.
   case port(UInt16, of: IPAddress, over: Transport)
-  /// What a firewall has marked with a number, 1 or more.
+  /// Packets that a firewall has marked with a number, 1 or more.
   case mark(UInt32, IPAddress.Family)
 
   /// The protocols that IPVS spreads by port.

@@ -6,7 +6,6 @@
 import Base
 import Settings
 
-/// What the holder of a group has to do about the cloud.
 struct Placement: Sendable {
   /// A move that is wanted.
   struct Move: Sendable {

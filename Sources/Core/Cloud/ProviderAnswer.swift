@@ -29,7 +29,6 @@ package struct ProviderFailure: Hashable, Sendable {
   }
 }
 
-/// What a run has come to.
 package enum ProviderAnswer: Hashable, Sendable {
   /// `move` or `check` has succeeded.
   case done

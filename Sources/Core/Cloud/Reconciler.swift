@@ -6,7 +6,6 @@ import Settings
 
 /// Decides when a group's provider runs, and with which action.
 package struct Reconciler: Sendable {
-  /// What is to be done with the program.
   package enum Order: Hashable, Sendable {
     /// Answered by `finish`.
     case start(ProviderAction)
@@ -47,14 +46,14 @@ package struct Reconciler: Sendable {
     if placement != nil { placement = Placement(at: now) }
   }
 
-  /// Takes whether this node holds the group. A move waits for no check, and outlives no mastership.
+  /// Records whether this node holds the group. A move waits for no check, and outlives no mastership.
   package mutating func follow(isHolding: Bool, at now: Instant) {
     guard isHolding != (placement != nil) else { return }
     placement = isHolding ? Placement(at: now) : nil
     if isHolding || run?.action != .check { run?.isWanted = false }
   }
 
-  /// Takes that another node is or may have been master too.
+  /// Records that another node is or may have been master too.
   package mutating func noteMeeting(at now: Instant) { placement?.doubt(settings, at: now) }
 
   /// Takes the end of the run.

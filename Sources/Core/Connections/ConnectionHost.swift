@@ -11,7 +11,7 @@ package protocol ConnectionHost: AnyObject {
   /// Whether an address is on this host, for whatever reason.
   func has(_ address: IPAddress) -> Bool
   func holders(of groups: Set<String>) -> [String: Holder]
-  /// Those of the VIPs for which another host answers ARP or neighbour discovery.
+  /// The VIPs for which another host answers ARP or neighbour discovery.
   func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress>
 
   /// Ends sockets and conntrack entries. Returns the connections that still existed.

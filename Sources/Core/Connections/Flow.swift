@@ -33,7 +33,6 @@ extension ConnectionList {
   /// The most connections that a node replicates, and accepts from each peer.
   package static var limit: Int { 250_000 }
 
-  /// How many connections there are.
   package var total: Int { values.reduce(0) { $0 + $1.count } }
 }
 

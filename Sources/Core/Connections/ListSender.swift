@@ -3,7 +3,6 @@
 
 import Base
 
-/// The sending end of a stream.
 struct ListSender {
   /// What the peer has once it has applied all of `updates`.
   private var told: ConnectionList = [:]

@@ -53,7 +53,6 @@ package struct ResetPlan: Sendable {
 
   func covers(_ address: IPAddress) -> Bool { targets[address] != nil }
 
-  /// The groups of some VIPs.
   func groups(of addresses: some Sequence<IPAddress>) -> Set<String> {
     Set(addresses.compactMap { targets[$0]?.group })
   }

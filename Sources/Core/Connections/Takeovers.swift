@@ -9,15 +9,16 @@ import Base
 struct Takeovers {
   /// The VIPs that have been announced.
   private(set) var served: Set<IPAddress> = []
-  /// Those whose local clients have not been looked for.
+  /// The VIPs whose local clients have not been looked for.
   private var unsurveyed: Set<IPAddress> = []
   /// Sockets on this host that were connected to a VIP at its takeover, without their other end here.
   private var localClients: [IPAddress: [LocalConnection]] = [:]
-  /// Those of them that a peer has served. A tickle does not end an IPv6 one, which goes on using its route to the old holder.
+  /// The local clients that a peer has served. A tickle does not end an IPv6 one, which goes on using its route to the
+  /// old holder.
   private var doomed: ArraySlice<LocalConnection> = []
   /// The VIPs that may have connections to be tickled.
   private var pending: Set<IPAddress> = []
-  /// Those for which another host has answered at the last look. One silence after that may be a fault of the link.
+  /// The VIPs for which another host has answered at the last look. One silence after that may be a fault of the link.
   private var answered: Set<IPAddress> = []
   private var reviewAt: Instant?
   private var pause: Duration = Self.shortestPause
@@ -73,7 +74,7 @@ struct Takeovers {
     review(addresses, at: now)
   }
 
-  /// Takes whether a cloud is known to send these VIPs here.
+  /// Records whether a cloud is known to send these VIPs here.
   mutating func place(_ addresses: [IPAddress], isConfirmed: Bool) {
     guard isConfirmed else { return placed.subtract(addresses) }
     placed.formUnion(addresses)

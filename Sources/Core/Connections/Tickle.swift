@@ -4,7 +4,6 @@
 
 import Base
 
-/// The numbers of a tickle.
 package struct Tickle: Hashable, Sendable {
   package let sequence: UInt32
   package let acknowledgement: UInt32

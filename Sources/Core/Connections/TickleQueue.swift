@@ -2,7 +2,6 @@
 
 import Base
 
-/// Tickles that are still to be sent.
 struct TickleQueue {
   /// Some tickles to be sent now.
   struct Slice {

@@ -19,7 +19,7 @@ package struct EndpointSurvey: Hashable, Sendable {
   /// Whether no endpoint is known to belong to another cluster than the chosen one.
   package var isUnanimous: Bool { found.values.allSatisfy { $0 == chosen } }
 
-  /// Takes in that an endpoint has answered for a cluster.
+  /// Records that an endpoint has answered for a cluster.
   package mutating func note(_ store: StoreIdentity, at endpoint: Int, now: Instant) {
     found[endpoint] = store
     if store == chosen { heardAt = now }

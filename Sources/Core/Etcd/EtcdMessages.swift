@@ -4,7 +4,6 @@ import Base
 import Protocols
 
 extension StoreRequest {
-  /// The method that is called.
   package var etcdMethod: String {
     switch self {
     case .begin: "/etcdserverpb.Lease/LeaseGrant"
@@ -14,7 +13,6 @@ extension StoreRequest {
     }
   }
 
-  /// What it is called with.
   package var etcdMessage: ProtobufMessage {
     var message = ProtobufMessage()
     switch self {

@@ -21,7 +21,7 @@ package struct LockRequest: Hashable, Codable, Sendable {
   }
 }
 
-/// What a node once claimed in lower terms than this one it does not hold any more.
+/// States that a node has released its claims of lower terms.
 package struct Release: Hashable, Codable, Sendable {
   /// The boot id of its agent.
   package let incarnation: UInt64
@@ -32,7 +32,7 @@ package struct Release: Hashable, Codable, Sendable {
 
 /// What a node hears of its claims.
 package enum ArbiterNews: Hashable, Codable, Sendable {
-  /// What follows comes from this store; and whether no endpoint is known to belong to another one.
+  /// Later news comes from this store; and whether no endpoint is known to belong to another one.
   case store(StoreIdentity, isUnanimous: Bool)
   /// The store has taken so long to answer a request other than a renewal, which a proxy may hold back.
   case latency(Duration)

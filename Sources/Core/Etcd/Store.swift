@@ -3,7 +3,6 @@
 
 import Base
 
-/// One thing to ask of the store.
 package enum StoreRequest: Hashable, Sendable {
   /// Begin a lease that lives for so long after each renewal.
   case begin(Duration)
@@ -40,7 +39,6 @@ package struct StoreChange: Hashable, Sendable {
   }
 }
 
-/// One entry of the store.
 package struct StoreEntry: Hashable, Sendable {
   package let key: String
   package let text: String
@@ -54,7 +52,6 @@ package struct StoreEntry: Hashable, Sendable {
   }
 }
 
-/// What came of a request.
 package enum StoreAnswer: Hashable, Sendable {
   /// The lease lives for so long; not at all when that is zero.
   case lease(UInt64, for: Duration)

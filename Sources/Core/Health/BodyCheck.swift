@@ -20,7 +20,6 @@ package struct BodyCheck {
     }
   }
 
-  /// Takes the next bytes into account.
   package mutating func feed(_ bytes: some Sequence<UInt8>) {
     for index in wanted.indices { wanted[index].feed(bytes) }
     for index in unwanted.indices { unwanted[index].feed(bytes) }

@@ -15,7 +15,7 @@ package protocol Dialogue {
   var faultSoFar: ProbeOutcome? { get }
   /// Whether a further question can be asked on the same connection after a complete answer.
   var canGoOn: Bool { get }
-  /// What to say before leaving after a complete answer.
+  /// The bytes to send before closing, after a complete answer.
   var farewell: [UInt8] { get }
   /// What a database has said of its role in the answer just completed.
   var evidence: RoleEvidence? { get }
@@ -33,7 +33,6 @@ extension Dialogue {
   }
 }
 
-/// How far an answer has come.
 package enum DialogueProgress: Hashable, Sendable {
   case incomplete
   /// The answer goes on once the service has been sent this.

@@ -7,7 +7,6 @@
 
 /// A probe that does not speak for this host, and why.
 package struct ProbeFault: Hashable, Codable, Sendable {
-  /// The probe's name.
   package let name: String
   /// What its latest failure was; nil while it has no result yet.
   package let outcome: ProbeOutcome?
@@ -25,7 +24,6 @@ extension ProbeFault: CustomStringConvertible {
 
 /// The probes of one group on this host.
 package struct GroupHealth: Hashable, Codable, Sendable {
-  /// One probe and its judgement so far.
   package struct Probe: Hashable, Codable, Sendable {
     package fileprivate(set) var specification: ProbeSpecification
     package fileprivate(set) var judgement: RiseFall
@@ -57,7 +55,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       }
     }
 
-    /// What the first of the others has found that is wrong here.
+    /// The first failure that a peer reports for the local service.
     private var reported: ProbeOutcome? {
       peers.first { $0.word != .unknown }.map { .reported(by: $0.node, $0.word) }
     }

@@ -8,7 +8,6 @@ import Base
 
 /// What flapping costs one probe. Times are spans since any moment that is fixed.
 package struct HoldDown: Hashable, Codable, Sendable {
-  /// The times that an operator chose.
   package struct Limits: Hashable, Codable, Sendable {
     /// How long a service must be well after its second failure.
     package var first: Duration

@@ -35,7 +35,6 @@ package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {
 
 /// Another node, as far as one probe is concerned.
 package struct PeerFindings: Hashable, Codable, Sendable {
-  /// The node's name.
   package let node: String
   /// What this node finds when it asks the service there.
   package internal(set) var judgement: RiseFall

@@ -4,7 +4,6 @@
 package struct ProbeHistory: Hashable, Sendable {
   /// One finished attempt.
   package struct Mark: Hashable, Sendable {
-    /// What it found.
     package let verdict: ProbeVerdict
     /// How long it took, in microseconds; 0 unless it passed.
     package let microseconds: UInt32
@@ -31,7 +30,6 @@ package struct ProbeHistory: Hashable, Sendable {
 
   package init() {}
 
-  /// Takes one finished attempt into account.
   package mutating func note(_ outcome: ProbeOutcome) {
     attempts += 1
     if !outcome.isSuccess, outcome.isEvidence { failures += 1 }

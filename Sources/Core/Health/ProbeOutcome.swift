@@ -1,7 +1,6 @@
 // What one attempt of a probe found. Each way to fail has its own case, because "connection refused" and "timeout"
 // send an operator to different places.
 
-/// The result of one probe attempt.
 package enum ProbeOutcome: Codable, Hashable, Sendable {
   /// The service answered as expected, after this long.
   case passed(Duration)
@@ -56,7 +55,6 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
     case command = "of the command"
   }
 
-  /// Whether the attempt succeeded.
   package var isSuccess: Bool {
     if case .passed = self { true } else { false }
   }

@@ -46,7 +46,6 @@ package struct ProbeSchedule: Hashable, Sendable {
   /// Whether the latest results do not amount to a verdict, or to its confirmation, yet.
   package var isChanging: Bool { run > 0 && run < (isWell ? rise : fall) }
 
-  /// Takes note of a result.
   package mutating func note(isSuccess: Bool) {
     run = run > 0 && isWell == isSuccess ? run + 1 : 1
     isWell = isSuccess

@@ -2,7 +2,6 @@
 
 /// One probe of the local service, as configured.
 package struct ProbeSpecification: Hashable, Codable, Sendable {
-  /// What is asked of the service.
   package enum Kind: Codable, Hashable, Sendable {
     /// A connection is accepted, and perhaps something said over it.
     case tcp(TCPProbe)
@@ -59,7 +58,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       }
     }
 
-    /// How long what is wrong must have been so before an attempt says it.
+    /// How long a fault must last before an attempt reports it.
     package var debounce: Duration {
       switch self {
       case .watch(.interface(let watch)): watch.debounce
@@ -98,7 +97,6 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
 
   /// The probe's name, unique within its group.
   package var name: String
-  /// What is asked.
   package var kind: Kind
   /// The time from the start of one attempt to the start of the next.
   package var interval: Duration
@@ -115,7 +113,6 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   package var fall: Int
   /// How much longer a service that flaps must be well before it is believed; nil for no longer.
   package var holdDown: HoldDown.Limits?
-  /// What a failing verdict does.
   package var consequence: Consequence
   /// Whether the other nodes ask this node's service as well, and when it is unhealthy then; nil when they do not. Only
   /// a kind with an `endpoint` has it.

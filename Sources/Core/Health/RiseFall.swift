@@ -15,12 +15,11 @@
 
 /// One finished attempt of a probe.
 package struct ProbeResult: Codable, Hashable, Sendable {
-  /// What the attempt found.
   package let outcome: ProbeOutcome
   /// Whether the outcome is a verdict by itself: the standing connection broke and a fresh one was refused, reset or
   /// closed at once; or its peer had fallen silent and a fresh one was not taken in time. Means nothing for a success.
   package let isDecisive: Bool
-  /// What is not wrong yet, and will be, such as "certificate expires on 2026-12-01"; nil when nothing is.
+  /// A coming failure, such as "certificate expires on 2026-12-01".
   package let warning: String?
   /// What a success adds to the priority, −254 to 254: the number in a watched file. Means nothing for a failure.
   package let weight: Int
@@ -44,7 +43,6 @@ package struct ProbeResult: Codable, Hashable, Sendable {
 
 /// The judgement of one probe over time.
 package struct RiseFall: Hashable, Codable, Sendable {
-  /// What is believed of the service.
   package enum State: Hashable, Codable, Sendable {
     /// No result yet.
     case unknown
@@ -63,7 +61,6 @@ package struct RiseFall: Hashable, Codable, Sendable {
   package private(set) var rise: Int
   /// How many failures in a row turn passing into failing; at least 1.
   package private(set) var fall: Int
-  /// The verdict.
   package private(set) var state: State
   /// How many results in a row spoke against the verdict: up to `fall` less one, or up to any number while it is held
   /// down.
@@ -80,7 +77,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
   package private(set) var lastOutcome: ProbeOutcome?
   /// What the latest failed attempt found; nil when none failed yet.
   package private(set) var lastFailure: ProbeOutcome?
-  /// What the latest attempt warned of that succeeded or found a role; nil when it warned of nothing.
+  /// The warning, if any, of the latest attempt that succeeded or found a role.
   package private(set) var warning: String?
 
   /// A probe without results. Counts below 1 are taken as 1.

@@ -76,7 +76,6 @@ package struct DNSQuery: Hashable, Sendable {
   private static func pair(_ number: UInt16) -> [UInt8] { [UInt8(number >> 8), UInt8(number & 0xff)] }
 }
 
-/// What a name server said.
 package struct DNSResponse: Hashable, Sendable {
   package var code: DNSCode
   /// Whether it did not fit into the datagram.

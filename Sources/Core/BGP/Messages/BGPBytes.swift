@@ -9,7 +9,7 @@ extension [UInt8] {
 /// Reads from the front of some bytes, and never past their end.
 struct BGPReader {
   private(set) var rest: ArraySlice<UInt8>
-  /// What it means that the bytes end too early.
+  /// The error to throw if the bytes end too early.
   private let truncation: BGPNotification
 
   init(_ bytes: ArraySlice<UInt8>, truncation: BGPNotification) { (rest, self.truncation) = (bytes, truncation) }

@@ -2,7 +2,6 @@
 
 import Base
 
-/// A message as this speaker understands it.
 package enum BGPMessage: Hashable, Sendable {
   case open(BGPOpen)
   /// Its body is not looked into, since this speaker learns no routes. `BGPUpdates` writes those that it sends.

@@ -2,7 +2,6 @@
 
 import Base
 
-/// Why one side ends the session.
 package struct BGPNotification: Error, Hashable, Sendable, CustomStringConvertible {
   package let code: UInt8
   package let subcode: UInt8

@@ -3,11 +3,9 @@
 import Base
 import Settings
 
-/// What keeps this host from serving addresses of a group.
 struct AddressAvailability: Hashable, Codable, Sendable {
   /// The addresses that cannot be served here, and why. Asked for far more often than it changes.
   private(set) var gaps: [VirtualAddress: Ineligibility] = [:]
-  /// What bars this host from addresses.
   private var addressFaults: [VirtualAddress: AddressFault] = [:]
   /// The interfaces without a carrier.
   private var down: Set<String> = []
@@ -65,7 +63,6 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     }.uniqued()
   }
 
-  /// The addresses that this host can serve.
   func servable(_ settings: GroupSettings) -> [VirtualAddress] {
     gaps.isEmpty ? settings.virtualAddresses : settings.virtualAddresses.filter { gaps[$0] == nil }
   }

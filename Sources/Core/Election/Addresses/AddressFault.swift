@@ -16,7 +16,7 @@ package enum AddressFault: Hashable, Codable, Sendable {
 }
 
 extension AddressFault: CustomStringConvertible {
-  /// What a sentence about the address goes on with.
+  /// A phrase that follows the address in a message.
   package var description: String {
     switch self {
     case .ownAddress:

@@ -3,7 +3,6 @@
 import Base
 import Settings
 
-/// The VIPs of one group on this host.
 struct AddressState: Hashable, Codable, Sendable {
   var availability = AddressAvailability()
   /// The pause after the kernel refused the addresses, or another host answered for them.
@@ -21,7 +20,7 @@ struct AddressState: Hashable, Codable, Sendable {
   /// What a backup's configuration lacks of the last master's VIPs. It outlasts that master's reports.
   var missing: MissingAddresses?
 
-  /// Takes who serves the addresses under another name. Whether that has changed.
+  /// Records which node serves the addresses under another name. Whether that has changed.
   mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
     defer { (self.holder, self.isContested) = (holder, isContested) }
     return (self.holder, self.isContested) != (holder, isContested)

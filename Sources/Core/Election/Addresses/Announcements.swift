@@ -18,7 +18,6 @@ package struct Announcements: Hashable, Codable, Sendable {
   /// When the next round is due.
   package var next: Instant { start + settings.time(ofRound: sent) }
 
-  /// Whether no round was sent yet.
   package var isFirst: Bool { sent == 0 }
 
   /// Whether a round is due; if so, it counts as sent. Rounds that were missed are not made up for.

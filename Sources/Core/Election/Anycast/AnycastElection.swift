@@ -112,7 +112,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
       }
   }
 
-  /// Takes that the VIPs are gone.
+  /// Records that the VIPs are gone.
   mutating func stop() { withdrawnAt = nil }
 
   // MARK: The journal

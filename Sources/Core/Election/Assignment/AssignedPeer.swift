@@ -23,7 +23,7 @@ struct AssignedPeer {
   let rank: IPAddress
   private let node: Int
   private let assignment: PeerAssignment
-  /// The groups that it is master of, and the others: what is on its way from one to another counts where it is answered for.
+  /// Its groups as master, and the others. An address that moves between groups counts where it is served.
   private let held: AddressIndex
   private let others: AddressIndex
   /// The names here of groups that have others there.
@@ -62,13 +62,12 @@ struct AssignedPeer {
     )
   }
 
-  /// Whether the node is master of a group.
   func holds(_ group: WireID) -> Bool {
     assignment.entries[group]?.isMaster ?? assignment.entries.contains { $0.value.isMaster && names[$0.key] == group }
   }
 }
 
-/// What another node's configuration says otherwise than the one here.
+/// A difference between a peer's configuration and this node's.
 package struct Disagreement: Hashable, Codable, Sendable {
   /// The group, as it is called here.
   package let group: String
@@ -76,7 +75,6 @@ package struct Disagreement: Hashable, Codable, Sendable {
   package let node: Int
   /// An address of the group that is in another one there, or in one of another name.
   package let address: IPAddress
-  /// How many there are.
   package internal(set) var count = 1
 
   package init(group: String, node: Int, address: IPAddress) {

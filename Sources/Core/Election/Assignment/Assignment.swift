@@ -10,9 +10,7 @@
 import Base
 import Settings
 
-/// Works out which addresses each group has.
 struct Assignment {
-  /// What comes of it.
   struct Result: Hashable {
     /// The groups as they are to be in force.
     var groups: [GroupSettings]
@@ -55,7 +53,6 @@ struct Assignment {
     self.peers = peers.map { AssignedPeer($0.node, file, $0.1, known: known) }.sorted { $0.rank > $1.rank }
   }
 
-  /// The assignment of all addresses.
   func resolve() -> Result {
     var result = Result(groups: [])
     var members: [WireID: [VirtualAddress]] = [:]

@@ -3,11 +3,10 @@
 import Base
 import Settings
 
-/// What a node knows of the other nodes' assignments of addresses to groups.
 package struct ConfigReconciliation: Hashable, Codable, Sendable {
   /// What this node's configuration says.
   var file: ClusterSettings
-  /// What the others report, by their identity; nothing of those that read the same configuration.
+  /// The peers' reported assignments; none for peers with the same configuration.
   var peers: [WireID: PeerAssignment] = [:]
   /// When the groups are to be looked at again, since something has changed.
   var reviewAt: Instant?
@@ -17,7 +16,6 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
   private var owners: [AddressSpans: WireID] = [:]
   /// Whether the groups are not yet as the configuration has them.
   private(set) var isDeferred = false
-  /// What the configurations disagree about.
   package internal(set) var disagreements: [Disagreement] = []
 
   /// What is told of a group: its addresses, and which of them the configuration has in another one.
@@ -29,7 +27,7 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
 
   init(file: ClusterSettings) { self.file = file }
 
-  /// Changes what is told. Whether that is anything else.
+  /// Replaces the reports. Returns whether they changed.
   mutating func tell(_ new: [WireID: Report]) -> Bool {
     guard new != reports else { return false }
     reports = new

@@ -12,7 +12,6 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     /// The addresses that the peer's configuration has in another group.
     var leaving: AddressSpans
     var isMaster: Bool
-    /// When it was last reported.
     var reportedAt: Instant
   }
 
@@ -25,7 +24,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   /// The most groups that are remembered: more than any configuration has.
   private static let most = 8192
 
-  /// What a node has that reads the same configuration.
+  /// The assignment of a node with the same configuration.
   init(_ file: ClusterSettings, isMaster: (WireID) -> Bool, at now: Instant) {
     entries.reserveCapacity(file.groups.count)
     uses.reserveCapacity(file.groups.count)
@@ -147,7 +146,6 @@ struct AddressIndex {
 }
 
 extension AddressSpans {
-  /// The spans of a group's addresses.
   init(of addresses: [VirtualAddress]) {
     if addresses.count == 1 {
       self.init(spans: [addresses[0].address...addresses[0].address])

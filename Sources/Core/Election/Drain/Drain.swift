@@ -4,7 +4,6 @@
 import Base
 import Settings
 
-/// The drain of one group on this node.
 struct Drain: Hashable, Codable, Sendable {
   enum Stage: Hashable, Codable, Sendable {
     /// The kernel is told to stop answering; this node is still master.
@@ -47,7 +46,7 @@ struct Drain: Hashable, Codable, Sendable {
   /// Follows a reload, which can shorten a drain but not prolong it.
   mutating func limit(to time: Duration) { deadline = min(deadline, since + time) }
 
-  /// Takes that a master forwards to this node.
+  /// Records that a master forwards to this node.
   mutating func noteMaster(at now: Instant) { settledAt = settledAt ?? now + Self.settlingTime }
 
   /// When a routed group withdraws its routes: the successor's have spread by then, and routers that do not prefer those have the rest of

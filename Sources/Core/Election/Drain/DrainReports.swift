@@ -75,7 +75,6 @@ package struct DrainStatus: Hashable, Sendable {
   }
 }
 
-/// Why a drain ended.
 package enum DrainEnd: Hashable, Codable, Sendable, CustomStringConvertible {
   /// No connection is left.
   case finished

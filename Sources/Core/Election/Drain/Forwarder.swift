@@ -3,7 +3,6 @@
 
 import Base
 
-/// The forwarding of one group on this node.
 struct Forwarder: Hashable, Codable, Sendable {
   /// What the kernel was last asked for.
   private(set) var chain: [Forwarding.Hop] = []

@@ -134,7 +134,7 @@ extension Group {
     }
     // This node's routes stay until the master can announce its own.
     if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: context.now) }
-    // That no connection is open does not show that the routers have followed.
+    // Having no connections does not show that the routers have converged.
     return !settings.isRouted && current.isEmpty && !forwardsForOlderDrain(context) ? .finished : nil
   }
 

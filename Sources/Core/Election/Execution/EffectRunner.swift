@@ -13,9 +13,7 @@ import Settings
 
 /// Runs the effects of one input.
 package struct EffectRunner: Sendable {
-  /// What becomes of an effect.
   package enum Step: Hashable, Sendable {
-    /// It is to be carried out now.
     case carryOut(Effect)
     /// It is left out, since the lease that it needs is lost.
     case leaveOut(Effect)
@@ -30,7 +28,6 @@ package struct EffectRunner: Sendable {
 
   package init(_ effects: [Effect] = []) { rest = effects[...] }
 
-  /// Whether nothing is left to be run.
   package var isDone: Bool { rest.isEmpty }
   /// The effect that comes next; nil when all are run.
   package var upcoming: Effect? { rest.first }

@@ -7,7 +7,6 @@ import Settings
 
 /// What the kernel is asked for until the lease ends when it should.
 package struct GateChange: Hashable, Sendable {
-  /// What is to be done next.
   package enum Step: Hashable, Sendable {
     /// Ask the kernel for a lease that lives for so long from when it comes to it, and report how that went.
     case ask(for: Duration)
@@ -57,7 +56,6 @@ package struct GateChange: Hashable, Sendable {
   /// Whether the kernel is to be asked, for the first time or again.
   package var isOpen: Bool { next == .ask }
 
-  /// Says what is to be done next.
   package mutating func next(at now: Instant) -> Step {
     switch next {
     case .ask:

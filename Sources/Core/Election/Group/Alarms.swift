@@ -2,7 +2,6 @@
 
 import Base
 
-/// What a group waits for.
 package enum Alarm: Hashable, Codable, Sendable {
   // While it listens.
   case cleaningRetry, listening, contact

@@ -5,9 +5,7 @@ import Settings
 
 /// What holds for the whole node at one moment.
 package struct Context: Sendable {
-  /// Now.
   package var now: Instant
-  /// The nodes, and which of them this one is.
   package var members: Members
   /// Each node's status, by position. This node's own entry is no peer.
   package var peers: [PeerStatus]
@@ -39,9 +37,7 @@ package struct Context: Sendable {
   package var kernelTimeout: Duration
   /// How long this node has to have been in time before it asks for a group.
   package var dampingTime: Duration
-  /// The agent is stopping.
   package var isLeaving: Bool
-  /// The node is in maintenance.
   package var isInMaintenance: Bool
   /// The end of the hold-down after the agent was late.
   package var holdDownUntil: Instant?
@@ -61,7 +57,7 @@ package struct Context: Sendable {
   package var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   package var routedFamilies: Set<IPAddress.Family> = []
-  /// Those of them whose routers have all been silent for two keepalive intervals.
+  /// The routed families whose routers have all been silent for two keepalive intervals.
   package var silentFamilies: Set<IPAddress.Family> = []
   /// The anycast groups whose real servers all have a verdict.
   package var probedGroups: Set<WireID> = []

@@ -4,7 +4,6 @@
 
 import Base
 
-/// A pause after refusals.
 package struct CoolDown: Hashable, Codable, Sendable {
   /// A refusal that still counts.
   package struct Refusal: Hashable, Codable, Sendable {
@@ -29,7 +28,6 @@ package struct CoolDown: Hashable, Codable, Sendable {
   package static let first: Duration = .seconds(5)
   package static let longest: Duration = .seconds(300)
 
-  /// Takes a refusal.
   package mutating func refuse(because cause: String, at now: Instant) {
     refusal = Refusal(
       cause: cause,

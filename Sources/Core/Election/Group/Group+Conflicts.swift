@@ -4,7 +4,7 @@ import Base
 import Settings
 
 extension Group {
-  /// Takes that another host says that it has an address of the group.
+  /// Handles another host's claim to one of the group's VIPs.
   mutating func addressClaimed(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
     guard settings.virtualAddresses.contains(where: { $0.address == claim.address }), !isEcho(context) else { return }
     guard var holding = state.holding else {

@@ -85,7 +85,7 @@ extension Group {
     return true
   }
 
-  /// Always a change.
+  /// Always returns true, since the state changes.
   private mutating func endHandover(_ outbox: inout Outbox) -> Bool {
     handovers.end(&outbox)
     return true
@@ -154,7 +154,7 @@ extension Group {
     if handovers.request?.target == successor { handovers.answer(.refused(cause), &outbox) }
   }
 
-  /// The successor has not accepted what was released to it: the election goes on without it. Always a change.
+  /// The successor has not accepted the release: the election goes on without it. Always returns true.
   mutating func releaseFailed(to successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
     let name = context.names[successor]
     failOffer(to: successor, because: "\(name) did not take over", context, &outbox)

@@ -99,7 +99,7 @@ extension Group {
     outbox.effects.append(.notifyHook(group: id, standingTransition))
   }
 
-  /// Takes that the program of `master` or `before-promote` has ended here.
+  /// Records that the program of `master` or `before-promote` has ended here.
   mutating func hookEnded(_ context: Context, _ outbox: inout Outbox) {
     hooks.endedAt = context.now
     // The result of a hook that is still awaited is reported anyway.
@@ -117,7 +117,7 @@ extension Group {
     if let run = state.mastership?.hookRun, local >= run.at { repeatMasterHook() }
   }
 
-  /// Takes that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
+  /// Records that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
   mutating func noteLostPromotion(of node: Int, isSilent: Bool) {
     guard isMaster, !settings.isAnycast, settings.hooks[.beforePromote] != nil, let record = peers[node].record else {
       return

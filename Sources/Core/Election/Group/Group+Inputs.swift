@@ -7,7 +7,6 @@ import Etcd
 extension Group {
   // MARK: The host
 
-  /// Takes a change of an interface's carrier.
   mutating func setLink(_ interface: String, isUp: Bool, at now: Instant, _ outbox: inout Outbox) {
     updateAvailability(&outbox) { $0.setLink(interface, isUp: isUp, at: now) }
     guard isUp else { return }
@@ -19,7 +18,7 @@ extension Group {
     }
   }
 
-  /// Takes what bars this host from addresses; whether that is news for this group.
+  /// Records the host's address faults. Returns whether this group's have changed.
   @discardableResult
   mutating func setFaults(_ all: [VirtualAddress: AddressFault], _ outbox: inout Outbox) -> Bool {
     guard addresses.availability.setFaults(all, of: settings, &outbox) else { return false }
@@ -27,7 +26,7 @@ extension Group {
     return true
   }
 
-  /// Takes why this host cannot speak VRRP, or that it can again.
+  /// Records why this host cannot speak VRRP, or that it can again.
   mutating func setRouterFault(_ cause: String?, at now: Instant) {
     election.updateVRRP { $0.fault = cause }
     if !isMaster { election.listen(at: now) }
@@ -40,7 +39,7 @@ extension Group {
     election.updateVRRP { [id] in $0.fault = host.routerFaults[id] }
   }
 
-  /// Takes who serves the group's addresses under another name. Whether that has changed.
+  /// Records which node serves the group's addresses under another name. Whether that has changed.
   mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
     if isContested { state.updateMastership { $0.hasRival = true } }
     return addresses.setRivals(holder: holder, isContested: isContested)
@@ -93,13 +92,11 @@ extension Group {
     state.updateBackup { $0.contest.restart() }
   }
 
-  /// Takes the arbiter's answer.
   mutating func hear(_ news: ArbiterNews) {
     guard let term = voting.hear(news), !isMaster, term > 0, terms.isInReach(term) else { return }
     terms.hear(term - 1, ofMaster: false)
   }
 
-  /// Takes an answer to a ping.
   mutating func hear(_ answer: VIPAnswer, _ context: Context, _ outbox: inout Outbox) {
     guard case .native(var native) = election else { return }
     native.hear(answer, settings, peers, context, &outbox)

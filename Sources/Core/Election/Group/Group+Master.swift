@@ -35,7 +35,6 @@ extension Group {
     }
   }
 
-  /// Begins a new burst of announcements.
   mutating func announceAnew(_ context: Context) {
     let wanted = settings.announcement
     state.updateHolding { $0.announcements = Announcements(from: context.now, wanted) }

@@ -99,7 +99,6 @@ extension Group {
 
   // MARK: The majority
 
-  /// Whether a master needs a majority.
   package var needsMajority: Bool { settings.safety == .quorum && voting.activation != .incomplete }
 
   /// Nil unless the group has `safety: quorum`.

@@ -152,7 +152,6 @@ extension Group {
 
   // MARK: Counters
 
-  /// What is counted of this group.
   var traits: GroupCounters.Traits {
     var traits: GroupCounters.Traits = isUnderLease ? .needsLease : []
     if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }

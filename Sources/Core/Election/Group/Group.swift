@@ -12,9 +12,7 @@ import Settings
 
 /// The state machine of one group on one node.
 package struct Group: Hashable, Codable, Sendable {
-  /// The group's identity on the wire.
   package internal(set) var id: WireID
-  /// What the configuration says.
   @Shared package internal(set) var settings: GroupSettings
   /// Where the group stands, why, and since when.
   package internal(set) var state: State
@@ -39,7 +37,6 @@ package struct Group: Hashable, Codable, Sendable {
   var manualMoves = ManualMoves()
   /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
   var servesUntil: Instant?
-  /// What `evaluate` waits for.
   package internal(set) var alarms = Alarms()
   private var operations: UInt64 = 0
 
@@ -77,7 +74,6 @@ package struct Group: Hashable, Codable, Sendable {
   /// The probes' verdicts.
   package var health: GroupHealth { probes.health }
 
-  /// The addresses that this host can serve.
   package var servable: [VirtualAddress] { addresses.availability.servable(settings) }
 
   /// The state as others see it.
@@ -90,7 +86,7 @@ package struct Group: Hashable, Codable, Sendable {
     }
   }
 
-  /// What a master is at; nil for any other.
+  /// Nil unless this node is master.
   package var phase: Mastership.Phase? {
     if case .master(let mastership) = state { mastership.phase } else { nil }
   }
@@ -170,7 +166,6 @@ package struct Group: Hashable, Codable, Sendable {
   /// How many of the addresses clients could not reach here.
   func lacking(_ context: Context) -> Int { addresses.availability.lacking + unrouted(context) }
 
-  /// The rank of this node.
   package func ownRank(_ context: Context) -> Rank {
     Rank(
       lacking: lacking(context),

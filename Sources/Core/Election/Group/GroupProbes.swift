@@ -67,7 +67,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
         )
       )
     }
-    // That a probe which fails adds nothing is said by its failure.
+    // A failing probe's loss of weight needs no event beside that of its failure.
     if probe.gain != gain, probe.state == .passing {
       outbox.journal(.probeWeighs(group: group, probe: name, weight: probe.gain))
     }

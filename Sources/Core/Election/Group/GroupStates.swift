@@ -2,7 +2,6 @@
 
 import Base
 
-/// What belongs to a backup.
 package struct Backup: Hashable, Codable, Sendable {
   /// Since when no live master has been seen; nil while there is one.
   package internal(set) var masterlessSince: Instant?
@@ -23,9 +22,7 @@ package struct Backup: Hashable, Codable, Sendable {
   }
 }
 
-/// What belongs to a master.
 package struct Mastership: Hashable, Codable, Sendable {
-  /// How far it is.
   package internal(set) var phase: Phase
   /// When this node became master, or its predecessors did in an unbroken chain of handovers.
   let since: Instant
@@ -35,12 +32,11 @@ package struct Mastership: Hashable, Codable, Sendable {
   var hasRival = false
   /// The last run of the `master` hook; nil until the addresses have been here.
   var hookRun: MasterHookRun?
-  /// What would forbid to hold the group, which stays here since no live node may hold it.
+  /// The ineligibility despite which the group stays here, since no live node is eligible.
   package internal(set) var keptThough: Ineligibility?
 
   init(since: Instant, phase: Phase) { (self.since, self.phase) = (since, phase) }
 
-  /// The phases of a master.
   package enum Phase: Hashable, Codable, Sendable {
     /// The kernel is adding the addresses.
     case acquiring(operation: UInt64)
@@ -50,7 +46,6 @@ package struct Mastership: Hashable, Codable, Sendable {
     case releasing(operation: UInt64, next: AfterRelease, retryAt: Instant?)
   }
 
-  /// What belongs to holding the addresses.
   package struct Holding: Hashable, Codable, Sendable {
     var announcements: Announcements
     var repairs = Repairs()
@@ -60,7 +55,6 @@ package struct Mastership: Hashable, Codable, Sendable {
     var releaseHook: AwaitedHook?
   }
 
-  /// What follows when the addresses are gone.
   package enum AfterRelease: Hashable, Codable, Sendable {
     case handOver(to: Int, cause: HandoverCause)
     case backup(Reason, hasYielded: Bool)

@@ -3,7 +3,6 @@
 import Base
 import Health
 
-/// What forbids a node to hold a group.
 package enum Ineligibility: Hashable, Codable, Sendable {
   /// The configuration gives this node no priority in the group.
   case notParticipating
@@ -21,7 +20,6 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case addressBarred(VirtualAddress, AddressFault)
   /// A probe has not reached its first verdict.
   case probePending(name: String)
-  /// A probe fails.
   case probeFailing(name: String, outcome: ProbeOutcome)
   /// The database on another node was promoted after this one.
   case superseded(by: String)
@@ -29,7 +27,6 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case addressFailure(String)
   /// Another node answers for the addresses, which are in a group of another name there.
   case heldElsewhere(node: String)
-  /// The node is in maintenance.
   case maintenance
   /// The agent was recently late.
   case holdDown
@@ -57,7 +54,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether a node takes back in spite of it what its successor has failed to take.
+  /// Whether the node still takes a group back when its successor fails.
   var allowsTakingBack: Bool { self == .maintenance || self == .awaitsOperator }
 
   /// Why a handover is begun on account of it.

@@ -3,7 +3,6 @@
 //
 // A term is taken from what all are known to have said, and never falls: it outlives the agent in a file.
 
-/// What a node knows of a group's terms.
 package struct Terms: Hashable, Codable, Sendable {
   /// The highest term known; while this node is master, its own.
   package private(set) var current: UInt64

@@ -17,11 +17,9 @@ import Settings
 
 /// The handover that a node takes part in: what it sends, to whom, and for how long.
 package struct Handover: Hashable, Codable, Sendable {
-  /// What is sent.
   package let phase: HandoverPhase
-  /// Whom it addresses; the wanted successor for a demand.
+  /// The addressee; the wanted successor for a demand.
   package internal(set) var peer: Int
-  /// Why the group is to move.
   package let cause: HandoverCause
   /// Since when this phase is sent.
   let since: Instant
@@ -53,7 +51,6 @@ package struct Handover: Hashable, Codable, Sendable {
     deadline = fastUntil + timeout
   }
 
-  /// Notes that it was sent.
   mutating func noteSent(_ context: Context) {
     let isPatient = context.now >= fastUntil && context.now < deadline
     repeatAt = context.now + (isPatient ? max(context.phaseRepeat, context.timing.interval) : context.phaseRepeat)

@@ -16,7 +16,6 @@ struct OperatorRequest: Hashable, Codable, Sendable {
   var isForced = false
 }
 
-/// The handovers of one group on this node.
 struct Handovers: Hashable, Codable, Sendable {
   /// A release that the successor has not accepted.
   struct UnacceptedRelease: Hashable, Codable, Sendable {

@@ -4,9 +4,7 @@ import Base
 
 /// What one node says about one group.
 package struct GroupRecord: Hashable, Codable, Sendable {
-  /// The group.
   package var id: WireID
-  /// The sender's state.
   package var state: GroupState
   /// The highest term that the sender knows; a master's own term.
   package var term: UInt64

@@ -8,7 +8,6 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   /// The hash of the cluster's name.
   package var cluster: UInt64
   package var sender: WireID
-  /// To whom.
   package var receiver: WireID
   /// A random number drawn by the sender at start: tells one incarnation of an agent from the next.
   package var bootID: UInt64
@@ -32,7 +31,6 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var loss: UInt8
   /// The sender's heartbeat interval, in microseconds.
   package var interval: UInt32
-  /// What holds for the sender as a whole.
   package var flags: Flags
   /// The sender's software version.
   package var version: Version
@@ -87,14 +85,12 @@ package struct Heartbeat: Hashable, Codable, Sendable {
     self.groups = groups
   }
 
-  /// What holds for a node as a whole.
   package struct Flags: OptionSet, Hashable, Codable, Sendable {
     package let rawValue: UInt8
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
     /// The sender is about to stop.
     package static let leaving = Flags(rawValue: 1)
-    /// The sender is in maintenance.
     package static let maintenance = Flags(rawValue: 2)
     /// The sender hears the receiver: the session is two-way.
     package static let hearsReceiver = Flags(rawValue: 4)

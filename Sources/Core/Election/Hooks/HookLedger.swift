@@ -5,11 +5,10 @@ import Settings
 
 /// A hook that a handover waits for.
 package struct AwaitedHook: Hashable, Codable, Sendable {
-  /// What its answer names.
+  /// Matches the hook's result to this run.
   package let operation: UInt64
   /// When it is not waited for any longer.
   let until: Instant
-  /// Whether it has ended.
   var hasEnded = false
 }
 
@@ -21,7 +20,6 @@ struct MasterHookRun: Hashable, Codable, Sendable {
   var dueAt: Instant?
 }
 
-/// The hooks of one group.
 struct HookLedger: Hashable, Codable, Sendable {
   /// The state that hooks were last notified of.
   private(set) var notified: GroupState = .initial

@@ -7,7 +7,7 @@ import Base
 
 /// The leases that a node has lost by being late.
 package struct Damping: Hashable, Codable, Sendable {
-  /// How many there were in the present row.
+  /// Consecutive lease losses.
   package private(set) var losses = 0
   private var latest: Instant?
 
@@ -28,7 +28,7 @@ package struct Damping: Hashable, Codable, Sendable {
     latest = now
   }
 
-  /// What the second loss of a row costs.
+  /// The delay after the second consecutive loss.
   package static let first = Duration.seconds(5)
   /// The most that any costs, and how long the time in which it is paid for has to be exceeded to end the row.
   package static let longest = Duration.seconds(300)

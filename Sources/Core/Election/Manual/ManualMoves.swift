@@ -4,7 +4,6 @@
 import Base
 import Settings
 
-/// What one node knows of a group's moves that need the operator.
 struct ManualMoves: Hashable, Codable, Sendable {
   private struct Tenure: Hashable, Codable {
     let node: WireID

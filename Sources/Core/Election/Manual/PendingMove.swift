@@ -6,7 +6,6 @@ import Settings
 
 /// A move that waits for `baton handover`.
 package struct PendingMove: Hashable, Codable, Sendable {
-  /// Why the group would move.
   package enum Cause: String, Hashable, Codable, Sendable, CaseIterable, CustomStringConvertible {
     case noMaster = "no-master"
     /// The master is ineligible, degraded, or can serve fewer VIPs.

@@ -6,7 +6,6 @@ import Etcd
 import Settings
 import VRRP
 
-/// One thing to do.
 package enum Effect: Hashable, Sendable {
   /// Send this to a peer (its position in `ClusterSettings.nodes`) over the path that it names.
   case send(Heartbeat, to: Int)
@@ -110,7 +109,6 @@ extension Effect {
   }
 }
 
-/// What became of an operator's handover.
 package enum HandoverAnswer: Hashable, Sendable {
   /// This node is master now.
   case done(master: String)

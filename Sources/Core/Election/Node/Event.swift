@@ -3,11 +3,9 @@
 import Base
 import Health
 
-/// What a journal notes.
 package enum Event: Hashable, Sendable {
   /// A group changed its state on this node.
   case transition(group: String, from: GroupState, to: GroupState, term: UInt64, reason: Reason)
-  /// A handover of a group was begun here.
   case handoverBegan(group: String, to: String, cause: HandoverCause)
   /// A handover that was begun here came to nothing; the group stays.
   case handoverFailed(group: String, to: String, cause: String)
@@ -53,7 +51,6 @@ package enum Event: Hashable, Sendable {
   case addressesFailed(group: String, String)
   /// A peer was heard for the first time, or again.
   case peerAlive(node: String)
-  /// A peer's agent started anew.
   case peerRestarted(node: String)
   /// A peer fell silent for good.
   case peerDead(node: String, silence: Duration, challenges: Int)
@@ -69,15 +66,12 @@ package enum Event: Hashable, Sendable {
   case probeWeighs(group: String, probe: String, weight: Int)
   /// Another node has come to a verdict on the service here.
   case probeSeen(group: String, probe: String, by: String, verdict: ProbeVerdict)
-  /// An interface gained or lost its carrier.
   case linkChanged(interface: String, isUp: Bool)
-  /// Maintenance began or ended.
   case maintenance(on: Bool)
   /// This agent ran late.
   case late(Duration)
   /// This host stood still, and its clock with it, as a peer's clock shows.
   case stoodStill(Duration, seenBy: String)
-  /// The lease was lost.
   case leaseLost(LeaseLoss)
   /// The lease was lost by lateness so many times in a row that the node asks for nothing back before it has been in time for
   /// this long.

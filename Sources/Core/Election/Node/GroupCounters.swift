@@ -3,9 +3,7 @@
 
 import Base
 
-/// The groups of a node, counted.
 struct GroupCounters: Hashable, Codable, Sendable {
-  /// What is counted of a group.
   struct Traits: OptionSet, Hashable, Codable {
     let rawValue: UInt8
     static let needsLease = Traits(rawValue: 1)
@@ -26,7 +24,6 @@ struct GroupCounters: Hashable, Codable, Sendable {
   private var counts = [Int](repeating: 0, count: UInt8.bitWidth)
   /// When each group wants to conclude something by itself.
   private(set) var deadlines: Deadlines
-  /// How their votes stand.
   private(set) var tally: Tally
   /// This node's position.
   private let here: Int
@@ -39,7 +36,6 @@ struct GroupCounters: Hashable, Codable, Sendable {
     for index in groups.indices { update(index, &groups[index]) }
   }
 
-  /// Whether any group has a trait.
   func contains(_ trait: Traits) -> Bool { counts[trait.rawValue.trailingZeroBitCount] > 0 }
 
   /// Takes in how a group stands now. It is not changed, and is `inout` so as not to be copied.

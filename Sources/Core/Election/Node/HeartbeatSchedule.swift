@@ -2,7 +2,6 @@
 
 import Base
 
-/// When a node speaks.
 struct HeartbeatSchedule: Hashable, Codable, Sendable {
   /// When the next heartbeat is due; nil before the start.
   var next: Instant?

@@ -43,7 +43,6 @@ package struct HostFacts: Hashable, Codable, Sendable {
     return exchange(&failedHooks[group], with: new) != new
   }
 
-  /// What a heartbeat says of the host.
   func record(maintenanceEnd: Instant?) -> HostRecord? {
     guard !keys.isEmpty else { return nil }
     var record = HostRecord(keys: keys, hasRefusedFile: hasRefusedFile, maintenanceEnd: maintenanceEnd)

@@ -8,7 +8,6 @@ import Base
 struct HostFaults: Hashable, Codable, Sendable {
   /// The interfaces without a carrier.
   fileprivate(set) var downLinks: Set<String> = []
-  /// What bars this host from addresses.
   var addressFaults: [VirtualAddress: AddressFault] = [:]
   /// Why this host cannot speak VRRP for groups.
   var routerFaults: [WireID: String] = [:]
@@ -55,7 +54,7 @@ struct HostLinks: Hashable, Codable, Sendable {
   var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   var routedFamilies: Set<IPAddress.Family> = []
-  /// Those of them whose routers have all been silent for two keepalive intervals.
+  /// The routed families whose routers have all been silent for two keepalive intervals.
   var silentFamilies: Set<IPAddress.Family> = []
   private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
@@ -88,7 +87,7 @@ struct HostLinks: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Takes whether this node's own addresses answer, as `LocalAddressState.set` does.
+  /// Records whether this node's own addresses answer, as `LocalAddressState.set` does.
   mutating func setReach(
     _ isThere: Bool,
     through interfaces: Set<String>,
@@ -111,7 +110,7 @@ struct HostLinks: Hashable, Codable, Sendable {
     return interface
   }
 
-  /// The peers do not hear a node that has lost its last link to them: they take what it holds when its lease has run out.
+  /// The peers do not hear a node that has lost its last link to them: they take its groups when its lease has run out.
   private func grace(of interface: String, until end: Instant, leaseEnds: Instant) -> Instant {
     guard reach.since == nil, reach.interfaces.contains(interface) else { return end }
     return min(end, leaseEnds)

@@ -6,7 +6,6 @@ import Health
 import Settings
 import VRRP
 
-/// One thing that happened.
 package enum Input: Hashable, Codable, Sendable {
   /// The agent begins. Kernel state from an earlier incarnation has not been undone yet.
   case start
@@ -21,7 +20,6 @@ package enum Input: Hashable, Codable, Sendable {
   case routerFaults([WireID: String])
   /// A probe came to a result: of the service here, or of the one on another node.
   case probe(group: WireID, name: String, of: String? = nil, result: ProbeResult)
-  /// An interface has a carrier, or has not.
   case link(interface: String, isUp: Bool)
   /// This node can be heard and hear, or cannot: its own addresses answer on this host, or none of them does. They are on
   /// these interfaces.

@@ -35,7 +35,7 @@ struct Intervals: Hashable, Codable, Sendable {
 /// be the longer one, or they may not have heard of the longer one yet. So for a while the node says the longer one and
 /// lives by the shorter one.
 struct IntervalChange: Hashable, Codable, Sendable {
-  /// What the node lives by, and what it says.
+  /// The interval that the node uses and advertises.
   let shortest: Duration
   let longest: Duration
   /// The end: the lease of the longer one has run out by then, and so many heartbeats that say it do not get lost unless

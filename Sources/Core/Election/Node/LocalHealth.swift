@@ -4,7 +4,6 @@
 import Base
 import Settings
 
-/// How this agent has been doing.
 package struct LocalHealth: Hashable, Codable, Sendable {
   /// The end of the hold-down after the agent was late.
   package internal(set) var holdDownUntil: Instant?

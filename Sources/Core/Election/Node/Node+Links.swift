@@ -6,7 +6,6 @@ extension Node {
   /// How long a host may be without addresses while they are reconfigured.
   package static let renumberingTime: Duration = .milliseconds(50)
 
-  /// Takes a change of a carrier.
   mutating func setLink(_ interface: String, isUp: Bool, _ turn: inout Turn) {
     guard isUp != links.hasCarrier(interface) else { return }
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
@@ -20,21 +19,21 @@ extension Node {
     }
   }
 
-  /// Takes whether this node's own addresses answer.
+  /// Records whether this node's own addresses answer.
   mutating func setReach(_ isThere: Bool, through interfaces: Set<String>, _ turn: inout Turn) {
     let grace: Duration? = sessions.contains(where: \.isAlive) ? max(settings.interval, Self.renumberingTime) : nil
     links.setReach(isThere, through: interfaces, grace: grace, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
     updateAll(&turn)
   }
 
-  /// Takes for which groups this host cannot speak VRRP.
+  /// Records for which groups this host cannot speak VRRP.
   mutating func setRouterFaults(_ faults: [WireID: String], _ turn: inout Turn) {
     links.faults.routerFaults = faults
     let changed: [Int] = groups.indices.filter { groups[$0].election.fault != faults[groups[$0].id] }
     update(changed, &turn) { group, context, _ in group.setRouterFault(faults[group.id], at: context.now) }
   }
 
-  /// Takes for which address families this host has a BGP session.
+  /// Records for which address families this host has a BGP session.
   mutating func setRoutedFamilies(_ families: Set<IPAddress.Family>, silent: Set<IPAddress.Family>, _ turn: inout Turn)
   {
     guard (families, silent) != (links.routedFamilies, links.silentFamilies) else { return }
@@ -44,7 +43,7 @@ extension Node {
     update(groups.indices.filter { settings.groups[$0].isRouted }, &turn) { _, _, outbox in outbox.isDirty = true }
   }
 
-  /// Takes for lost what has not come back in time.
+  /// Marks links as down whose carrier has not returned in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
     if links.settleReach(at: turn.now) { updateAll(&turn) }
     while let interface = links.takeLostLink(at: turn.now) {

@@ -4,7 +4,6 @@ import Base
 import Settings
 
 extension Node {
-  /// Applies new settings.
   mutating func reconfigure(_ new: ClusterSettings, under fingerprint: UInt64, _ turn: inout Turn) {
     let old = settings
     if !reconciliation.peers.isEmpty || !new.hasSameGroups(as: reconciliation.file) { assumeAssignments(at: turn.now) }

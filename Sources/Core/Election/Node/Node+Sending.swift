@@ -15,7 +15,7 @@ extension Node {
   /// How long a report on all groups keeps this node and its peers busy.
   var reportingTime: Duration { Duration.microseconds(30) * (groups.count * sessions.count) }
 
-  /// The least time between two heartbeats. Thousands of groups take a while to speak of, for this node and for those who listen.
+  /// The least time between two heartbeats. Thousands of groups take a while to send and to read.
   var speakingTime: Duration {
     guard settingsIndex.pacing > .zero else { return reportingTime }
     // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching up.

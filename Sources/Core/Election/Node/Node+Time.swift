@@ -3,7 +3,6 @@
 import Base
 
 extension Node {
-  /// Does what is due by now.
   mutating func passTime(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     health.isNoted = false
     if let until = maintenance.until, turn.now >= until { setMaintenance(false, until: nil, &turn) }

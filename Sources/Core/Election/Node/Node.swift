@@ -11,7 +11,7 @@ import Base
 import Health
 import Settings
 
-/// The pure whole of an agent.
+/// The agent's state machine, without I/O.
 package struct Node: Hashable, Codable, Sendable {
   /// The settings in force. Until all nodes' configurations agree, groups may have other addresses than in the file.
   package internal(set) var settings: ClusterSettings
@@ -287,7 +287,6 @@ package struct Node: Hashable, Codable, Sendable {
 
   // MARK: Groups
 
-  /// What groups are told of this node at one moment.
   package func context(at now: Instant) -> Context {
     var peers = Array(repeating: PeerStatus.none, count: settings.nodes.count)
     var suspects: [Int] = []

@@ -33,7 +33,6 @@ extension Node {
     package var unadmitted = 0
   }
 
-  /// Begins to count anew.
   package mutating func forgetRejections() { rejected = Rejections() }
 
   /// What an earlier incarnation of this node left to be known.

@@ -4,7 +4,6 @@ import Base
 import Health
 import Settings
 
-/// How a node stands at one moment.
 package struct NodeStatus: Sendable {
   /// When, by the node's clock.
   package let time: Instant
@@ -22,11 +21,9 @@ package struct NodeStatus: Sendable {
   package let timesLate: Int
   /// Heartbeats that were authentic and changed nothing.
   package let rejected: Node.Rejections
-  /// The sessions with the other nodes.
   package let sessions: [PeerSession]
   /// The groups, in the order of the configuration.
   package let groups: [GroupStatus]
-  /// What the nodes' configurations disagree about.
   package let disagreements: [Disagreement]
   /// Why the arbiter's vote does not stand in for a node's; nil when it does.
   package let arbiterDispute: ArbiterDispute?
@@ -37,7 +34,6 @@ package struct NodeStatus: Sendable {
   package var isMoving: Bool { groups.contains(where: \.isMoving) }
 }
 
-/// How a group stands on a node.
 package struct GroupStatus: Sendable {
   package let settings: GroupSettings
   package let state: GroupState
@@ -79,7 +75,6 @@ package struct GroupStatus: Sendable {
   package let pendingMove: PendingMove?
   /// Whose databases are primary; nil unless the group follows one.
   package let primaries: PrimaryConflict?
-  /// The probes and their verdicts.
   package let health: GroupHealth
   /// How the voters stand; nil where no master needs them.
   package let votes: VoteStatus?
@@ -88,7 +83,6 @@ package struct GroupStatus: Sendable {
 }
 
 extension Node {
-  /// How this node stands.
   package func status(at now: Instant) -> NodeStatus {
     let context = context(at: now)
     return NodeStatus(

@@ -53,6 +53,6 @@ struct Removed: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Forgets those that are back.
+  /// Forgets the groups that are back.
   mutating func forget(_ isPresent: (WireID) -> Bool) { groups.removeAll { isPresent($0.record.id) } }
 }

@@ -3,15 +3,11 @@
 import Base
 import Settings
 
-/// What follows from a node's settings and is asked for all the time.
 package struct SettingsIndex: Hashable, Codable, Sendable {
-  /// The nodes, and which of them this one is.
   package let members: Members
   /// The positions of the groups.
   package let groups: [WireID: Int]
-  /// The cluster's identity on the wire.
   let clusterID: UInt64
-  /// The fingerprint of the configuration.
   package let fingerprint: UInt64
   /// How long the kernel keeps an address that is not refreshed.
   package let addressLifetime: AddressLifetime

@@ -8,7 +8,7 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   package var record: GroupRecord?
   /// When it said that, as if the fastest heartbeat were on its way for no time; nil as above.
   private(set) var said: Instant?
-  /// When this node had said what the other had heard of it by then.
+  /// When this node sent the last heartbeat that the peer had received by then.
   private(set) var answered: Instant?
   /// Since when it has served as master, by this node's clock, as far as it has ever said so.
   private(set) var masterSince: Instant?

@@ -43,12 +43,11 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     indices.filter { $0 != context.here && settings.priorities[$0] != nil }
   }
 
-  /// Those of them that are alive.
   func liveMembers(of settings: GroupSettings, _ context: Context) -> [Int] {
     indices.filter { settings.priorities[$0] != nil && context.peers[$0].isAlive }
   }
 
-  /// Those of them that are not heard.
+  /// The members that are not heard.
   func silentMembers(of settings: GroupSettings, _ context: Context) -> [Int] {
     members(of: settings, context).filter { !context.peers[$0].isAlive }
   }

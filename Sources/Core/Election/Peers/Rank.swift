@@ -4,7 +4,7 @@
 
 import Base
 
-/// What a node stands with in the election of one group; greater is preferred. Only eligible nodes are compared.
+/// A node's rank in the election of one group; greater is preferred. Only eligible nodes are compared.
 package struct Rank: Hashable, Comparable, Codable, Sendable {
   /// How many of the group's addresses the node cannot serve.
   package let lacking: Int
@@ -20,7 +20,7 @@ package struct Rank: Hashable, Comparable, Codable, Sendable {
     self.address = address
   }
 
-  /// What another node stands with, by what it says.
+  /// A peer's rank, from its report.
   init(_ record: GroupRecord, address: IPAddress) {
     self.init(lacking: Int(record.lacking), priority: Int(record.effectivePriority), address: address)
   }

@@ -2,7 +2,6 @@
 
 import Base
 
-/// What a node stands with in the election of a group.
 struct Candidacy: Hashable, Codable, Sendable {
   /// Its rank, and since when it has had that.
   let rank: Rank

@@ -8,7 +8,6 @@
 import Base
 import Settings
 
-/// Something that a promotion needs.
 enum Permit {
   /// A majority of all nodes lets this one have the group, in this term.
   case majority(UInt64)

@@ -5,7 +5,7 @@ import Settings
 
 /// How far this node is from taking a group.
 struct Promotion: Hashable, Codable, Sendable {
-  /// What this node stands with in the election; nil while it is ineligible.
+  /// Nil while this node is ineligible.
   private(set) var candidacy: Candidacy?
   var permits = Permits()
   /// When the group may move, while many others do.

@@ -54,10 +54,10 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
     if case .vrrp(let vrrp) = self { vrrp.router.master(at: now) } else { nil }
   }
 
-  /// Takes that silence until now is no evidence.
+  /// Restarts listening: earlier silence is no evidence.
   mutating func listen(at now: Instant) { updateVRRP { $0.router.listen(at: now) } }
 
-  /// Takes that the addresses are gone.
+  /// Records that the addresses are gone.
   mutating func stop(_ settings: GroupSettings, at now: Instant, _ outbox: inout Outbox) {
     updateVRRP { $0.stop(settings, at: now, &outbox) }
     guard var anycast else { return }

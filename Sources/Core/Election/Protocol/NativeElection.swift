@@ -1,10 +1,9 @@
-// What only the nodes' own election needs: the pings of the VIPs while no master is heard, and who was last seen to be master.
+// State specific to the native election: the pings of the VIPs while no master is heard, and the last observed master.
 // `VIPPing` decides what the answers to pings mean.
 
 import Base
 import Settings
 
-/// The native election of one group.
 struct NativeElection: Hashable, Codable, Sendable {
   /// Nil while the master is heard.
   private(set) var ping: VIPPing?
@@ -77,7 +76,6 @@ struct NativeElection: Hashable, Codable, Sendable {
     if let next = ping?.schedule(context, &outbox.pings) { alarms.set(.ping, at: next) }
   }
 
-  /// Takes an answer to a ping.
   mutating func hear(
     _ answer: VIPAnswer,
     _ settings: GroupSettings,

@@ -44,7 +44,7 @@ struct PingBudget: Hashable, Codable, Sendable {
     if isBlocking { blockedAt = now }
   }
 
-  /// Takes that an echo request has just been sent to a suspect master.
+  /// Records that an echo request has just been sent to a suspect master.
   mutating func expectEcho(_ context: Context) { echoDue = context.now + context.roundTrip * 5 / 4 }
 
   /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since the reply to an

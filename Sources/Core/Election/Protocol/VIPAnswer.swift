@@ -5,7 +5,6 @@ import Settings
 
 /// An answer for a VIP from the MAC address of a configured node, or from the group's virtual one.
 package struct VIPAnswer: Hashable, Codable, Sendable {
-  /// What was answered.
   package enum Kind: Hashable, Codable, Sendable {
     /// ARP or neighbour discovery, which switches and clouds also answer for dead hosts.
     case resolved

@@ -61,7 +61,6 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   // MARK: Facts
 
-  /// Takes an answer.
   mutating func hear(_ answer: VIPAnswer, _ context: Context, _ budget: inout PingBudget) {
     guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
     let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)

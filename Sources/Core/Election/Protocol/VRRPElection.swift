@@ -4,7 +4,6 @@ import Base
 import Settings
 import VRRP
 
-/// The VRRP election of one group.
 struct VRRPElection: Hashable, Codable, Sendable {
   var router: VirtualRouter
   /// Why this host cannot send or receive advertisements; nil when it can. VRRP concludes from silence, so such a host would be a

@@ -33,7 +33,7 @@ package struct ArbiterDispute: Hashable, Codable, Sendable, CustomStringConverti
   }
 }
 
-/// What all that the arbiter has granted counts under.
+/// The lease that covers all of the arbiter's grants.
 struct ArbiterLease: Hashable, Codable, Sendable {
   let id: UInt64
   /// By this node's clock, which may be slow.

@@ -22,7 +22,6 @@ extension Node {
     }
   }
 
-  /// Takes what the arbiter has said.
   mutating func arbiterAnswered(_ news: ArbiterNews, _ turn: inout Turn) {
     switch news {
     case .store(let identity, let isUnanimous):

@@ -125,7 +125,7 @@ extension Node {
     }
   }
 
-  /// Lets go of what needs a majority once none lets this node have it.
+  /// Releases the groups that need a majority once the quorum lease is lost.
   mutating func noticeLossOfQuorumLease(_ turn: inout Turn) {
     guard counters.contains(.needsQuorumLease), let end = lease.quorumEnds, turn.now >= end else { return }
     stepDownWithoutMajority(&turn)

@@ -2,7 +2,6 @@
 
 import Base
 
-/// What a group needs to know to vote.
 package struct QuorumContext: Hashable, Sendable {
   /// How many votes are a majority, this node's own included.
   package let majority: Int
@@ -12,10 +11,10 @@ package struct QuorumContext: Hashable, Sendable {
   package let muteUntil: Instant
   /// When this node sent the last heartbeat that each other one has answered as a voter, by its position.
   package let answered: [Instant?]
-  /// Until when each other one may be answering for what it held when it was last heard, by its position; nil before it was heard.
+  /// When each peer's lease ends at the latest, by its position; nil before it was heard.
   package let leaseEnds: [Instant?]
   let voteTiming: VoteTiming
-  /// Until when the kernel lets this node answer by the votes for what it has already; nil while it has nothing by votes.
+  /// Nil while this node holds no group under a quorum lease.
   let quorumLeaseEnds: Instant?
   /// How many votes an arbiter outside of the cluster has, and what those count under.
   let arbiterVotes: Int

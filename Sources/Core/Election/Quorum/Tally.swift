@@ -25,9 +25,8 @@ struct Support: Hashable, Codable, Sendable {
   }
 }
 
-/// How the votes of a node's groups stand.
 struct Tally: Hashable, Codable, Sendable {
-  /// How those of one group do.
+  /// The state of one group's votes.
   struct Entry: Hashable, Codable, Sendable {
     /// Nil unless the group is held here by a majority.
     var support: Support?
@@ -36,7 +35,6 @@ struct Tally: Hashable, Codable, Sendable {
   }
 
   private var entries: [Entry]
-  /// How many groups have each entry.
   private var counts: [Entry: Int]
 
   /// So many groups, none of which has to do with votes.
@@ -51,7 +49,6 @@ struct Tally: Hashable, Codable, Sendable {
   /// Whether this voter does not grant a node all that it is master of, or may be: then nothing that it says counts as an answer.
   func withholds(from node: Int) -> Bool { counts.keys.contains { $0.withheld.contains(node) } }
 
-  /// The entry of a group, by its position.
   subscript(index: Int) -> Entry {
     get { entries[index] }
     set {

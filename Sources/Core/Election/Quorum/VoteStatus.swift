@@ -12,7 +12,6 @@ package struct VoteStatus: Hashable, Sendable {
   package let isSuspended: Bool
   /// The position of the node that this one has promised the group to, if any.
   package let promisedTo: Int?
-  /// The other voters.
   package let others: [Voter]
   /// What an arbiter outside of the cluster has said; nil where there is none.
   package let arbiter: ArbiterAnswer?

@@ -38,7 +38,6 @@ struct ArbiterVote: Hashable, Codable, Sendable {
 ///
 /// It stands beside the kind of election, since a node whose own file needs no quorum goes on voting for peers whose files do.
 struct Voting: Hashable, Codable, Sendable {
-  /// What this node is in the group.
   enum Role: Equatable {
     case master
     /// It asks for permits; another node may go first.
@@ -165,7 +164,6 @@ struct Voting: Hashable, Codable, Sendable {
 
   // MARK: As a candidate or master
 
-  /// How a request for votes stands.
   struct Count {
     let isMajority: Bool
     /// How many voters that are heard have not answered yet.

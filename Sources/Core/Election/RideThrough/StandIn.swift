@@ -86,7 +86,7 @@ struct StandIn: Hashable, Codable, Sendable {
     return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
   }
 
-  /// What an old master that was heard in time gets for its hold-down and its request.
+  /// The time that an old master that was heard in time gets for its hold-down and its request.
   private static func grace(_ context: Context) -> Duration { context.timing.detectionTime() + Timing.phaseDeadline }
 
   /// Ends the tenure of a master when the move has become final.

@@ -16,9 +16,7 @@ package struct CloseCall: Hashable, Codable, Sendable {
 
 /// The suspicions of a peer that were wrong, because it answered.
 package struct CloseCalls: Hashable, Codable, Sendable {
-  /// How many there were.
   package private(set) var count: UInt64 = 0
-  /// The last of them.
   package private(set) var latest = CloseCall(silence: .zero, detectionTime: .zero)
   /// The worst of the present window, and of the one before.
   private var worst = 0.0

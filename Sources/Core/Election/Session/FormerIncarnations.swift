@@ -15,6 +15,6 @@ struct FormerIncarnations: Hashable, Codable, Sendable {
     bootIDs.append(bootID)
   }
 
-  /// One is back after all: its host was taken back to an earlier state.
+  /// An incarnation can return if its host is restored to an earlier state.
   mutating func remove(_ bootID: UInt64) { bootIDs.removeAll { $0 == bootID } }
 }

@@ -11,7 +11,6 @@ import Base
 package struct PathStatistics: Hashable, Codable, Sendable {
   /// The highest sequence received in the peer's present incarnation; 0 for none.
   package private(set) var highestSequence: UInt64 = 0
-  /// The sequence last sent.
   package private(set) var lastSent: UInt64 = 0
   /// Heartbeats received since the peer was admitted.
   package private(set) var received: UInt64 = 0
@@ -25,7 +24,6 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   package private(set) var worstRoundTrip: Duration = .zero
   /// The share of this node's heartbeats that the peer reports as lost, 0 to 1.
   package private(set) var lossOutward: Double = 0
-  /// Which datagrams the path carries.
   package internal(set) var size = PathSize()
 
   /// The last 128 sequence numbers, the newest lowest: a set bit arrived.
@@ -77,7 +75,7 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   /// Takes a round trip as measured, so many intervals after the heartbeat before.
   private mutating func sample(_ measured: Duration, after intervals: Double) {
     roundTrip = roundTrip.map { $0 + (measured - $0) / 8 } ?? measured
-    // One answer that loitered must not slow detection down for long, nor takeovers where a witness speaks rarely.
+    // A single slow answer must not slow detection down for long, nor takeovers where a witness speaks rarely.
     for _ in 0..<Int(min(max(intervals.rounded(), 1), 50)) { worstRoundTrip -= worstRoundTrip / 8 }
     worstRoundTrip = max(min(measured, Self.worstLimit), worstRoundTrip)
   }
@@ -117,7 +115,7 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   package var challengeFailure: Double {
     let lost = Double(historyCount - history.nonzeroBitCount)
     let inward = max((lost + 2) / (Double(historyCount) + 4), recentLoss)
-    // The weather is mostly the same both ways, and what the peer reports is a heartbeat behind.
+    // Loss is mostly symmetric, and the peer's report is a heartbeat behind.
     let outward = max(lossOutward, 2 / (Double(historyCount) + 4), recentLoss)
     return 1 - (1 - inward) * (1 - outward)
   }

@@ -6,7 +6,6 @@ import Base
 package struct PeerReport: Hashable, Codable, Sendable {
   package let flags: Heartbeat.Flags
   package let version: Version
-  /// The fingerprint of its configuration.
   package let fingerprint: UInt64
   /// The etcd cluster whose votes it counts; nil when it names none.
   let arbiter: StoreIdentity?

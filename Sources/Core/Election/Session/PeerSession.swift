@@ -9,9 +9,7 @@
 import Base
 import Settings
 
-/// A session with one peer.
 package struct PeerSession: Hashable, Codable, Sendable {
-  /// What silence has come to mean.
   package enum Liveness: Hashable, Codable, Sendable {
     /// Not heard since this agent started.
     case unheard
@@ -23,7 +21,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     case dead(lastHeard: Instant, since: Instant, Death)
   }
 
-  /// What a peer is known to be dead by.
+  /// The evidence for a peer's death.
   package enum Death: Hashable, Codable, Sendable {
     /// Its silence, and so many unanswered challenges.
     case silence(challenges: Int)
@@ -33,7 +31,6 @@ package struct PeerSession: Hashable, Codable, Sendable {
     case obituary
   }
 
-  /// What became of a heartbeat.
   package enum Reception: Hashable, Sendable {
     /// New, and from the incarnation we know; whether what it says of groups is the newest heard over all paths.
     case accepted(isNewest: Bool)
@@ -49,13 +46,11 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   /// The peer's position in `ClusterSettings.nodes`.
   package private(set) var node: Int
-  /// The peer's wire identity.
   package let id: WireID
   /// The paths, in the order of the addresses.
   package internal(set) var paths: [PathStatistics]
   /// The incarnation that was admitted; nil before.
   package private(set) var bootID: UInt64?
-  /// Whether the peer is alive.
   package internal(set) var liveness: Liveness = .unheard
   /// What the peer says of itself; nil before it was heard.
   package private(set) var report: PeerReport?

@@ -2,7 +2,6 @@
 
 import Base
 
-/// How a peer stands.
 package struct PeerStatus: Hashable, Sendable {
   /// Held to be alive.
   package let isAlive: Bool
@@ -18,10 +17,9 @@ package struct PeerStatus: Hashable, Sendable {
   package let knowsRideThrough: Bool
   /// Whether its version probes afresh when the master asks. That came with the same release.
   var knowsRechecks: Bool { knowsRideThrough }
-  /// What it is known to be dead by, if it was alive.
+  /// The evidence for its death, if it was alive before.
   package let death: Death?
 
-  /// What a verdict of death rests on.
   package enum Death: Hashable, Codable, Sendable {
     case silence(Duration, challenges: Int)
     case farewell

@@ -5,7 +5,6 @@ import Base
 import Settings
 
 extension PeerSession {
-  /// A suspicion under way.
   package struct Suspicion: Hashable, Codable, Sendable {
     package var lastHeard: Instant
     package var since: Instant
@@ -92,13 +91,11 @@ extension PeerSession {
     }
   }
 
-  /// What the passing of time asks for.
+  /// The action that a peer's silence calls for.
   package enum Judgement: Hashable, Sendable {
-    /// Nothing.
     case none
     /// Send a challenge on every path.
     case challenge
-    /// The peer is dead.
     case dead(silence: Duration, challenges: Int)
   }
 

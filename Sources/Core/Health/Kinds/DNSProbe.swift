@@ -7,9 +7,7 @@ import Protocols
 package struct DNSProbe: Codable, Hashable, Sendable {
   /// Where the server listens: on UDP, and on TCP for long answers.
   package var endpoint: Endpoint
-  /// What is asked for.
   package var name: DNSName
-  /// Which records.
   package var type: DNSType
   /// The response code that counts as healthy.
   package var expectedCode: DNSCode

@@ -5,7 +5,6 @@ import Protocols
 
 /// The words of gRPC's health service.
 package enum GRPCHealth {
-  /// The path of the method.
   package static let path = "/grpc.health.v1.Health/Check"
   /// The longest message that is read; an answer has two bytes, unknown fields aside.
   package static let maximumMessage = 4096

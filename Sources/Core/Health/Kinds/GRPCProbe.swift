@@ -5,7 +5,6 @@ import Protocols
 
 /// A question to the health service of a gRPC server.
 package struct GRPCProbe: Codable, Hashable, Sendable {
-  /// Where the server listens.
   package var target: Target
   /// How TLS is spoken; nil for HTTP/2 without TLS ("prior knowledge").
   package var tls: TLSSettings?

@@ -5,7 +5,6 @@ import Protocols
 
 /// An HTTP request and what counts as a good answer.
 package struct HTTPProbe: Codable, Hashable, Sendable {
-  /// Where the server listens.
   package var endpoint: Endpoint
   /// The path of the Unix domain socket that is connected to in its place; nil when the server listens on a port.
   package var socket: String?
@@ -19,9 +18,7 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   package var host: String
   /// Status codes that count as healthy.
   package var expectedStatus: [ClosedRange<Int>]
-  /// What must be true of header fields.
   package var expectedHeaders: [HeaderRule]
-  /// What must be true of the body.
   package var expectedBody: [TextRule]
   /// The longest body that is read, in bytes; a longer one is a fault.
   package var maximumBody: Int
@@ -64,7 +61,6 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   }
 }
 
-/// What must be true of a text.
 package enum TextRule: Codable, Hashable, Sendable {
   case contains(String)
   case lacks(String)
@@ -72,9 +68,7 @@ package enum TextRule: Codable, Hashable, Sendable {
   case lacksMatch(Pattern)
 }
 
-/// What must be true of a header field.
 package struct HeaderRule: Codable, Hashable, Sendable {
-  /// What is asked of the field.
   package enum Condition: Codable, Hashable, Sendable {
     case present
     case absent

@@ -80,7 +80,6 @@ struct MySQLFacts {
     return nil
   }
 
-  /// What all answers amount to.
   var verdict: DialogueProgress {
     if let clusterFault { return .failed(.wrongRole(clusterFault)) }
     return role?.verdict(expecting: probe.role) ?? .complete(fault: nil, said: galeraState ?? "")

@@ -14,7 +14,6 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
   /// The prober's own user, whom the server recognises on its Unix socket without a password.
   package static let defaultUser: String = "baton-prober"
 
-  /// Where the server listens.
   package var target: Target
   package var user: String
   /// The file with the password, read for each new connection; nil for no password.

@@ -7,10 +7,9 @@ import Protocols
 
 /// The beginning of a session.
 package struct PostgresProbe: Codable, Hashable, Sendable {
-  /// Where the server listens.
   package var target: Target
   package var user: String
-  /// What for; nil for the database of the user's name.
+  /// Nil for the database named after the user.
   package var database: String?
   /// The file with the password, read for each new connection; nil for no password.
   package var passwordFile: String?
@@ -73,7 +72,7 @@ package struct PostgresDialogue: Dialogue {
     }
   }
 
-  /// Only an error that says something about the service is a fault: one about who asks is an answer.
+  /// Only an error that says something about the service is a fault: an authentication error shows that it responds.
   static func verdict(onError code: String, _ text: String) -> DialogueProgress {
     let message = ReceivedText.shown(text)
     let said = "\(ReceivedText.shown(code)) \(message)"

@@ -1,6 +1,5 @@
 // The answer to Redis' `INFO`: lines of `name:value` (https://redis.io/docs/latest/commands/info/).
 
-/// What a Redis server says of itself.
 struct RedisInfo {
   private var fields: [String: String] = [:]
 

@@ -6,7 +6,6 @@
 
 import Protocols
 
-/// A question to a Redis server.
 package struct RedisProbe: Codable, Hashable, Sendable {
   /// The part that a server plays in its replication.
   package enum Role: String, Codable, Hashable, Sendable, CaseIterable {
@@ -14,7 +13,6 @@ package struct RedisProbe: Codable, Hashable, Sendable {
     case replica
   }
 
-  /// Where the server listens.
   package var target: Target
   /// The user that logs in (Redis 6); nil for the default one.
   package var user: String?
@@ -40,7 +38,6 @@ package struct RedisProbe: Codable, Hashable, Sendable {
   }
 }
 
-/// The conversation with a Redis server.
 package struct RedisDialogue: Dialogue {
   private enum Command { case authenticate, ping, role, details }
 

@@ -4,7 +4,6 @@ import Protocols
 
 /// A handshake, with what may be said after it.
 package struct TCPProbe: Codable, Hashable, Sendable {
-  /// Where the service listens.
   package var target: Target
   /// What is said and expected after the handshake; nil when the handshake is all.
   package var exchange: Exchange?

@@ -4,7 +4,6 @@ import Base
 
 /// A datagram, and what the one that comes back must be.
 package struct UDPProbe: Codable, Hashable, Sendable {
-  /// Where the service listens.
   package var endpoint: Endpoint
   /// What is said and expected; there is always something to send.
   package var exchange: Exchange

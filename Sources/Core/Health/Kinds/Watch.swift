@@ -6,11 +6,8 @@
 
 import Base
 
-/// What a watching probe keeps an eye on.
 package enum Watch: Codable, Hashable, Sendable {
-  /// Processes that must run.
   case process(ProcessWatch)
-  /// An interface that must have a carrier.
   case interface(InterfaceWatch)
   /// Neighbours or routers that must be within reach.
   case gateway(GatewayWatch)
@@ -18,7 +15,6 @@ package enum Watch: Codable, Hashable, Sendable {
   case file(FileWatch)
   /// A file system that must have room, and take writes.
   case disk(DiskWatch)
-  /// A port that something must listen on.
   case listener(ListenerWatch)
 
   /// The key that asks for this kind in the configuration.
@@ -87,7 +83,6 @@ package struct ProcessWatch: Codable, Hashable, Sendable, CustomStringConvertibl
 
 /// An interface that must have a carrier.
 package struct InterfaceWatch: Codable, Hashable, Sendable {
-  /// The interface's name.
   package var name: String
   /// How long a change must last before it counts.
   package var debounce: Duration
@@ -132,7 +127,6 @@ package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertibl
 
 /// A file that says something by what it holds, or by being there.
 package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
-  /// What the file says.
   package enum Rule: Codable, Hashable, Sendable {
     /// Its number, −254 to 254, is added to the priority; a file that is absent adds nothing.
     case weight
@@ -142,7 +136,6 @@ package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
     case isAbsent
   }
 
-  /// The file's path.
   package var path: String
   package var rule: Rule
 
@@ -166,7 +159,6 @@ package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package enum Room: Codable, Hashable, Sendable {
     /// This share of the file system, 1 to 99 percent.
     case percent(Int)
-    /// This many bytes.
     case bytes(UInt64)
   }
 
