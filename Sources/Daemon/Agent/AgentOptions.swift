@@ -1,4 +1,4 @@
-// What the daemon is given, and how it says that it could not begin.
+// The daemon's options and startup errors.
 
 import ConfigFile
 
@@ -14,7 +14,7 @@ package struct AgentOptions: Sendable {
   package var isWitness = false
   /// Whether agent and guardian end together, for a supervisor that watches the process that it has started.
   package var isSupervised = false
-  /// Whom agent and guardian become when they are started as root.
+  /// The user that agent and guardian switch to when started as root.
   package var user: String?
   /// The socket of the helper that has root's rights.
   package var helper: String?

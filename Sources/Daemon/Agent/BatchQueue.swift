@@ -1,15 +1,14 @@
-// What piles up while somebody is busy is one piece of work for him. So a thousand changes at once cost little more than one,
-// and a single one never waits for others.
+// Batches work while the consumer is busy: a thousand changes cost little more than one, and a single one never waits.
 
 import Synchronization
 
-/// Things that wait until somebody takes all of them. Any thread may use it.
+/// Any thread may use it.
 final class BatchQueue<Element: Sendable>: Sendable {
   private let elements = Mutex<[Element]>([])
 
   /// Adds one.
   ///
-  /// - Returns: Whether it is the first, so that somebody has to be asked to take what is there.
+  /// - Returns: Whether the queue was empty, so that the caller must schedule `takeAll`.
   func add(_ element: Element) -> Bool {
     elements.withLock { elements in
       elements.append(element)

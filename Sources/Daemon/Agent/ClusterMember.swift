@@ -1,4 +1,4 @@
-// This host's part in one cluster: a node, its files and its control socket. A serving node has a host as well; a witness has none.
+// Membership of one cluster: the node, its files, its control socket and, except on a witness, its host.
 
 import Base
 import ConfigFile
@@ -133,7 +133,7 @@ final class ClusterMember {
     )
   }
 
-  /// Whoever has the socket has the directory: a second daemon fails here, unless the first is just ending.
+  /// The socket also locks the directory: a second daemon fails here, unless the first is just exiting.
   private static func serve(_ directory: String, to group: String?, _ services: Services) throws -> SocketServer {
     let isServed = { (error: any Error) in if case ControlServerError.alreadyServed = error { true } else { false } }
     return try InstanceLock.retry(until: BootClock.now + InstanceLock.timeout, while: isServed) {

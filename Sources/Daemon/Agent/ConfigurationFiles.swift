@@ -1,5 +1,5 @@
-// The daemon's files on disk. They are read at the start and at each reload, and watched in between, because the next start reads
-// whatever is there by then. A disk may hang, so neither happens on a thread that others wait for.
+// The daemon's files on disk. They are read at the start and at each reload, and watched in between, because the next
+// start reads whatever is there by then. A disk may hang, so neither happens on a thread that others wait for.
 
 import Base
 import CLinux
@@ -24,10 +24,9 @@ final class ConfigurationFiles: Sendable {
   private let options: AgentOptions
   private let state = Mutex<State>(State())
 
-  /// The longest that reading may take.
   private static let readTimeout: Duration = .seconds(10)
   private static let secondsBetweenLooks: UInt32 = 2
-  /// The cause of a refusal may end without a change of these files, as when a peer stops. So they are read at every so many looks.
+  /// Refused files are reread after this many polls: the cause may pass without an edit, as when a peer stops.
   private static let looksBetweenRetries: Int = 15
 
   init(_ options: AgentOptions) { self.options = options }

@@ -1,11 +1,11 @@
-// The daemon from its start to its end: `run` names the stages. A serving node is a member of one cluster. A witness is the same daemon
-// in any number of clusters and without a host: it needs no privileges or guardian, only files and UDP.
+// The daemon from its start to its end: `run` names the stages. A serving node is a member of one cluster. A witness is
+// the same daemon in any number of clusters and without a host: it needs no privileges or guardian, only files and UDP.
 //
-// Threads: the heartbeat loop owns the node, its sockets and its timers, and does nothing that could block; the kernel's thread
-// works on netlink; one loop probes, and has helpers where something is watched; one serves the control socket and the journal,
-// and another one runs hooks; one thread writes log and state file; one waits for news from the kernel, one for the guardian's
-// end; one tracks connections; one watches the configuration; each command that runs has one; the main thread waits for signals. A witness
-// has five: heartbeats, control, disk, configuration and main.
+// Threads: the heartbeat loop owns the node, its sockets and its timers, and does nothing that could block; the
+// kernel's thread works on netlink; one loop probes, and has helpers where something is watched; one serves the control
+// socket and the journal, and another one runs hooks; one thread writes log and state file; one waits for news from the
+// kernel, one for the guardian's end; one tracks connections; one watches the configuration; each command that runs has
+// one; the main thread waits for signals. A witness has five: heartbeats, control, disk, configuration and main.
 
 import Base
 import ConfigFile

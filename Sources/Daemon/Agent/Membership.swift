@@ -1,4 +1,4 @@
-// The clusters that a process is a member of, and what the files on disk mean for each. A serving node has one, a witness any number.
+// Maps the files on disk to the clusters of this process: one for a serving node, any number for a witness.
 
 import Base
 import ConfigFile

@@ -25,7 +25,8 @@ struct LoadedConfiguration: Sendable {
   /// Reads the configuration and its key file, and looks at the other files that it names.
   ///
   /// - Parameters:
-  ///   - isLenient: Whether wrong owners and modes are only warned of. Release 0.1.0 never saw those of a witness's files under systemd.
+  ///   - isLenient: Whether wrong owners and modes are only warned of. Release 0.1.0 never saw those of a witness's
+  ///     files under systemd.
   ///   - findKey: Where the file is that the configuration means by the path of its key.
   /// - Throws: Every mistake in either.
   static func load(
@@ -37,7 +38,7 @@ struct LoadedConfiguration: Sendable {
     var configuration = try NodeConfiguration.load(path: path, hostName: hostName)
     configuration.keyFile = findKey(configuration.keyFile)
     try ProbeFiles.check(configuration)
-    // Who could change a file is asked first: a helper does not open one that it may not trust, and cannot say why.
+    // Check permissions first: the helper refuses to open an untrusted file, and cannot say why.
     let diagnostics = HostFiles.check(configuration, at: path).map { isLenient ? $0.asWarning : $0 }
     guard diagnostics.allSatisfy({ $0.severity == .warning }) else { throw ConfigurationErrors(diagnostics) }
     configuration.warnings += diagnostics
@@ -99,8 +100,8 @@ struct LoadedConfiguration: Sendable {
     ConfigurationChange(from: running, to: configuration).needingRestart
   }
 
-  /// The nodes that come or go, if that is more than one and a majority decides; else none. Until all hosts have read the new file, a
-  /// majority of the old nodes and one of the new nodes might have nobody in common, and each a master.
+  /// The nodes that come or go, if that is more than one and a majority decides; else none. Until all hosts have read
+  /// the new file, a majority of the old nodes and one of the new nodes might be disjoint, and each elect a master.
   func votersChangedAtOnce(from running: NodeConfiguration) -> [String] {
     let (old, new) = (running.settings, configuration.settings)
     guard old.hasQuorum, new.hasQuorum else { return [] }
@@ -108,8 +109,8 @@ struct LoadedConfiguration: Sendable {
     return changed.count > 1 ? changed : []
   }
 
-  /// The nodes of which nobody knows that they have read the last change, if another one comes or goes and a majority decides; else
-  /// none. They may still count votes among the nodes before that.
+  /// The nodes not known to have read the last change, if another one comes or goes and a majority decides; else none.
+  /// They may still count votes among the nodes before that.
   ///
   /// - Parameter heard: The other nodes, by their names.
   func votersBehind(_ running: NodeConfiguration, _ heard: [String: HeardNode]) -> [String] {
@@ -141,8 +142,8 @@ struct LoadedConfiguration: Sendable {
     ConfigurationChange(from: running, to: configuration).ofArbiter
   }
 
-  /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease has to spare;
-  /// else nil. Both hosts follow each such address in one step, while their files differ.
+  /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease
+  /// has to spare; else nil. Both hosts follow each such address in one step, while their files differ.
   func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
     let groups = configuration.settings.groups.count
     guard groups > Pacer.mostAtOnce else { return nil }
@@ -160,8 +161,8 @@ struct LoadedConfiguration: Sendable {
   /// So many add little to a reload.
   private static let mostRegrouped = 100
 
-  /// Why it cannot take the place of a running configuration; nil when it can. A risk is named before the need for a restart,
-  /// because whoever is told to restart does so.
+  /// Why it cannot take the place of a running configuration; nil when it can. A risk is named before the need for a
+  /// restart, because an operator who is told to restart will do so.
   func obstacle(inPlaceOf running: NodeConfiguration, _ heard: () -> [String: HeardNode]) -> UnappliedFile? {
     let heard: [String: HeardNode] = heard()
     let changes: [String] = changesThatNeedRestart(from: running)

@@ -5,8 +5,8 @@
 //          ──► hooks
 //     probes ──► balancing ──► kernel, journal, state store
 //
-// All of them share a thread of their own, so that nothing that a person asks can hold up a heartbeat. Hooks have another one: a
-// promotion may wait for a hook, and must not wait for those who read the status.
+// All of them share a thread of their own, so that nothing that a person asks can hold up a heartbeat. Hooks have
+// another one: a promotion may wait for a hook, and must not wait for those who read the status.
 
 import ConfigFile
 import Control
@@ -19,7 +19,6 @@ import NIOPosix
 import Probes
 import Settings
 
-/// The threads that the parts run on.
 struct ServiceThreads {
   /// Where what people ask is answered, and where hooks are run.
   let (control, hooks): (any EventLoop, any EventLoop)
@@ -101,7 +100,7 @@ final class Services: Sendable {
   /// Enables actions with this token; nil turns them off.
   func configure(actionToken: ActionToken?) { status.actions.configure(actionToken) }
 
-  /// Gets to know the node and its probes, which can be asked from now on.
+  /// Connects the node and its probes, which can be queried from now on.
   ///
   /// - Parameters:
   ///   - probes: None where nothing is asked.

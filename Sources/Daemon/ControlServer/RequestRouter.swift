@@ -1,4 +1,4 @@
-// Who answers what is asked over the control socket.
+// Routes control socket requests to the services that answer them.
 
 import Base
 import Control
@@ -42,12 +42,12 @@ package final class RequestRouter: ControlHandler {
     reloader = .makeBoxSendingValue(nil, eventLoop: eventLoop)
   }
 
-  /// Gets to know the probes. Any thread may call this.
+  /// Any thread may call this.
   package func connect(_ runner: ProbeRunner) {
     eventLoop.execute { [probes] in probes.value = runner }
   }
 
-  /// Gets to know who reloads. Any thread may call this.
+  /// Any thread may call this.
   package func connect(reloader reload: @escaping Reloader) {
     eventLoop.execute { [reloader] in reloader.value = reload }
   }
@@ -154,7 +154,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Adds to an answer on maintenance whether the next start will know of it. Waits for the disk, but not for one that hangs.
+  /// Adds to a maintenance response whether the change was persisted. Waits for the disk, with a timeout.
   private func note(whetherKept answer: Response, _ reply: @escaping @Sendable (Response) -> Void) {
     guard case .maintenance(let outcome) = answer else { return reply(answer) }
     eventLoop.execute { [journal, eventLoop] in

@@ -1,5 +1,4 @@
-// Those who want to see what happens as it happens: `status --watch` and `events --follow`. However many watch the same, it is
-// looked up once and encoded once.
+// Serves `status --watch` and `events --follow`. Clients with the same scope share one lookup and one encoding.
 
 import Control
 import Journal
@@ -9,7 +8,6 @@ import NIOCore
 package final class Watchers: Sendable {
   package typealias Send = @Sendable (EncodedResponse) -> Void
 
-  /// What somebody watches.
   private enum Scope: Hashable {
     /// Nothing yet, while what is past is looked for.
     case nothing

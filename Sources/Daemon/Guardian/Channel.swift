@@ -10,8 +10,9 @@ package final class Channel: Sendable {
   /// The descriptor, valid as long as this object lives.
   package let descriptor: Int32
 
-  /// The kernel closes a dead process's descriptors from the highest down, and each packet socket takes it about 10 ms. With a
-  /// number above those, the other end learns of the death first, and no later than the BGP speaker, which withdraws the routes.
+  /// The kernel closes a dead process's descriptors from the highest down, and each packet socket takes it about 10 ms.
+  /// With a number above those, the other end learns of the death first, and no later than the BGP speaker, which
+  /// withdraws the routes.
   private static let highDescriptor: Int32 = 1_000
 
   private init(owning descriptor: Int32) {
@@ -61,7 +62,6 @@ package final class Channel: Sendable {
     case closed
   }
 
-  /// Sends one message.
   package func send(_ bytes: [UInt8]) -> Delivery {
     while true {
       if Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)) >= 0 { return .sent }
@@ -75,7 +75,7 @@ package final class Channel: Sendable {
 
   /// What there is to read.
   package enum Arrival: Equatable {
-    /// A message of this many bytes; one that did not fit is cut, and no message then.
+    /// A message of this many bytes. An oversized message is truncated, and therefore invalid.
     case message(Int)
     case nothing
     /// The other end is gone, and all that it said is read.

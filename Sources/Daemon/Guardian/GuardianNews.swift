@@ -4,7 +4,6 @@ import Base
 import Glibc
 import Supervision
 
-/// What became of a guardian.
 package enum GuardianNews: Sendable, CustomStringConvertible {
   /// It died, and another one took its place.
   case replaced(old: pid_t, end: End, new: pid_t, took: Duration)

@@ -1,5 +1,5 @@
-// The guardian: the process that people and service managers see, and that outlives its agent. It sleeps until the agent
-// beats, dies, or does neither in time, and then does what its watch decides.
+// The guardian: the process that people and service managers see, and that outlives its agent. It sleeps until the
+// agent beats, dies, or does neither in time, and then does what its watch decides.
 //
 // One thread, no event loop, nothing allocated in advance but one buffer: what is small and does little stays alive.
 
@@ -19,7 +19,7 @@ package struct GuardianContext {
   package var runtimeDirectory: String
   /// Where it says what no agent can say.
   package var logger: Logger
-  /// Lets the service manager know that all is well although no agent runs; called about once a second then.
+  /// Feeds the service manager's watchdog about once a second while no agent runs.
   package var keepAlive: () -> Void
 
   package init(
@@ -226,8 +226,7 @@ package final class GuardianProcess {
     )
   }
 
-  /// Keeps what the next agent is to know. The first death of a row is the one that mattered: those that follow are
-  /// agents that could not begin.
+  /// Saves the crash report for the next agent. Only the first death in a row counts: later ones are failed starts.
   private func recordDeath(_ end: End, _ delay: Duration) {
     if crashReport == nil {
       let report = hungRelease ?? lastRelease
@@ -267,7 +266,7 @@ package final class GuardianProcess {
     }
   }
 
-  /// Logs a line, unless nobody reads: a guardian must not wait for a reader.
+  /// Drops the line if writing would block: a guardian must not wait for a reader.
   private func say(_ level: Logger.Level, _ message: String) {
     var poll = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
     guard Glibc.poll(&poll, 1, 0) == 1, Int32(poll.revents) & POLLOUT != 0 else { return }

@@ -1,10 +1,10 @@
-// What agent and guardian tell each other. The agent says what is to be taken away should it die, and that it lives; the
-// guardian tells a new agent what became of the last one.
+// What agent and guardian tell each other. The agent says what is to be taken away should it die, and that it lives;
+// the guardian tells a new agent what became of the last one.
 //
-// Both are the same executable, but after an upgrade they may be of two releases for a while: the guardian stays while a new
-// agent starts, or the other way round. So a message names the version of its format. What a later release has put behind
-// the fields of a message is skipped. A message that the reader does not know at all is refused by itself and changes
-// nothing.
+// Both are the same executable, but after an upgrade they may be of two releases for a while: the guardian stays while
+// a new agent starts, or the other way round. So a message names the version of its format. What a later release has
+// put behind the fields of a message is skipped. A message that the reader does not know at all is refused by itself
+// and changes nothing.
 
 import Base
 import CLinux
@@ -12,7 +12,7 @@ import Control
 import Glibc
 import Supervision
 
-/// What a guardian does for its agent.
+/// The cleanup that the guardian performs if its agent dies.
 package struct CleanupPlan: Hashable, Sendable {
   /// Every virtual address that the agent may hold.
   package var addresses: [VirtualAddress]
@@ -33,7 +33,7 @@ package struct CleanupPlan: Hashable, Sendable {
   }
 }
 
-/// A signed farewell for one path to one peer, to be sent should the agent die.
+/// A signed death notice for one path to one peer, to be sent should the agent die.
 package struct Obituary: Hashable, Sendable {
   /// The address it leaves from.
   package var source: IPAddress
@@ -82,7 +82,7 @@ extension End: CustomStringConvertible {
   }
 }
 
-/// What a new agent gets to know about the death of the last one.
+/// Tells a new agent how the last one died.
 package struct CrashReport: Hashable, Sendable {
   /// The process that died.
   package var pid: Int32
@@ -136,7 +136,6 @@ extension CrashReport: CustomStringConvertible {
   }
 }
 
-/// One message on the channel.
 package enum Message: Hashable, Sendable {
   /// Agent to guardian: a part of the plan, which may take several messages.
   case plan(PlanPart)

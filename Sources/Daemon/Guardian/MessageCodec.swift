@@ -1,13 +1,13 @@
-// Messages as bytes: the format's version, a kind, then fields in a fixed order, numbers in the host's byte order, texts and
-// lists behind their length. Reading never looks outside the bytes received, and takes a message whole or not at all.
+// Messages as bytes: the format's version, a kind, then fields in a fixed order, numbers in the host's byte order,
+// texts and lists behind their length. Reading never looks outside the bytes received, and takes a message whole or not
+// at all.
 //
-// A message grows at its end: an older reader skips what it does not know there. Whatever else changes takes a new kind,
-// which an older reader ignores. A new version of the format is for a change that even these rules do not cover.
+// A message grows at its end: an older reader skips what it does not know there. Whatever else changes takes a new
+// kind, which an older reader ignores. A new version of the format is for a change that even these rules do not cover.
 
 import Base
 import Control
 
-/// Why a message was not taken.
 package enum MessageRefusal: Error, Hashable, Sendable, CustomStringConvertible {
   /// In a version of the format that this release does not know.
   case unknownVersion(UInt8)
@@ -34,7 +34,6 @@ extension Message {
     case routing = 5
   }
 
-  /// The version of the format.
   private static let version: UInt8 = 1
 
   /// Writes what every message begins with.
@@ -103,7 +102,6 @@ extension Message {
     withUnsafeBytes(of: count) { bytes.replaceSubrange(place..<place + 2, with: $0) }
   }
 
-  /// Reads a message.
   package init(_ bytes: UnsafeRawBufferPointer) throws(MessageRefusal) {
     if let version = bytes.first, version != Self.version { throw .unknownVersion(version) }
     guard bytes.count >= 2 else { throw .malformed(kind: 0) }

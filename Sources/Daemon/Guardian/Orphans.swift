@@ -1,5 +1,5 @@
-// What process 1 of a container owes to others: a process whose parent has ended becomes its child, and takes up a place in the
-// process table until process 1 has asked how it ended.
+// What process 1 of a container owes to others: a process whose parent has ended becomes its child, and takes up a
+// place in the process table until process 1 has asked how it ended.
 
 import Glibc
 

@@ -1,10 +1,9 @@
-// `batond.pid` in the runtime directory: whom to signal. It names the guardian, whoever that is at the time. It is
-// advice for people and scripts; what keeps a second daemon out is the lock on the control socket.
+// `batond.pid` in the runtime directory names the current guardian, for operators and scripts to signal. It is only
+// advisory: the lock on the control socket keeps a second daemon out.
 
 import Glibc
 import System
 
-/// The file with the guardian's process id.
 package struct PIDFile: Sendable {
   private let path: String
 
@@ -23,7 +22,7 @@ package struct PIDFile: Sendable {
     if pid == getpid() { unlink(path) }
   }
 
-  /// Whom it names; nil when there is no such file.
+  /// Nil when the file is missing or invalid.
   package var pid: pid_t? {
     guard let file = try? FileContent(path: path, limit: 16) else { return nil }
     return pid_t(String(decoding: file.bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self))

@@ -18,14 +18,13 @@ package struct PeerProcess: Hashable, Sendable {
 
   /// A process that was just started.
   package static func child(_ pid: pid_t) -> PeerProcess { PeerProcess(pid: pid, isChild: true) }
-  /// The process that started this one, and made the channel for that. It may be dead by now, and another process be the
-  /// parent, such as init.
+  /// The process that started this one, and made the channel for that. It may be dead by now, and another process be
+  /// the parent, such as init.
   package static func parent(over channel: Channel) -> PeerProcess {
     PeerProcess(pid: channel.maker, isChild: false)
   }
 
-  /// Sends it a signal, if it still is who it was: a child that was not waited for keeps its number, and a parent that
-  /// is gone is nobody's parent any more.
+  /// Safe against PID reuse: an unreaped child keeps its PID, and a dead parent no longer matches getppid(2).
   package func signal(_ number: Int32) {
     if isChild || getppid() == pid { kill(pid, number) }
   }

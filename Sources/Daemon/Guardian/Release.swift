@@ -1,7 +1,6 @@
-// What a guardian does when its agent is dead or hung: nothing may answer for the addresses any more, and then the peers
-// may know. The gate closes in one call, whatever the number of addresses; with it closed, the obituaries leave at once,
-// and the addresses follow. Without a gate the addresses come first, and nobody is told unless every one of them is
-// acknowledged as gone: a peer that took over beside one that still answers would be worse than one that waits.
+// When the agent dies or hangs, the guardian first silences the VIPs and then tells the peers. The gate closes in one
+// call, so the obituaries go out at once and the addresses are removed afterwards. Without a gate, peers are told only
+// once the kernel has acknowledged every removal: a split brain is worse than a late takeover.
 
 import Base
 import CLinux

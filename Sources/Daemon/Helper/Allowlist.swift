@@ -1,8 +1,7 @@
-// What the helper does is what root has written into the configuration, and nothing else. The helper reads that file itself: what
-// an agent says that stands in it counts for nothing.
+// The helper does only what root has configured. It reads the file itself, and does not trust the agent's account.
 //
-// An agent goes on with the configuration that it has read until it is told to read it again. So what was allowed once stays
-// allowed for as long as this helper runs.
+// An agent goes on with the configuration that it has read until it is told to read it again. So what was allowed once
+// stays allowed for as long as this helper runs.
 
 import Base
 import ConfigFile

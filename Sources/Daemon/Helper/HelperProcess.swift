@@ -1,7 +1,8 @@
-// The helper: the process that has root's rights where the others gave them up. It opens the files, runs the programs and starts
-// prober and speaker for them, as far as the configuration names them. It talks to no network and has no key.
+// The helper: the process that has root's rights where the others gave them up. It opens the files, runs the programs
+// and starts prober and speaker for them, as far as the configuration names them. It talks to no network and has no
+// key.
 //
-// Each request has a connection and a thread. What was started for a connection ends with it, so nothing outlives its agent.
+// Each request has a connection and a thread. Its processes end with the connection, so none outlives its agent.
 
 import CLinux
 import ConfigFile
@@ -9,7 +10,6 @@ import Glibc
 import Synchronization
 import System
 
-/// A helper at work.
 package final class HelperProcess: Sendable {
   /// Says why a request is refused.
   private typealias Check = @Sendable (HelperRequest, _ isProber: Bool) throws(Errno) -> Void
@@ -18,16 +18,16 @@ package final class HelperProcess: Sendable {
   private let program: Program
   private let say: @Sendable (String) -> Void
   private let end: @Sendable () -> Void
-  /// Who may ask, by user.
+  /// The users that may send requests.
   private let clients: Set<uid_t>
-  /// Whether it ends with its lifeline. Otherwise a service manager starts another one when somebody connects.
+  /// Whether it ends with its lifeline. Otherwise a service manager starts another one when a client connects.
   private let hasLifeline: Bool
-  /// How many connections there are, and whether nobody comes back once they are gone.
+  /// How many connections there are, and whether they are the last.
   private let connections = Mutex((count: 0, areLast: false))
 
   /// What `ps -e` and `top` show.
   package static let name = "baton-helper"
-  /// How long it stays without a lifeline when nobody is connected. An agent that died has a successor by then.
+  /// How long a helper without a lifeline stays idle. A dead agent has been restarted by then.
   private static let idleTimeout: UInt32 = 5
 
   private init(
@@ -43,17 +43,17 @@ package final class HelperProcess: Sendable {
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }
 
-  /// Serves whoever connects.
+  /// Accepts and serves connections.
   ///
   /// - Parameters:
   ///   - listener: A listening socket.
   ///   - lifeline: A socket that hangs up when agent and guardian are both gone.
   ///   - configuration: The path of the configuration file.
   ///   - isWitness: Whether it serves a witness, whose configuration may be a directory.
-  ///   - user: Who may ask, besides root.
+  ///   - user: The user that may send requests, besides root.
   ///   - program: The executable, to start probers with.
   ///   - say: Logs a line.
-  ///   - end: Ends the process, when nobody needs it any more.
+  ///   - end: Ends the process, when it is no longer needed.
   package static func run(
     listener: Int32,
     lifeline: Int32? = nil,
@@ -82,7 +82,7 @@ package final class HelperProcess: Sendable {
     if let lifeline { helper.follow(lifeline) }
     SideThread.start {
       sleep(1)
-      // What it took to get here is done, and what a request needs comes back.
+      // Startup code is no longer needed, and requests page in the code that they use.
       Memory.releaseProgramText()
     }
     while true {
@@ -90,7 +90,7 @@ package final class HelperProcess: Sendable {
       guard client >= 0 else {
         // The listener was shut.
         if errno == EINVAL { return }
-        // Who waits is still there, and descriptors are free again only when some program ends.
+        // Avoid spinning: the connection stays pending, and descriptors are freed only when a program exits.
         if Errno.current.isShortage { usleep(10_000) }
         continue
       }
@@ -99,8 +99,8 @@ package final class HelperProcess: Sendable {
     }
   }
 
-  /// Ends once the lifeline has hung up and the last connection is closed. The connections still count: their programs have to be
-  /// killed first, and after a downgrade, agent and guardian of release 0.1.0 do not hand the lifeline on.
+  /// Ends once the lifeline has hung up and the last connection is closed. The connections still count: their programs
+  /// have to be killed first, and after a downgrade, agent and guardian of release 0.1.0 do not hand the lifeline on.
   private func follow(_ lifeline: Int32) {
     let watch: @Sendable () -> Void = { [self] in
       var look = pollfd(fd: lifeline, events: 0, revents: 0)
@@ -209,7 +209,7 @@ package final class HelperProcess: Sendable {
 
   // MARK: Processes
 
-  /// Runs a program for as long as somebody waits for it, and passes signals on.
+  /// Runs a program for as long as the client waits for it, and passes signals on.
   private func run(
     _ arguments: [String],
     as user: String,

@@ -1,4 +1,4 @@
-// How batond parts with root's rights where no service manager does it: a helper keeps them, and everything else is another user.
+// Drops root where no service manager does: the helper stays root, and everything else runs as another user.
 
 import CLinux
 import Glibc
@@ -34,10 +34,10 @@ package enum Separation {
     return ends[0]
   }
 
-  /// What a batond makes there and opens again. One that ran as root may have left it.
+  /// The files that batond creates there and reopens. An earlier run as root may have left them.
   private static let belongings = ["batond.pid", "control.lock", "state.json", "journal", "flights"]
 
-  /// Becomes another user, who keeps what the addresses need: to change the network, to send raw frames, and to be in time.
+  /// Switches user, keeping by default the capabilities for network changes, raw frames and real-time work.
   ///
   /// - Parameter directories: What the user has to itself; made if missing.
   package static func become(

@@ -25,7 +25,6 @@ package final class DiskWriter: Sendable {
     self.thread = thread
   }
 
-  /// Logs a record of the journal.
   package func log(_ record: EventRecord) {
     var metadata: Logger.Metadata = ["kind": .string(record.kind)]
     if let group = record.group { metadata["group"] = .string(group) }
@@ -48,8 +47,8 @@ package final class DiskWriter: Sendable {
     }
   }
 
-  /// Writes the state file, and then says whether it is written. A disk that refuses is reported once, until it takes the
-  /// file again.
+  /// Writes the state file, and then says whether it is written. A disk that refuses is reported once, until it takes
+  /// the file again.
   package func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
     thread.submit { [self] _ in
       var refusal: String?

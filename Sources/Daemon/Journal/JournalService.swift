@@ -1,5 +1,5 @@
-// Where everything that happened is noted: it is kept for the questions that come afterwards, logged, and handed to those who
-// follow it.
+// Where everything that happened is noted: it is kept for the questions that come afterwards, logged, and handed to
+// those who follow it.
 
 import Base
 import Control
@@ -56,7 +56,6 @@ package final class JournalService: Sendable {
     }
   }
 
-  /// Notes an event of the node.
   package func note(_ event: Event) { note([event]) }
 
   /// Notes what happened to the node in one moment.
@@ -72,7 +71,6 @@ package final class JournalService: Sendable {
     }
   }
 
-  /// Notes an event of the host.
   package func note(_ event: HostEvent) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
@@ -135,8 +133,8 @@ package final class JournalService: Sendable {
     state.value.journal.last(limit, after: sequence)
   }
 
-  /// Finds the last records after the one with a given number that a filter admits, and hands them over on the control loop.
-  /// Those of earlier agents are looked for where the filter names a time.
+  /// Finds the last records after the one with a given number that a filter admits, and hands them over on the control
+  /// loop. Those of earlier agents are looked for where the filter names a time.
   package func find(
     _ limit: Int,
     after sequence: UInt64? = nil,
@@ -156,7 +154,6 @@ package final class JournalService: Sendable {
     }
   }
 
-  /// How the journal on disk fares.
   package var health: JournalReport { archive.health }
 
   /// What led to a group's present state.

@@ -21,7 +21,7 @@ extension Reason {
     }
   }
 
-  /// Whether somebody wanted it, or had it arranged so.
+  /// Whether an operator requested or configured it.
   package var isPlanned: Bool {
     switch self {
     case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.isPlanned

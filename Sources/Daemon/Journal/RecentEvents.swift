@@ -1,5 +1,5 @@
-// What happened, kept for the questions that come afterwards: `events` and `why`. It is kept on the control loop, so that
-// a curious client cannot hold up a heartbeat.
+// What happened, kept for the questions that come afterwards: `events` and `why`. It is kept on the control loop, so
+// that a curious client cannot hold up a heartbeat.
 
 import Control
 import Election

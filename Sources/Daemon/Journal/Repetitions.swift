@@ -1,6 +1,6 @@
-// A fight over an address, or a service that flaps, says the same thing many times a second. The first records tell what
-// happens. Of those that follow, one in each window says how many they were, so that neither the log nor the journal loses
-// what else happened.
+// A fight over an address, or a service that flaps, says the same thing many times a second. The first records tell
+// what happens. Of those that follow, one in each window says how many they were, so that neither the log nor the
+// journal loses what else happened.
 
 import Control
 
@@ -8,8 +8,8 @@ import Control
 struct Repetitions {
   /// How many records of one sort a window lets through.
   static let burst = 8
-  /// How many sorts of records about hooks a window tells apart by their group. Those of a thousand groups would leave nothing else in
-  /// the journal, and the status has the last run of each.
+  /// How many sorts of records about hooks a window tells apart by their group. Those of a thousand groups would leave
+  /// nothing else in the journal, and the status has the last run of each.
   static let mostHooks = 100
 
   /// What makes records say the same: all but the numbers in them.
@@ -36,7 +36,7 @@ struct Repetitions {
 
   private struct Count {
     var passed = 0
-    /// Those that were held back, and the last of them.
+    /// The number of suppressed records, and the last of them.
     var held: (count: Int, last: EventRecord)?
   }
 
@@ -48,7 +48,7 @@ struct Repetitions {
 
   /// Whether a record is to be kept and shown.
   mutating func admit(_ record: EventRecord) -> Bool {
-    // Availability is added up from these, and one that is missing would make an outage of the time until the next.
+    // Availability is computed from these records; dropping one would count as an outage until the next.
     guard !record.saysWhoServes else { return true }
     var sort = Sort(record)
     if record.kind == "hook", counts[sort] == nil {
@@ -66,8 +66,8 @@ struct Repetitions {
 
   /// Begins the next window.
   ///
-  /// - Returns: The last record of each sort that was held back, and how many there were. What goes on like that is only
-  ///   summed up from then on.
+  /// - Returns: The last record of each sort that was held back, and how many there were. What goes on like that is
+  ///   only summed up from then on.
   mutating func endWindow() -> [(count: Int, last: EventRecord)] {
     let held = counts.values.compactMap(\.held).sorted { $0.last.time < $1.last.time }
     counts = counts.compactMapValues { $0.held == nil ? nil : Count(passed: Self.burst) }

@@ -1,9 +1,9 @@
-// What has happened how often since the agent began. It is counted where events are noted, away from the heartbeat loop.
+// Event counts since the agent started, kept off the heartbeat loop.
 
 import Control
 import Election
 
-/// Counts events. What it counts by is bounded by the configuration, and by the reasons that there are.
+/// Counts events. The number of keys is bounded by the configuration and the set of reasons.
 package struct Tally {
   package struct Change: Hashable {
     package let group: String
@@ -37,7 +37,6 @@ package struct Tally {
     }
   }
 
-  /// Counts what happened on the host.
   mutating func note(_ event: HostEvent) {
     guard case .hookRan(let group, let hook, let run) = event else { return }
     var count = hooks[HookName(group: group, hook: hook)] ?? (0, 0)

@@ -1,5 +1,5 @@
-// The wall clock is set now and then: by hand, or by NTP after a start without a battery. What was noted before has wrong times
-// then, by as much as the clock was set.
+// The wall clock is set now and then: by hand, or by NTP after a start without a battery. What was noted before has
+// wrong times then, by as much as the clock was set.
 
 import Base
 import Control
@@ -24,8 +24,7 @@ struct WallClock {
   }
 }
 
-/// Gives records the times that a right clock would have given them: one that was set later was wrong before, as far back as the
-/// agent's start.
+/// Corrects the times of records from before a clock step, as far back as the agent's start.
 struct ClockCorrection {
   /// The kinds of records that it must not miss.
   static let kinds: Set<String> = ["clock", "start"]

@@ -1,7 +1,7 @@
-// Who may ask now: only so many attempts are under way at once, and the others wait in a queue, first come, first served.
+// Limits the number of concurrent probe attempts; the rest wait in a FIFO queue.
 //
 // The cap matters when services hang, or when an agent starts and asks them all: each attempt holds a connection until
-// its time is up. Nobody enters the queue twice, so nobody is passed over.
+// its time is up. No probe is queued twice, so none starves.
 
 import NIOCore
 
@@ -9,9 +9,8 @@ import NIOCore
 final class ConcurrencyLimiter {
   /// How many may be under way.
   private(set) var limit: Int
-  /// How many are under way.
   private(set) var underWay = 0
-  /// How often somebody had to wait.
+  /// How often an attempt had to wait.
   private(set) var heldBack = 0
   private var isAdmitting = false
   private var queue = CircularBuffer<(who: ObjectIdentifier, begin: () -> Void)>()
@@ -20,7 +19,6 @@ final class ConcurrencyLimiter {
     self.limit = limit
   }
 
-  /// How many are waiting.
   var waiting: Int { queue.count }
 
   /// Changes the limit; turns under way are not taken back.
@@ -29,8 +27,7 @@ final class ConcurrencyLimiter {
     admit()
   }
 
-  /// Has `begin` called when it is this one's turn: now, or once others have finished. Every turn ends with `finish`,
-  /// and whoever waits does not request again.
+  /// Calls `begin` once a slot is free. The caller must call `finish` afterwards, and not request again while queued.
   func request(_ who: AnyObject, _ begin: @escaping () -> Void) {
     guard underWay >= limit else {
       underWay += 1

@@ -12,7 +12,6 @@ import System
 
 /// Which probe of which group; stays the same when a reload moves either to another position.
 package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {
-  /// The group's name.
   package let group: String
   /// The probe's name, unique within the group.
   package let probe: String
@@ -36,10 +35,9 @@ package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {
 
 /// The probes under way. `stop` must be called before the last reference goes.
 package final class ProbeRunner: Sendable {
-  /// A finished attempt.
   package typealias Finished = (key: ProbeKey, result: ProbeResult)
-  /// Takes the attempts that have finished by now, in order, on the runner's thread: it must not block, and hands them to
-  /// its own thread.
+  /// Takes the attempts that have finished by now, in order, on the runner's thread: it must not block, and hands them
+  /// to its own thread.
   package typealias Report = @Sendable ([Finished]) -> Void
 
   private let group: MultiThreadedEventLoopGroup
@@ -73,7 +71,7 @@ package final class ProbeRunner: Sendable {
     turns = .makeBoxSendingValue(ConcurrencyLimiter(limit: ProbeLoad.defaultAtOnce), eventLoop: loop)
     self.luck = luck
     let batch = ResultBatch(on: loop) { [probes] finished in
-      // One that could not ask gets what the others hold between their attempts.
+      // If a probe could not run, have all probes release the resources that they hold between attempts.
       if !finished.allSatisfy({ $0.result.outcome.isEvidence }) { for probe in probes.value.values { probe.yield() } }
       report(finished)
     }
@@ -99,9 +97,9 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Makes these the probes that run. One whose question and schedule are unchanged goes on undisturbed, with its
-  /// standing connection; a new or changed one makes its first attempt at once; the others stop, and no result of
-  /// theirs is reported after the change took effect on the runner's thread. Not to be called after `stop`.
+  /// Sets the running probes. A probe with unchanged request and schedule keeps its connection; a new or changed one
+  /// runs at once; the rest stop, and report nothing once the runner's thread has applied the change. Must not be
+  /// called after `stop`.
   ///
   /// - Parameter atOnce: How many attempts may be under way.
   package func update(_ specifications: [ProbeKey: ProbeSpecification], atOnce: Int = ProbeLoad.defaultAtOnce) {
@@ -127,7 +125,7 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Has these probes make an attempt outside their schedule, which counts like any other. Not to be called after `stop`.
+  /// Runs an unscheduled attempt of these probes, which counts like any other. Not to be called after `stop`.
   package func askAfresh(_ keys: [ProbeKey]) {
     loop.execute { [probes] in for key in keys { probes.value[key]?.askAfresh() } }
   }

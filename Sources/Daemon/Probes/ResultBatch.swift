@@ -14,7 +14,6 @@ final class ResultBatch {
     self.report = report
   }
 
-  /// Takes one result.
   func add(_ result: ProbeResult, of key: ProbeKey) {
     // What is executed on the loop itself comes after all that is ready to be read, and before the next wait.
     if results.isEmpty { loop.assumeIsolated().execute { [self] in handOver() } }

@@ -35,7 +35,6 @@ final class ScheduledProbe {
 
   /// How many attempts in a row could not be made.
   private var unasked = 0
-  /// What the probe found of late.
   private(set) var history = ProbeHistory()
 
   /// A probe that has not started yet.

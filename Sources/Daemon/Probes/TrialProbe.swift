@@ -1,5 +1,4 @@
-// One attempt for somebody who wants to see it: over connections of its own, so that it shows every step, and counted
-// nowhere.
+// A single attempt on an operator's request. It uses its own connections, to show every step, and is not counted.
 
 import Base
 import Health

@@ -1,5 +1,5 @@
-// The lease as the speaker knows it: one timer of the kernel, which the agent sets and the speaker watches (timerfd_create(2)). A renewal
-// is one system call that cannot block, passes through no queue or thread, and wakes nobody.
+// The lease as a timerfd, which the agent sets and the speaker watches. A renewal is one system call that cannot block,
+// passes through no queue or thread, and wakes no process.
 
 import Base
 import CLinux
@@ -8,7 +8,7 @@ import System
 
 /// A timer that two processes share. It has run out until it is first set.
 package final class LeaseTimer: Sendable {
-  /// Readable for as long as the timer has run out. Nobody reads it, and setting it takes that back.
+  /// Readable from expiry until the timer is set again. It is polled, never read.
   package let descriptor: Int32
 
   package init(owning descriptor: Int32) { self.descriptor = descriptor }

@@ -1,4 +1,4 @@
-// One session on a real socket: what the socket does becomes the session's input, and the session's actions are done to the socket.
+// Runs one BGP session on a socket: feeds it the socket's events, and carries out its actions.
 
 import BGP
 import Base
@@ -95,10 +95,10 @@ final class RouterLink {
     }
   }
 
-  /// Takes the host's addresses. A session whose link has gone ends at once, so that the node does not rank as if it had one until the
-  /// hold time is over.
+  /// Takes the host's addresses. A session whose link has gone ends at once, so that the node does not rank as if it
+  /// had one until the hold time is over.
   ///
-  /// - Parameter families: Those that the session should be able to carry.
+  /// - Parameter families: The address families that the session should be able to carry.
   func take(_ new: [String: [IPAddress]], needing families: Set<IPAddress.Family>) {
     addresses = new
     guard case .open(_, let end) = connection, let interface = end.interface else { return }

@@ -1,5 +1,5 @@
-// What agent and speaker say to each other. Both are of one release, so nothing here needs a version. Each message replaces the last one
-// of its kind, so a new speaker is told all in three. Clients wait for the routes, which are therefore a few bytes; the rest is JSON.
+// Messages between agent and speaker. Both are of one release, so there is no version. Each replaces the last of its
+// kind, so three brief a new speaker. Routes are compact, since clients wait for them; the rest is JSON.
 
 import BGP
 import Base
@@ -21,7 +21,6 @@ package struct SpeakerPlan: Hashable, Codable, Sendable {
   func password(of peer: BGPPeer) -> [UInt8]? { peer.passwordFile.flatMap { passwords[$0] } }
 }
 
-/// A message to the speaker.
 package enum SpeakerOrder: Hashable, Codable, Sendable {
   case configure(SpeakerPlan)
   /// The host's own addresses, by the interfaces that have a carrier. The speaker may not ask the kernel.

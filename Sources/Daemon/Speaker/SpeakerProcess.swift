@@ -1,5 +1,6 @@
-// The speaker: a process without key or capabilities that holds the BGP sessions. What routers send is read here and nowhere else.
-// It is not the prober, because that is replaced whenever a probe hangs. Docs/Design/BGP.md explains the whole.
+// The speaker: a process without key or capabilities that holds the BGP sessions. Routers' messages are read here and
+// nowhere else. It is not the prober, because that is replaced whenever a probe hangs. Docs/Design/BGP.md explains the
+// whole.
 
 import BGP
 import Base
@@ -20,17 +21,17 @@ package final class SpeakerProcess {
   private var routes: [BGPRoute] = []
   /// Whether the lease lived when it was last looked at. Only then are routes announced and sessions begun.
   private var isLeased: Bool = false
-  /// Whether the lease has expired since the last `resume`. The timer is renewed before the agent's withdrawals arrive, so a new lease
-  /// alone would bring back the routes of groups that the node has lost.
+  /// Whether the lease has expired since the last `resume`. The timer is renewed before the agent's withdrawals arrive,
+  /// so a new lease alone would bring back the routes of groups that the node has lost.
   private var hasLapsed: Bool = false
   /// When the lease expired, for as long as sessions outlast it.
   private var expiredAt: Instant?
   private var reported: [BGPSessionStatus] = []
   private var reportAt: Instant = BootClock.now
 
-  /// How soon a new lease is noticed, which wakes nobody.
+  /// How often to poll for a new lease, since a renewal causes no wake-up.
   private static let leaseCheck: Duration = .milliseconds(50)
-  /// How long sessions outlast the lease. Routers turn a neighbor away for a while after a session has ended, which would prolong a stall.
+  /// How long sessions outlast the lease. Routers refuse a neighbour for a while after a close, prolonging a stall.
   private static let linger: Duration = .seconds(5)
   /// How long the kernel has to send the withdrawals. Many of them take a few round trips.
   private static let sendingTime: Duration = .milliseconds(100)

@@ -1,6 +1,6 @@
-// batond: arguments in, and on as one of its processes. People start the guardian; it starts the agent, and each starts the other
-// anew when it dies (Docs/Design/Rationale.md). Helper, prober and speaker do for them what they should not do themselves
-// (Docs/Design/Architecture.md).
+// batond: arguments in, and on as one of its processes. People start the guardian; it starts the agent, and each starts
+// the other anew when it dies (Docs/Design/Rationale.md). Helper, prober and speaker do for them what they should not
+// do themselves (Docs/Design/Architecture.md).
 
 import Agent
 import CLinux
@@ -115,7 +115,7 @@ func begin(
   return GuardianProcess.takeOver(context, channel: channel)
 }
 
-// Whoever starts this may not want to know how its children end. That is inherited, and would hide it from us as well (sigaction(2)).
+// An ignored SIGCHLD is inherited from the parent, and would hide our children's exit status (sigaction(2)).
 signal(SIGCHLD, SIG_DFL)
 
 switch Arguments.parse(

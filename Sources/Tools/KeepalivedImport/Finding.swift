@@ -12,7 +12,7 @@ package struct Finding: Hashable, Sendable {
     case decision
     /// It is lost, or keepalived never did what it says.
     case warning
-    /// It is left out, and nobody will miss it.
+    /// Omitted without loss.
     case dropped
     /// It has become something in Baton's file.
     case translated

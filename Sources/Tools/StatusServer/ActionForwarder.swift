@@ -7,7 +7,6 @@ import struct HummingbirdCore.Response
 import Synchronization
 import System
 
-/// Forwards actions to an agent.
 final class ActionForwarder: Sendable {
   /// Each takes a thread and a connection to the agent.
   private static let mostAtOnce: Int = 4
@@ -20,7 +19,7 @@ final class ActionForwarder: Sendable {
   func answer(_ action: Action, _ head: HTTPRequest, seeing view: AgentView) async throws(Refusal) -> Response {
     let status: StatusReport
     do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
-    // A daemon of 0.1.0 skips the token, and would obey a baton-web that somebody runs as root.
+    // A daemon of 0.1.0 skips the token, and would obey a baton-web that runs as root.
     guard status.actions == true else { throw Refusal(.forbidden, .actionsAreOff) }
     let request = try ActionRequest(action, head)
     defer { running.subtract(1, ordering: .relaxed) }

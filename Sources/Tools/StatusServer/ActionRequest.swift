@@ -20,8 +20,8 @@ enum Action: String, CaseIterable, Sendable {
 
 /// An action as a client asked for it.
 struct ActionRequest: Sendable {
-  /// Browsers add this header to no request by themselves, as they do `Authorization`. A page of another origin may set it only
-  /// after a preflight request, which is never granted.
+  /// Browsers add this header to no request by themselves, as they do `Authorization`. A page of another origin may set
+  /// it only after a preflight request, which is never granted.
   static let tokenHeader: String = "baton-action-token"
 
   let command: Command
@@ -57,7 +57,6 @@ struct ActionRequest: Sendable {
   }
 }
 
-/// The parameters of an action.
 struct ActionQuery {
   private let action: Action
   private var values: [String: String] = [:]

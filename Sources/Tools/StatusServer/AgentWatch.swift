@@ -1,5 +1,6 @@
 // The one reader of the control socket. It follows two streams for as long as the program lives, and everything that is
-// served comes from what it heard last. So a hundred viewers cost the agent as much as one, and no request waits for it.
+// served comes from what it heard last. So a hundred viewers cost the agent as much as one, and no request waits for
+// it.
 
 import Control
 import Glibc
@@ -8,8 +9,8 @@ import System
 
 /// What is known of the agent at a moment.
 struct AgentView: Sendable {
-  /// How old the last report may be and still count as how things stand. The agent sends one each second, and at once when
-  /// something happens.
+  /// How old the last report may be and still count as how things stand. The agent sends one each second, and at once
+  /// when something happens.
   static let patience = Duration.seconds(2)
 
   /// The socket that was asked.
@@ -53,7 +54,6 @@ struct AgentView: Sendable {
   }
 }
 
-/// Follows an agent.
 final class AgentWatch: Sendable {
   /// How many events are kept.
   static let eventLimit = 1000
@@ -87,7 +87,7 @@ final class AgentWatch: Sendable {
   /// Begins to follow the agent, on threads of its own. They end some time after the last reference to this object.
   func begin() {
     keepFollowing(.status(group: nil, watch: true)) { (view, response, _) throws(ControlError) in
-      // Whoever reads here is not root, even where this program is.
+      // Web clients are unprivileged, even if this process runs as root.
       view.status = try response.statusReport().withoutArguments
       view.heard = .now
       view.obstacle = nil
@@ -142,7 +142,7 @@ final class AgentWatch: Sendable {
     change { $0.services = report }
   }
 
-  /// Adds the records from before the stream began. They come in pages, since all at once would cost the agent megabytes.
+  /// Adds the records from before the stream began, in pages: all at once would cost the agent megabytes.
   ///
   /// - Returns: Whether it has read them now.
   private func readEarlierRecords() -> Bool {

@@ -30,7 +30,6 @@ extension Response {
   }
 }
 
-/// Why somebody does not get what he asks for.
 struct Refusal: Error {
   let status: HTTPResponse.Status
   /// What the body says.
@@ -43,7 +42,7 @@ struct Refusal: Error {
     self.headers = headers
   }
 
-  /// That nobody knows how things stand.
+  /// The agent's state is unknown.
   init(_ error: ControlError) {
     self.init(.serviceUnavailable, Failure(.noAnswer, error.description, hint: error.hint))
   }
@@ -55,7 +54,7 @@ struct Refusal: Error {
 }
 
 extension Failure.Code {
-  /// The agent does not answer, so nobody knows how things stand.
+  /// The agent does not answer.
   static let noAnswer = Failure.Code(rawValue: "noAnswer")
   /// The group is in another state here.
   static let otherRole = Failure.Code(rawValue: "otherRole")

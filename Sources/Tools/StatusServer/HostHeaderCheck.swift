@@ -1,5 +1,5 @@
-// A site that points its own name at 127.0.0.1 (DNS rebinding) could read a server on loopback through a visitor's browser.
-// The browser still sends that site's name as `Host`, and so it is refused.
+// A site that points its own name at 127.0.0.1 (DNS rebinding) could read a server on loopback through a visitor's
+// browser. The browser still sends that site's name as `Host`, and so it is refused.
 
 import Base
 import ConfigFile
@@ -11,7 +11,8 @@ struct HostHeaderCheck: Sendable {
 
   init(names: [String]) { self.names = Set(names.map { $0.lowercased() } + ["localhost"]) }
 
-  /// Nil where any name will do: other addresses require a token, which a browser sends only to the site it was typed for.
+  /// Nil where any name will do: other addresses require a token, which a browser sends only to the site it was typed
+  /// for.
   init?(_ configuration: WebConfiguration) {
     guard configuration.listen.address.isLoopback || !configuration.hostNames.isEmpty else { return nil }
     self.init(names: configuration.hostNames)

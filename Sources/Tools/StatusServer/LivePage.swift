@@ -1,5 +1,5 @@
-// The page for those who look at it, and for those who go on looking. It is rendered once for all of them, and again only when
-// something has changed.
+// The page for those who look at it, and for those who go on looking. It is rendered once for all of them, and again
+// only when something has changed.
 
 import Control
 import HTTPTypes
@@ -37,7 +37,6 @@ final class LivePage: Sendable {
 
   private let state = Mutex(State())
 
-  /// The page that shows this.
   func page(of view: AgentView, at now: ContinuousClock.Instant = .now) -> Page {
     let key = Key(view, at: now)
     return state.withLock { state in
@@ -93,7 +92,7 @@ final class LivePage: Sendable {
   }
 
   private func addViewer(_ view: AgentView) throws(Refusal) -> (AsyncStream<Page>, number: UInt64) {
-    // Whoever is slow gets the newest page next, not all of them.
+    // A slow viewer skips to the newest page.
     let (pages, viewer) = AsyncStream.makeStream(of: Page.self, bufferingPolicy: .bufferingNewest(1))
     let number = state.withLock { state -> UInt64? in
       guard state.viewers.count < Self.viewerLimit else { return nil }

@@ -13,7 +13,7 @@ struct MasterChange: Hashable, Sendable {
   /// Whether an operator or a preemption caused it; nil when the journal does not say.
   var isPlanned: Bool?
   var cause: String?
-  /// For how long nobody served the group.
+  /// How long no node served the group.
   var outage: Duration?
   /// Whether it happened at some time before `time`, while the agent was not running.
   var wasMissed: Bool = false

@@ -1,4 +1,4 @@
-// The agent's numbers: asked for when somebody wants them, and once for all who want them at the same time.
+// Fetches the agent's metrics on demand; concurrent requests share one fetch.
 
 import Control
 import System
@@ -19,7 +19,7 @@ actor MetricsSource {
     self.client = client
   }
 
-  /// What Prometheus gets to read, also when nobody answers.
+  /// The text for Prometheus, even if the agent does not answer.
   func text() async -> String {
     if let last, .now - last.at < Self.lifetime { return last.text }
     if let request { return await request.value }

@@ -12,7 +12,7 @@ struct Responder: Sendable {
   let live: LivePage
   let metrics: MetricsSource
   let actions = ActionForwarder()
-  /// What whoever asks must know; nil to answer everybody.
+  /// The token that clients must send; nil to require none.
   let token: TokenCheck?
   /// Nil to answer under any name.
   var hosts: HostHeaderCheck?
@@ -41,7 +41,7 @@ struct Responder: Sendable {
       let failure = Failure(.badRequest, "\(request.method) is not allowed for this path", hint: "it takes \(allowed)")
       throw Refusal(.methodNotAllowed, failure, [.allow: allowed])
     }
-    // Whoever watches this program itself needs no token for it.
+    // Health checks of baton-web itself need no token.
     if route != .health { try token?.check(request.headers) }
     switch route {
     case .page:
@@ -69,7 +69,7 @@ struct Responder: Sendable {
       }
       return try Response(json: services)
     case .metrics:
-      // Nobody has to wait for an agent that is known to be silent.
+      // Do not wait for an agent that is known to be silent.
       let silence = view.problem().map { Metrics.text(silentBecause: $0.description) }
       let text = if let silence { silence } else { await metrics.text() }
       return Response(.ok, Metrics.mediaType, text.utf8)

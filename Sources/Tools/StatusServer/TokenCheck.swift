@@ -1,4 +1,4 @@
-// Who may read: whoever sends the token, as a program does (RFC 6750) or as the password that a browser asks for (RFC 7617).
+// Read access needs the token, as a bearer token (RFC 6750) or as the Basic password (RFC 7617).
 
 import Control
 import FoundationEssentials

@@ -1,5 +1,4 @@
-// The status over HTTP: a reader of the control socket that other programs and people can ask. It has no right to change anything, and nobody
-// misses anything but the answers when it is gone.
+// Serves the status over HTTP as an unprivileged client of the control socket. Failover does not depend on it.
 
 import ConfigFile
 import HummingbirdCore
@@ -10,7 +9,6 @@ import NIOPosix
 import NIOSSL
 import System
 
-/// Serves what an agent says.
 package struct WebServer: Sendable {
   /// The most connections at once; others wait.
   private static let connectionLimit = 512

@@ -49,7 +49,7 @@ struct BatonWeb: AsyncParsableCommand {
     }
   }
 
-  /// What a file says. The one that nobody has named need not be there.
+  /// The default file may be absent.
   private static func options(_ path: String?) throws(ConfigurationErrors) -> WebConfiguration {
     if path == nil, access(WebConfiguration.defaultPath, F_OK) != 0, errno == ENOENT { return WebConfiguration() }
     return try .load(path: path ?? WebConfiguration.defaultPath)

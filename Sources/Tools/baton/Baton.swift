@@ -1,4 +1,4 @@
-// The operator's command line: argument parsing, the question to the daemon, the answer's text. Nothing is decided here.
+// The command line: parses arguments, queries the daemon and prints the answer. Nothing is decided here.
 
 import ArgumentParser
 import Base
@@ -32,15 +32,12 @@ struct Baton: ParsableCommand {
   )
 }
 
-/// What the exit status says.
 enum Exit {
   /// The request was refused or failed.
   static let failed = ExitCode(1)
-  /// The daemon is not running.
   static let notRunning = ExitCode(3)
   /// The user may not do this.
   static let notPermitted = ExitCode(4)
-  /// The configuration is invalid.
   static let invalidConfiguration = ExitCode(5)
   /// The daemon's answer was late, cut short or not understood.
   static let noAnswer = ExitCode(6)
@@ -125,7 +122,6 @@ struct DaemonOptions: ParsableArguments {
   }
 }
 
-/// Prints a value as JSON.
 func printJSON(_ value: some Encodable, pretty: Bool) throws(ControlError) {
   do throws(ProtocolError) {
     Terminal.write(try (pretty ? JSONText.pretty(value) : JSONText.line(value)) + "\n")

@@ -1,4 +1,4 @@
-// What a bug report needs, as one text that its sender can read. What others must not know is left out.
+// Collects the data for a bug report as one readable text, without secrets.
 
 import Base
 import ConfigFile
@@ -8,7 +8,7 @@ import System
 
 /// Puts a bug report together.
 enum Bundle {
-  /// What the host says of itself. Each command has some seconds; one that is not there says so.
+  /// Commands that describe the host. Each has a few seconds; a missing command shows as an error in the output.
   private static let commands = [
     "uname -a", "cat /etc/os-release", "ip -brief address", "ip route show table all | head -n 200", "ip rule",
     "nft list tables", "sysctl -a 2>/dev/null | grep -E 'rp_filter|arp_(ignore|announce)|promote_secondaries'",
@@ -53,8 +53,8 @@ enum Bundle {
   }
 }
 
-/// Takes out of a text what others must not know: what follows a word for a secret on its line, who logs in to a URL, and anything
-/// that looks like a key.
+/// Takes out of a text what others must not know: what follows a word for a secret on its line, who logs in to a URL,
+/// and anything that looks like a key.
 enum Redaction {
   private static let words = [
     "password", "passwd", "secret", "token", "authorization", "cookie", "credential", "api-key", "apikey",

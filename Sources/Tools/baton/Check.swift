@@ -7,7 +7,6 @@ import ConfigFile
 import Glibc
 import System
 
-/// `baton check [FILE]`
 struct Check: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Validate a configuration file and summarize its effect.",

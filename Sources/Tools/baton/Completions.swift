@@ -1,13 +1,10 @@
-// What a shell proposes for the names in a cluster. It asks the daemon while somebody presses a key, so it does not wait for long, and
-// where there is no answer it proposes nothing.
+// Completes the names in a cluster. It runs on a key press, so it times out quickly and then proposes nothing.
 
 import ArgumentParser
 import Control
 
 extension CompletionKind {
-  /// The groups' names.
   static let groups = names { $0.groups.map(\.name) }
-  /// The nodes' names.
   static let nodes = names { $0.nodes.map(\.name) }
   /// The probes' names, with their groups'.
   static let probes = names { status in

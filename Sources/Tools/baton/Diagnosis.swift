@@ -1,4 +1,4 @@
-// What is found when everything is looked at, in the order in which a person would look: this host, the others, the groups.
+// Collects findings in the order in which an operator would look: this host, the peers, the groups.
 
 import Base
 import ConfigFile
@@ -30,7 +30,7 @@ struct Diagnosis {
   mutating func take(_ status: StatusReport) {
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
-    // What the disk refused earlier is no fault of today.
+    // A past write failure is not a current fault.
     let over: String? = status.journal?.problem == nil ? status.journal?.note : nil
     // That there is no standby is a failure here, with its consequence.
     let lastNodeNotes = Set<String>(status.groups.map(\.lastNodeNote))
@@ -110,7 +110,7 @@ struct Diagnosis {
           "allow ICMP echo requests from this host in \(node.name)'s firewall, or set `heartbeat: { ping-vip: false }`"
         )
       }
-      // One that has just left was heard on all of them a moment ago.
+      // The paths of a node that has just left are still reported as up.
       let isGone = node.state != .alive && node.state != .suspect
       for path in node.paths where isGone || path.state == .down || path.state == .unknown {
         guard let own = IPAddress(path.local), let other = IPAddress(path.remote) else {
@@ -148,7 +148,6 @@ struct Diagnosis {
   }
 }
 
-/// The text of a diagnosis.
 func diagnosisText(_ diagnosis: Diagnosis, on canvas: Canvas) -> String {
   var lines: [String] = []
   for item in diagnosis.items {

@@ -46,7 +46,8 @@ struct DrainWait {
     return notes.isEmpty && !isDraining ? .done : .pending(notes)
   }
 
-  /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the release.
+  /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the
+  /// release.
   private func obstacle(toLeaving report: GroupReport) -> Progress? {
     guard report.master == node, !report.isAnycast else { return nil }
     let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
@@ -94,7 +95,7 @@ struct DrainWait {
     report.draining(on: node).map { $0.connections == nil } ?? false
   }
 
-  /// Returns when the node is done, and throws if it will not be. Unless quiet, it reports changes, once a second at most.
+  /// Returns when the node is done, and throws if it will not be. Reports changes once a second at most.
   func wait(_ daemon: DaemonOptions, isQuiet: Bool) throws {
     var shown: (counts: [Int?], time: Timestamp)?
     var told: Set<String> = []

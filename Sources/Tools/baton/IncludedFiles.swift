@@ -5,13 +5,13 @@ import KeepalivedImport
 import System
 
 enum IncludedFiles {
-  /// Finds them as keepalived does, by glob(3). One that cannot be read is returned with the reason.
+  /// Expands the pattern with glob(3), as keepalived does. An unreadable file is returned with the reason.
   static func find(_ pattern: String, _ directory: String) -> [SourceFile] {
     let literal: String = directory.map { "*?[]{}\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
     let path: String = pattern.hasPrefix("/") || directory.isEmpty ? pattern : literal + "/" + pattern
     var found: glob_t = glob_t()
     defer { globfree(&found) }
-    // A directory that is missing matches nothing. One that cannot be listed may hide files.
+    // A missing directory matches nothing, but an unreadable one may hide files.
     let status: Int32 = glob(path, GLOB_BRACE | GLOB_MARK, { _, code in code == ENOENT ? 0 : 1 }, &found)
     guard status != GLOB_NOMATCH else { return [] }
     guard status == 0 else {

@@ -3,7 +3,6 @@
 import ArgumentParser
 import Control
 
-/// `baton is-master GROUP`
 struct IsMaster: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Test whether this node is a group's master.",

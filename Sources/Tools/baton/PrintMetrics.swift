@@ -3,7 +3,6 @@
 import ArgumentParser
 import Control
 
-/// `baton metrics`
 struct PrintMetrics: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "metrics",

@@ -3,7 +3,6 @@
 import ArgumentParser
 import Control
 
-/// `baton probes [GROUP]`
 struct Probes: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "List all probes with their recent results.",
@@ -33,7 +32,6 @@ struct Probes: ParsableCommand {
   }
 }
 
-/// `baton probe [GROUP/]NAME`
 struct Probe: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Run a probe once, and show the time of each step.",

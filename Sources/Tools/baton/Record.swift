@@ -3,7 +3,6 @@
 import ArgumentParser
 import Control
 
-/// `baton record`
 struct Record: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Dump the flight recorder to a file, for a bug report.",

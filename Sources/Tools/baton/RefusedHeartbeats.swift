@@ -1,4 +1,4 @@
-// What refused heartbeats tell of the other nodes' files. The counters never fall, so only one that rises is a fault of today.
+// Infers mismatched files from refused heartbeats. The counters never fall, so only a rise is a current fault.
 
 import Base
 import Control

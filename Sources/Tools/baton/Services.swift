@@ -1,4 +1,4 @@
-// `baton services` and `baton drain`: who gets the connections of the virtual services, and who is to get none.
+// `baton services` and `baton drain`: show virtual services and drain their real servers.
 
 import ArgumentParser
 import Control

@@ -29,7 +29,7 @@ final class HostSpeaker {
   /// What the node was told last.
   private var told: Input = .bgpSessions([])
 
-  /// How long sessions without routes outlast the lease. They mislead nobody, and an agent that was only late needs them.
+  /// How long sessions without routes outlast the lease. They attract no traffic, and a late agent still needs them.
   private static let grace: Duration = .seconds(2)
 
   init(_ program: Program, _ journal: JournalService) { (self.program, self.journal) = (program, journal) }

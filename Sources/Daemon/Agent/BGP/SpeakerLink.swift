@@ -1,5 +1,5 @@
-// The agent's side of the speaker: it starts one while there are peers, tells it what should be, and replaces one that ends or hangs.
-// That has a thread of its own, so that the heartbeat loop only leaves its wishes here.
+// The agent's side of the speaker: it starts one while there are peers, tells it what should be, and replaces one that
+// ends or hangs. That has a thread of its own, so that the heartbeat loop only leaves its wishes here.
 
 import BGP
 import Base
@@ -24,7 +24,7 @@ final class SpeakerLink: Sendable {
     var addressesVersion: Int = 0
     /// Counts up when the lease had expired, and `routes` are those of the new one.
     var resumptions: Int = 0
-    /// What the routers are told when the plan is taken away.
+    /// The shutdown message sent to the routers when the plan is removed.
     var farewell: String = "the peer was removed"
   }
 
@@ -42,7 +42,7 @@ final class SpeakerLink: Sendable {
   private let isRung = Atomic<Bool>(false)
   private let isSpeaking = Atomic<Bool>(false)
 
-  /// A speaker hangs when it has left out so many reports. They are counted, not timed: the whole host may have stood still.
+  /// Missed reports after which a speaker counts as hung. Counted, not timed: the whole host may have stalled.
   private static let mostMissedReports: Int = 4
   private static let longestPause: Duration = .seconds(1)
   /// A speaker that has lived so long is replaced without a pause.
@@ -105,7 +105,7 @@ final class SpeakerLink: Sendable {
     var (missed, checkAt): (Int, Instant) = (0, BootClock.now + SpeakerReport.interval)
     while missed <= Self.mostMissedReports {
       let wanted: Wishes = takeWishes()
-      // What changes while the speaker does not read is told later, and at once.
+      // Changes made while the speaker is not reading are sent later, together.
       stream.flush()
       if stream.isFlushed { for order in briefing.orders(for: wanted) { stream.queue(order.bytes) } }
       stream.flush()

@@ -1,5 +1,5 @@
-// The virtual services of all groups, and what the kernel is to have of each. Probes find the same things again and again, so a group
-// is only looked at again when something has changed.
+// The virtual services of all groups, and what the kernel is to have of each. Probes find the same things again and
+// again, so a group is only looked at again when something has changed.
 
 import Balancing
 import Base
@@ -24,7 +24,6 @@ struct BalancedGroups: Sendable {
 
   var isEmpty: Bool { groups.isEmpty }
   var isDraining: Bool { groups.contains { $0.services.contains(where: \.isDraining) } }
-  /// All services.
   var names: [ServiceName] {
     groups.flatMap { group in
       group.services.map { ServiceName(group: group.settings.name, service: $0.specification.name) }
@@ -75,7 +74,6 @@ struct BalancedGroups: Sendable {
     return events.map { ServiceEvent(name: name, change: $0) }
   }
 
-  /// Takes what probes have found of servers.
   mutating func record(_ results: [ProbeRunner.Finished], at now: Instant) -> [ServiceEvent] {
     var events: [ServiceEvent] = []
     for (key, result) in results {

@@ -1,5 +1,5 @@
-// Keeps the virtual services: what probes find of the servers, and what operators want of them, becomes what the kernel is to have.
-// The kernel's thread has it there while the host has the group's addresses. No heartbeat waits for any of this.
+// Turns probe results and operator requests into the desired IPVS table. The kernel thread installs it while the host
+// holds the group's VIPs. No heartbeat waits for this.
 
 import Balancing
 import Base
@@ -34,7 +34,7 @@ final class BalancingService: BalancerAccess {
     var timer: RepeatedTask?
     /// What an earlier incarnation was told, until its services are configured.
     var remembered: [DrainMemory]
-    /// Who hears which anycast groups have verdicts on all servers, and what it has heard last.
+    /// The callback of `watchVerdicts`, and the groups last reported to it.
     var whenProbed: (@Sendable (Set<WireID>) -> Void)?
     var probed: Set<WireID> = []
   }
@@ -44,11 +44,11 @@ final class BalancingService: BalancerAccess {
   private let note: @Sendable (ServiceEvent) -> Void
   private let keep: @Sendable ([DrainMemory]) -> Void
 
-  /// How often the kernel is told what is to be there. What somebody has removed is back a second later at most.
+  /// How often the kernel's services are reconciled. An entry removed externally is back within a second.
   private static let interval: TimeAmount = .milliseconds(500)
 
   /// - Parameters:
-  ///   - drains: Those that an earlier incarnation was told of.
+  ///   - drains: The drains saved by an earlier incarnation.
   ///   - keep: Keeps the drains for the next one.
   ///   - note: Takes what happened.
   init(
@@ -61,7 +61,6 @@ final class BalancingService: BalancerAccess {
     state = .makeBoxSendingValue(State(remembered: drains), eventLoop: eventLoop)
   }
 
-  /// Gets to know the kernel.
   func connect(_ kernel: any ServiceTable) {
     eventLoop.execute { [self] in
       state.value.kernel = kernel

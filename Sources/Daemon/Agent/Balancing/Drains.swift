@@ -20,7 +20,6 @@ extension DrainMemory {
 }
 
 extension BalancedGroups {
-  /// All drains.
   func drains(at now: Instant) -> [DrainMemory] {
     groups.flatMap { group in
       group.services.flatMap { service in
@@ -38,7 +37,6 @@ extension BalancedGroups {
     }
   }
 
-  /// The server that somebody means.
   func find(_ request: DrainRequest) throws(Failure) -> (service: ServiceName, server: Endpoint) {
     let found = names.filter { $0.service == request.service && (request.group ?? $0.group) == $0.group }
     guard let name = found.first, let service = service(name) else {

@@ -7,7 +7,6 @@ import Journal
 import System
 
 extension BalancedGroups {
-  /// Takes what the kernel has counted.
   mutating func count(_ counters: [ServiceCounters], asked: Instant, at now: Instant) -> [ServiceEvent] {
     let counted = Counted(counters)
     return names.flatMap { name in
@@ -48,7 +47,7 @@ struct Counted {
 }
 
 extension ServiceTraffic {
-  /// The connections that matter to whoever waits for their end. TCP keeps others for two minutes after that.
+  /// The connections that a drain waits for. Closed TCP connections, which linger for two minutes, do not count.
   fileprivate func open(of server: ServerCounters) -> Int {
     switch self {
     case .port(_, _, over: .tcp): Int(server.active)

@@ -1,5 +1,5 @@
-// The heartbeat loop's end of the providers: it tells the `ProviderService` who holds what, by watching the node's effects. A
-// cluster without providers pays one comparison for each.
+// The heartbeat loop's end of the providers: it tells the `ProviderService` who holds what, by watching the node's
+// effects. A cluster without providers pays one comparison for each.
 
 import Base
 import Cloud
@@ -28,7 +28,6 @@ final class HostProviders {
 
   private var service: ProviderService? { if case .used(let service) = use { service } else { nil } }
 
-  /// How each group with a provider stands.
   var statuses: [WireID: ProviderStatus] { service?.statuses ?? [:] }
 
   /// Takes note of what the node wants done. The node is already as the whole turn has left it.

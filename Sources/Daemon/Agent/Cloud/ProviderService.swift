@@ -20,7 +20,7 @@ final class ProviderService: Sendable {
   struct Outlets: Sendable {
     let leaseEnd: @Sendable () -> Instant?
     let note: @Sendable (String, ProviderEvent) -> Void
-    /// Gets to know whether the cloud is known to send these VIPs here.
+    /// Called with whether the cloud is known to send these VIPs here.
     let confirm: @Sendable ([IPAddress], Bool) -> Void
     let warnPeers: @Sendable (WireID, Bool) -> Void
   }
@@ -42,7 +42,7 @@ final class ProviderService: Sendable {
   private let entries: NIOLoopBoundBox<[WireID: Entry]>
   private let published = Mutex<[WireID: ProviderStatus]>([:])
 
-  /// How long a run that is stopped can hold up the next: its grace, and a while for what the kernel does not let be killed.
+  /// How long a stopped run can delay the next: its grace period, plus a margin for uninterruptible sleep.
   private static let hold: TimeAmount = .seconds(2)
 
   init(on eventLoop: any EventLoop, _ outlets: Outlets) {

@@ -1,5 +1,5 @@
-// Keeps the kernel from resetting the old master's clients while a takeover is provisional, and has it refuse new ones while a database
-// has no primary.
+// Keeps the kernel from resetting the old master's clients while a takeover is provisional, and has it refuse new ones
+// while a database has no primary.
 
 import Base
 import Journal
@@ -7,7 +7,7 @@ import LinuxNetwork
 import Settings
 import System
 
-/// Works a `ResetFilter` on the kernel's thread, so that it changes before the VIPs are added. Used on the heartbeat loop only.
+/// Updates a `ResetFilter` on the kernel thread, ahead of adding the VIPs. Used on the heartbeat loop only.
 final class ClientHolds {
   private let purpose: ResetFilter.Purpose
   private let kernel: Kernel

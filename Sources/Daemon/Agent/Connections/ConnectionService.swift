@@ -1,5 +1,5 @@
-// Runs the `ConnectionTracker` on a thread of its own. The heartbeat loop only leaves it notices and datagrams, and answers its rare
-// questions, so no number of connections can hold up a heartbeat or a move.
+// Runs the `ConnectionTracker` on a thread of its own. The heartbeat loop only leaves it notices and datagrams, and
+// answers its rare questions, so no number of connections can hold up a heartbeat or a move.
 
 import Base
 import CLinux

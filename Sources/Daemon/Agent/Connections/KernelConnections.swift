@@ -141,8 +141,8 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       if sockets == nil { sockets = try SocketTable() }
       outcomes += zip(plain, sockets?.destroy(plain) ?? [])
-      // A socket's entry would outlive it by days. Should the VIP return with a client that has reconnected from its old port, a firewall
-      // would drop that client's segments as invalid, and no reset would reach it.
+      // A socket's entry would outlive it by days. Should the VIP return with a client that has reconnected from its
+      // old port, a firewall would drop that client's segments as invalid, and no reset would reach it.
       let closed: [LocalConnection] = outcomes.filter { $0.0.kind == .service && $0.1 == nil }.map(\.0)
       if !closed.isEmpty, Conntrack.isInUse, var table = try? Conntrack() { _ = table.delete(closed) }
       if !entries.isEmpty {
@@ -193,7 +193,7 @@ final class KernelConnections: ConnectionHost {
     let keys: KeyRing = facts.keys.ring(for: peer.id, among: facts.sessions)
     let datagram: [UInt8] = codec.encode(message, to: peer, keys: keys, using: &generator)
     for (index, (socket, address)) in paths.enumerated() where path.map({ $0 % paths.count == index }) ?? true {
-      // What is lost is sent again, and the heartbeats report a path that fails.
+      // Lost datagrams are sent again, and the heartbeats report a path that fails.
       _ = socket.send(datagram, to: SocketName(address, port: facts.settings.port), isConfirmed: false)
     }
   }

@@ -1,12 +1,13 @@
-// The connections of VIPs that are NATed to this host's own containers or ports. Reading the conntrack table takes milliseconds even
-// when it is empty, so the routine list reads it only after such a connection has begun, and seldom to see them end.
+// The connections of VIPs that are NATed to this host's own containers or ports. Reading the conntrack table takes
+// milliseconds even when it is empty, so the routine list reads it only after such a connection has begun, and seldom
+// to see them end.
 
 import Base
 import Connections
 import LinuxNetwork
 import System
 
-/// Translated connections that end on this host. Used on the connections' thread only.
+/// NATed connections that end on this host. Used on the connections' thread only.
 final class LocalTranslations {
   /// The interfaces of VIPs, and the node's own addresses: other nodes are there too.
   var shared: (interfaces: Set<String>, addresses: [IPAddress]) = ([], [])

@@ -1,4 +1,4 @@
-// What the connections' thread asks of the heartbeat loop. Each question is a short task there, and the asker waits for it.
+// Blocking queries from the connections' thread, each run as a short task on the heartbeat loop.
 
 import Base
 import Connections

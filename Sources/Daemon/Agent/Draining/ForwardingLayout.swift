@@ -1,4 +1,4 @@
-// Clients reach a VIP by more than its own interface: by the ports of a bridge, a second card, or another network of the host.
+// Clients may also reach a VIP through bridge ports, a second NIC, or another network of the host.
 
 import Base
 import LinuxNetwork

@@ -1,5 +1,5 @@
-// Forwards to draining nodes, on a thread of its own that only a host with `drain` has. To ask a node and to list sockets takes
-// time, which neither a heartbeat nor another group's move may wait for.
+// Forwards to draining nodes, on a thread of its own that only a host with `drain` has. To ask a node and to list
+// sockets takes time, which neither a heartbeat nor another group's move may wait for.
 
 import Base
 import Connections

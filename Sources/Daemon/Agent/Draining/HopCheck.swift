@@ -1,7 +1,8 @@
-// Whether frames to a node's MAC address reach that node. They do not between routed hosts, and forwarding would lose every packet.
+// Checks that frames to a node's MAC address reach it. Between routed hosts, forwarding would lose every packet.
 //
-// The node is asked for its own addresses and for the VIPs, by ARP or neighbour discovery and by echo, since a firewall, a virtual MAC
-// or a separate heartbeat link each defeat some of these. Every frame goes to that MAC address alone.
+// The node is asked for its own addresses and for the VIPs, by ARP or neighbour discovery and by echo, since a
+// firewall, a virtual MAC or a separate heartbeat link each defeat some of these. Every frame goes to that MAC address
+// alone.
 
 import Base
 import Glibc

@@ -32,7 +32,7 @@ final class HostDrains {
 
   // MARK: The host
 
-  /// Takes the interfaces as they are at the start, and removes the forwarding that an earlier incarnation may have left.
+  /// Records the initial interfaces, and removes any forwarding left by an earlier incarnation.
   func start(links: [Link], isGated: Bool, for driver: NodeDriver) {
     self.links = Dictionary(links)
     // On the kernel's thread, since the node takes no group before that has answered.

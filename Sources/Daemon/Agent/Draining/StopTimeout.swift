@@ -10,7 +10,7 @@ struct StopTimeout: Sendable {
   let manager: ServiceManager
   let driver: NIOLoopBound<NodeDriver>
 
-  /// What a stop is given without a drain: for the handover, the resets and the hooks.
+  /// The time allowed for a stop without a drain: for the handover, the resets and the hooks.
   private static let margin: Duration = .seconds(10)
 
   /// To be called when the stop has begun.

@@ -1,5 +1,6 @@
-// Whether forwarded packets would reach the old master. They keep their client's source address, which a switch with anti-spoofing
-// drops although the nodes hear each other. The same probe, as a broadcast, finds the old master on this host's other networks.
+// Whether forwarded packets would reach the old master. They keep their client's source address, which a switch with
+// anti-spoofing drops although the nodes hear each other. The same probe, as a broadcast, finds the old master on this
+// host's other networks.
 
 import Base
 import LinuxNetwork

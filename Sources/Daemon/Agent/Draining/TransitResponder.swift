@@ -1,4 +1,4 @@
-// The old master's half of a `TransitCheck`. The kernel cannot answer for it: its reply would be routed to the foreign address.
+// The old master's half of a `TransitCheck`. A reply from the kernel would be routed to the foreign address.
 
 import Base
 import Journal

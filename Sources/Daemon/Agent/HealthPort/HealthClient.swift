@@ -1,5 +1,5 @@
-// One connection to a health port. Whatever the client sends is a request: the kernel discards it, so none of its bytes reach the
-// process that has the key.
+// One connection to a health port. Whatever the client sends is a request: the kernel discards it, so none of its bytes
+// reach the process that has the key.
 
 import Base
 import Glibc
@@ -31,8 +31,8 @@ final class HealthClient {
     deadline = now + Self.timeout
   }
 
-  /// Discards what has arrived, and answers. Returns whether the connection stays: to close it before the client does would reset
-  /// it if more of the request follows.
+  /// Discards what has arrived, and answers. Returns whether the connection stays: to close it before the client does
+  /// would reset it if more of the request follows.
   func serve() -> Bool {
     let count: Int = recv(descriptor, nil, Self.longestRequest, Int32(MSG_TRUNC | MSG_DONTWAIT))
     guard count > 0 else { return count < 0 && errno == EAGAIN }

@@ -1,5 +1,5 @@
-// Health ports, by which a cloud's load balancer finds the master. A port listens while its group is held here, and the gate
-// drops its answers when the lease ends (GuardedPorts.swift).
+// Health ports, by which a cloud's load balancer finds the master. A port listens while its group is held here, and the
+// gate drops its answers when the lease ends (GuardedPorts.swift).
 
 import Base
 import Control
@@ -8,7 +8,6 @@ import Journal
 import Settings
 import System
 
-/// Why a health port cannot be served.
 struct HealthPortError: Error, Hashable, CustomStringConvertible {
   let cause: SystemError
 
@@ -46,7 +45,7 @@ struct BoundHealthPorts: Sendable {
 final class HealthPorts {
   private let journal: JournalService
   private var bound = BoundHealthPorts()
-  /// Those that should listen.
+  /// The sockets that should listen.
   private var open: [UInt16: HealthSocket] = [:]
   /// Why some of them do not.
   private var problems: [UInt16: SystemError] = [:]
@@ -63,8 +62,8 @@ final class HealthPorts {
     change(to: open.filter { kept.contains($0.key) })
   }
 
-  /// To be called when the node has decided and before anything of that is done. So a port is closed before a successor hears of
-  /// the release, and before a new lease opens the gate for another group.
+  /// To be called when the node has decided and before anything of that is done. So a port is closed before a successor
+  /// hears of the release, and before a new lease opens the gate for another group.
   func follow(_ driver: NodeDriver) {
     guard !bound.sockets.isEmpty else { return }
     var held: [UInt16: HealthSocket] = [:]

@@ -1,5 +1,5 @@
-// The socket of one health port. It stays bound on a backup too, so that no other program or outgoing connection has the port when
-// this node becomes master. To listen and to stop are then single calls that do not wait.
+// The socket of one health port. It stays bound on a backup too, so that no other program or outgoing connection has
+// the port when this node becomes master. To listen and to stop are then single calls that do not wait.
 
 import Base
 import Glibc
@@ -12,7 +12,7 @@ final class HealthSocket: Sendable {
 
   var descriptor: Int32 { socket.number }
 
-  /// Whether the ports are served by IPv6 as well. Without IPv6 on `lo`, no packet could renew the lease that guards them there.
+  /// Whether the ports are served over IPv6 too. Renewing the lease that guards them there needs IPv6 on `lo`.
   static let hasIPv6: Bool = {
     do throws(Errno) {
       _ = try bound(to: IPAddress(v6: 1), port: 0, isShared: false)
@@ -31,8 +31,8 @@ final class HealthSocket: Sendable {
     }
   }
 
-  /// With SO_REUSEADDR, others could bind the port while this socket does not listen. So it is set only to get past closed
-  /// connections in TIME_WAIT.
+  /// With SO_REUSEADDR, others could bind the port while this socket does not listen. So it is set only to get past
+  /// closed connections in TIME_WAIT.
   private static func reserve(_ port: UInt16) throws(Errno) -> OwnedDescriptor {
     let any: IPAddress = hasIPv6 ? IPAddress(v6: 0) : IPAddress(v4: 0)
     do throws(Errno) { return try bound(to: any, port: port, isShared: false) } catch {

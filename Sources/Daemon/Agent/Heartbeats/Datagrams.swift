@@ -9,8 +9,8 @@ import System
 /// So many datagrams are read before timers get their turn.
 private let datagramsAtOnce = 256
 
-/// Hands on the datagrams that have arrived, each cut to a size in bytes, with its sender. A socket that is flooded does not keep the
-/// timers waiting, though.
+/// Hands on the datagrams that have arrived, each cut to a size in bytes, with its sender. A socket that is flooded
+/// does not keep the timers waiting, though.
 ///
 /// - Returns: How many there were.
 func readDatagrams(
@@ -57,8 +57,8 @@ struct RateMeter {
   }
 }
 
-/// Reads the rest of what has come, once NIO has read the first datagram. A socket that is flooded is read by the clock instead, as the
-/// kernel does it with network cards (NAPI): to be woken for a datagram costs as much as to refuse it, or more.
+/// Reads the remaining datagrams once NIO has read the first. A flooded socket is polled instead, as in NAPI: a wake-up
+/// costs at least as much as refusing a datagram.
 final class DatagramDrain: ChannelDuplexHandler {
   typealias InboundIn = NIOAny
   typealias OutboundIn = NIOAny
@@ -95,8 +95,8 @@ final class DatagramDrain: ChannelDuplexHandler {
 
   private func take(_ count: Int, besides first: Int = 0) {
     arrears = count < datagramsAtOnce ? 0 : arrears + 1
-    // A real-time thread that never sleeps is ended (`Realtime.longestRun`). Not each time: who lets the processor go may have to wait
-    // for it, and after a short absence a heartbeat is due.
+    // A real-time thread that never sleeps is killed (`Realtime.longestRun`). Sleep only now and then: getting the CPU
+    // back may take long enough to delay a heartbeat.
     if arrears % 64 == 63 { usleep(50) }
     rate.note(first + count, at: clock())
   }

@@ -1,9 +1,9 @@
-// A program for the kernel (classic BPF, packet(7) and the kernel's Documentation/networking/filter.rst) that looks at each
-// datagram for a heartbeat socket. What is no heartbeat to this node takes no room in the socket's queue and does not wake the
-// agent, however much of it comes.
+// A program for the kernel (classic BPF, packet(7) and the kernel's Documentation/networking/filter.rst) that looks at
+// each datagram for a heartbeat socket. What is no heartbeat to this node takes no room in the socket's queue and does
+// not wake the agent, however much of it comes.
 //
-// One in sixteen of those gets through all the same: its cause is counted, and an operator who looks for a wrong cluster name
-// finds it.
+// One in sixteen of those gets through all the same: its cause is counted, and an operator who looks for a wrong
+// cluster name finds it.
 
 import Base
 import CLinux
@@ -22,7 +22,7 @@ struct HeartbeatFilter {
 
   /// - Parameter clusters: Whose nodes are to get their heartbeats.
   init(_ clusters: [ClusterSettings]) {
-    // What is too short to be looked at is worth nothing to anybody.
+    // Drop datagrams that are too short to inspect.
     let length = [
       Self.load(BPF_W | BPF_LEN),
       Self.instruction(BPF_JMP | BPF_JGE | BPF_K, UInt32(Self.headerSize + Heartbeat.emptySize), skipping: 4),

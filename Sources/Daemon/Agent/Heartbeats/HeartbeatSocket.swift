@@ -1,8 +1,8 @@
-// One end of a path: a UDP socket that is bound to one of this node's addresses, so that a heartbeat of the n-th path leaves
-// from the n-th address, whatever the routing table would prefer.
+// One end of a path: a UDP socket that is bound to one of this node's addresses, so that a heartbeat of the n-th path
+// leaves from the n-th address, whatever the routing table would prefer.
 //
-// NIO watches it, but does not write: its datagram channels close for good at the first failed write, and writes fail whenever a
-// cable is out or a firewall says no. Here a failed write is a lost heartbeat, which is what it is.
+// NIO watches it, but does not write: its datagram channels close for good at the first failed write, and writes fail
+// whenever a cable is out or a firewall says no. Here a failed write is a lost heartbeat, which is what it is.
 
 import Base
 import CLinux
@@ -73,8 +73,8 @@ struct HeartbeatSocket: Sendable {
     }
     let cause = send(over: descriptor)
     guard cause?.code == EAGAIN else { return cause }
-    // The buffer is full of what waits for hosts that are switched off: a witness has many peers, and no right to a large buffer.
-    // Another socket has its own, and peers do not look at the port that a heartbeat comes from.
+    // The buffer is full of what waits for hosts that are switched off: a witness has many peers, and no right to a
+    // large buffer. Another socket has its own, and peers do not look at the port that a heartbeat comes from.
     do throws(Errno) {
       let spare = try Self.open(address.family)
       try SocketName(address).use(spare.number, bind)
@@ -94,8 +94,8 @@ struct HeartbeatSocket: Sendable {
 
   // MARK: Receiving
 
-  /// Hands on each datagram, for ever. NIO gets a duplicate, so that the number to send with stays ours; should it ever give
-  /// the duplicate up over a read error, it gets a new one.
+  /// Hands on each datagram, for ever. NIO gets a duplicate, so that the number to send with stays ours; should it ever
+  /// give the duplicate up over a read error, it gets a new one.
   func listen(on loop: any EventLoop, _ receive: @escaping @Sendable (UnsafeRawBufferPointer) -> Void) {
     DatagramBootstrap(group: loop)
       // It says that something has come. The rest of that is read here, without a buffer for each.
@@ -121,7 +121,6 @@ struct HeartbeatSocket: Sendable {
   }
 }
 
-/// Hands datagrams on.
 private final class DatagramReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 

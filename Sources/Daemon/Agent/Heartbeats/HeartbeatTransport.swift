@@ -1,5 +1,5 @@
-// Heartbeats over UDP: one socket for each path, and what is refused before a node gets to see it. Most of what an attacker can
-// send is refused by its header alone, in well under a microsecond; a MAC is verified only where the rest is in order.
+// Heartbeats over UDP, with one socket per path. Most hostile datagrams are refused by their header alone, in well
+// under a microsecond; the MAC is verified only after that.
 
 import Base
 import Election
@@ -8,7 +8,6 @@ import Settings
 import System
 import Wire
 
-/// Who gets heartbeats.
 protocol HeartbeatReceiver: AnyObject {
   /// Whether a datagram is refused by its header, whose MAC has not been verified.
   func refuses(_ header: HeartbeatHeader) -> Bool

@@ -1,5 +1,5 @@
-// The clusters of one witness most often have the same address and port of it. They share a socket, and each datagram goes to the
-// cluster that its header names.
+// The clusters of one witness most often have the same address and port of it. They share a socket, and each datagram
+// goes to the cluster that its header names.
 
 import Base
 import Election
@@ -12,7 +12,6 @@ import Wire
 final class SharedSockets {
   typealias Receiver = (UnsafeRawBufferPointer) -> Void
 
-  /// One socket, and who gets what comes in.
   private struct Line {
     let socket: HeartbeatSocket
     /// By the clusters' identities on the wire.
@@ -50,7 +49,7 @@ final class SharedSockets {
   /// Gives a datagram to the cluster that it names.
   func take(_ datagram: UnsafeRawBufferPointer, from endpoint: Endpoint) {
     guard let receivers = lines[endpoint]?.receivers else { return }
-    // What names no cluster of these is counted by one of them.
+    // A datagram for an unknown cluster goes to an arbitrary one, which counts it as refused.
     let receiver = HeartbeatCodec.cluster(of: datagram).flatMap { receivers[$0] } ?? receivers.first?.value
     receiver?(datagram)
   }

@@ -1,4 +1,4 @@
-// The hooks that an operator has to look at. A failure stands until that hook succeeds, or a reload changes its command.
+// A hook's failure is reported until that hook succeeds, or a reload changes its command.
 
 import Election
 import Settings
@@ -8,7 +8,6 @@ struct HookFailures {
   /// The command that failed, by the name of the group.
   private var failed: [String: [Hook: HookCommand]] = [:]
 
-  /// The failed hooks of a group.
   subscript(group: String) -> HookSet { HookSet((failed[group] ?? [:]).keys) }
 
   /// Takes the end of a run.

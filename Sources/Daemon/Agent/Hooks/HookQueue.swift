@@ -1,7 +1,6 @@
 // Programs of one group that run one after the other.
 //
-// When changes come faster than programs run, the last of them are kept and the oldest are left out: a program that comes to its
-// turn minutes late is of use to nobody, and the last change says how things stand.
+// On overflow the oldest jobs are dropped: a hook that runs minutes late is useless, and the last has the true state.
 
 import Control
 import Election
@@ -16,11 +15,10 @@ struct HookJob: Sendable {
   let message: HookMessage
   /// The number by which the node waits for its answer; nil when it does not wait.
   let operation: UInt64?
-  /// Gets to know why it refuses, or nil when it does not.
+  /// Called with the reason for a refusal, or with nil on success.
   let whenOver: (@Sendable (String?) -> Void)?
 }
 
-/// The jobs of one queue.
 struct HookQueue {
   /// A job whose program was started.
   struct Run {

@@ -1,6 +1,6 @@
-// Runs hooks, each on a thread of its own, and remembers how that went. Each group has three queues. In the first are the hooks that
-// are notified (master, backup, fault, conflict) and the one before a release, in the order in which things happened. In the second is the
-// hook before a promotion, which must not wait behind one that hangs, and in the third are those that are told of servers.
+// Runs each hook on its own thread and records the result. A group has three queues: one for notifications (master,
+// backup, fault, conflict) and the hook before a release, in event order; one for the hook before a promotion, which
+// must not wait behind a hung hook; and one for real servers' hooks.
 
 import Base
 import Control
@@ -29,10 +29,10 @@ final class HookService: Sendable {
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
     var whenIdle: (@Sendable () -> Void)?
-    /// Gets to know the group whose `master` or `before-promote` has ended.
+    /// Called with the group whose `master` or `before-promote` has ended.
     var whenEnded: (@Sendable (WireID) -> Void)?
     var failures = HookFailures()
-    /// Gets to know the failed hooks of a group, whenever they are others.
+    /// Called when the set of a group's failed hooks changes.
     var whenFailed: (@Sendable (WireID, HookSet) -> Void)?
   }
 
@@ -42,8 +42,8 @@ final class HookService: Sendable {
 
   /// How long a departing agent waits for what is under way.
   static let shutdownTimeout: TimeAmount = .seconds(5)
-  /// How long one that is stopped can hold up the next: its grace, and a while for what the kernel does not let be killed,
-  /// such as a program on a disk that does not answer.
+  /// How long one that is stopped can hold up the next: its grace, and a while for what the kernel does not let be
+  /// killed, such as a program on a disk that does not answer.
   private static let hold: TimeAmount = .seconds(2)
 
   /// - Parameter note: Takes what belongs in the journal.
@@ -63,8 +63,8 @@ final class HookService: Sendable {
     }
   }
 
-  /// Reports each end of a program of `master` or `before-promote`, on this service's loop. One that is stopped has ended only when
-  /// its process has.
+  /// Reports each end of a program of `master` or `before-promote`, on this service's loop. A stopped hook has ended
+  /// only when its process has.
   func watchEnds(_ whenEnded: @escaping @Sendable (WireID) -> Void) {
     eventLoop.execute { [state] in state.value.whenEnded = whenEnded }
   }
@@ -105,8 +105,8 @@ final class HookService: Sendable {
 
   /// Runs a hook that is waited for, when it is its turn.
   ///
-  /// - Parameter whenOver: Called once, on this service's loop, when it has ended or its time is up: with the cause if it
-  ///   refuses, which is anything but success.
+  /// - Parameter whenOver: Called once, on this service's loop, when it has ended or its time is up: with the cause if
+  ///   it refuses, which is anything but success.
   func run(
     _ hook: Hook,
     _ group: WireID,
@@ -116,13 +116,13 @@ final class HookService: Sendable {
   ) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
-      // One that a reload has just removed has nothing against it.
+      // A hook that a reload has just removed counts as successful.
       guard let job = job(hook, group, transition, time, operation, whenOver) else { return whenOver(nil) }
       add(job)
     }
   }
 
-  /// Stops a hook that nobody waits for any more, or leaves it out if it has not had its turn.
+  /// Stops or dequeues a hook whose result is no longer needed.
   func cancel(_ group: WireID, _ operation: UInt64) {
     eventLoop.execute { [self] in
       guard let group = state.value.groups[group] else { return }
@@ -268,8 +268,8 @@ final class HookService: Sendable {
 
   // MARK: Reports
 
-  /// Hands over how the hooks of each group stand, by the group's name, on this service's loop. Groups without hooks are
-  /// left out.
+  /// Hands over how the hooks of each group stand, by the group's name, on this service's loop. Groups without hooks
+  /// are left out.
   func reports(_ completion: @escaping @Sendable ([String: [HookReport]]) -> Void) {
     eventLoop.execute { [self] in
       let groups = state.value.settings?.groups.filter { !$0.hooks.isEmpty } ?? []

@@ -1,4 +1,4 @@
-// What a hook gets to know, and how its end is reported.
+// The message passed to a hook, and the report of its result.
 
 import Base
 import Control
@@ -22,7 +22,6 @@ extension HookReport.Run {
     self.init(time: since, succeeded: result.isSuccess, result: words, tookMilliseconds: milliseconds)
   }
 
-  /// A run whose time was up.
   init(overdueAfter timeout: Duration, since: Timestamp) {
     self.init(
       time: since,
@@ -59,7 +58,7 @@ extension HookMessage {
     (service, self.server) = (event.name.service, server.name)
   }
 
-  /// What every hook of a group gets to know. Not every change has a term.
+  /// The fields common to all hooks of a group. Not every change has a term.
   private init(
     _ hook: Hook,
     _ time: Timestamp,

@@ -1,7 +1,6 @@
-// When a thousand groups move, a thousand programs are to be started. All at once, each of them would take seconds for that, and be given
-// up. So a few are being started at a time. Those that run keep nobody waiting.
+// Limits how many hooks are being spawned at a time: a thousand at once would each take seconds to start, and time out.
+// Running hooks do not count towards the limit.
 
-/// Who waits to start a program.
 struct SpawnQueue<Name: Hashable> {
   private var waiting: ArraySlice<Name> = []
   private var starting: Set<Name> = []

@@ -1,5 +1,5 @@
-// Listens whether a host that is none of the cluster's has one of its addresses, on a thread of its own. The kernel hands over
-// only what names such an address, and however much of that comes, this thread looks at a bounded part of it.
+// Detects foreign hosts that use one of the cluster's addresses, on its own thread. The kernel passes on only packets
+// that name such an address, and the thread reads a bounded share of them.
 
 import Base
 import Election
@@ -23,7 +23,7 @@ final class ConflictWatch: Sendable {
 
   init() throws(SystemError) { listener = try ConflictListener() }
 
-  /// Learns the addresses of the groups, and those of the other nodes, who are no strangers.
+  /// Sets the addresses to watch, and those of the peers, whose claims are not conflicts.
   func configure(_ settings: ClusterSettings) throws(SystemError) {
     // Of another host with an IPv6 address of this one, the kernel tells.
     let own = settings.node.boundAddresses.filter { $0.family == .v4 && !$0.isLoopback }
@@ -52,14 +52,14 @@ final class ConflictWatch: Sendable {
       while true {
         let begun = BootClock.now
         let claims = Set(listener.wait())
-        // Whoever repeats it without end is heard often enough.
+        // Back off while claims keep arriving.
         pause = BootClock.now - begun < pause ? min(pause * 2, Self.longestPause) : Self.shortestPause
         let state = state.withLock { $0 }
         let relevant = claims.filter {
           state.addresses.contains($0.address) && !state.virtual.contains($0.hardwareAddress)
         }
         if !relevant.isEmpty {
-          // Somebody may ask for an address all the time, and the master's answers tell nothing new.
+          // A host may resolve a VIP constantly, so do not reread the tables for each of the master's replies.
           if !relevant.allSatisfy({ known.contains($0.hardwareAddress) }) || BootClock.now - readAt > .seconds(5) {
             known = NeighbourTable.ownHardwareAddresses().union(NeighbourTable.hardwareAddresses(of: state.peers))
             readAt = BootClock.now

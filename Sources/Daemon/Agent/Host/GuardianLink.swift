@@ -9,7 +9,7 @@ import Supervision
 import Synchronization
 import System
 
-/// The connection to the guardian, whoever that is at the time. Any thread may use it.
+/// The connection to the current guardian. Any thread may use it.
 package final class GuardianLink: Sendable {
   private struct State {
     var channel: Channel?
@@ -27,7 +27,7 @@ package final class GuardianLink: Sendable {
 
   /// The executable, to start other processes with.
   let program: Program
-  /// Whether the guardian is replaced by whoever started it, together with this agent.
+  /// Whether a supervisor restarts the guardian, together with this agent.
   private let isSupervised: Bool
   private let state: Mutex<State>
   /// Locked while it is being sent, so that the parts of two never mix.
@@ -46,8 +46,8 @@ package final class GuardianLink: Sendable {
     crashReport = Self.crashReport(from: channel)
   }
 
-  /// Looks for the crash report in all that the guardian said before it started this process. One of a later release may say
-  /// more than this one knows.
+  /// Looks for the crash report in all that the guardian said before it started this process. One of a later release
+  /// may say more than this one knows.
   private static func crashReport(from channel: Channel) -> CrashReport? {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Message.maximumSize, alignment: 8)
     defer { buffer.deallocate() }
@@ -58,7 +58,6 @@ package final class GuardianLink: Sendable {
     return nil
   }
 
-  /// The guardian's process id.
   package var pid: pid_t { state.withLock { $0.guardian.pid } }
   /// Whether there is a guardian at this moment.
   package var isAlive: Bool { state.withLock { $0.channel != nil } }
@@ -138,13 +137,13 @@ package final class GuardianLink: Sendable {
       guard let channel = state.withLock({ $0.channel }) else { return }
       var poll = pollfd(fd: channel.descriptor, events: Int16(POLLIN), revents: 0)
       _ = Glibc.poll(&poll, 1, -1)
-      // Whatever a guardian says while the agent lives is of no concern; what counts is that it is there.
+      // Messages from the guardian are ignored here; only its exit matters.
       if channel.receive(into: buffer) == .closed { replace(&backoff, report) }
     }
   }
 
-  /// Puts a new guardian in the place of one that died, and lets it know what the old one knew. Or has the agent stop, where a
-  /// supervisor does the replacing.
+  /// Puts a new guardian in the place of one that died, and lets it know what the old one knew. Or has the agent stop,
+  /// where a supervisor does the replacing.
   private func replace(_ backoff: inout Backoff, _ report: @Sendable (GuardianNews) -> Void) {
     let noticed = BootClock.now
     let (old, began, isResting) = state.withLock { state in
@@ -157,7 +156,7 @@ package final class GuardianLink: Sendable {
     guard !isSupervised else {
       let cause = "the agent hands over and exits, so that its supervisor restarts both"
       report(.missing(old: old.pid, end: end, cause: cause))
-      // As if somebody had asked for it.
+      // Take the normal shutdown path.
       kill(getpid(), SIGTERM)
       return
     }

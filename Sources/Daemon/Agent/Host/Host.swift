@@ -4,8 +4,7 @@ import Glibc
 import System
 
 enum Host {
-  /// Makes a directory that others may enter, if it is not there. One in which somebody else could put files is refused:
-  /// what batond reads and writes there would be his to choose.
+  /// Creates a directory (0755) if needed. Refuses one that other users could write to, to protect batond's files.
   ///
   /// - Returns: What is to be warned of.
   static func makeDirectory(_ path: String) throws(SystemError) -> [String] {

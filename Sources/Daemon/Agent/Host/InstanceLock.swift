@@ -48,7 +48,7 @@ struct InstanceLock: ~Copyable {
   /// How long a predecessor may take to end. A service manager that killed it does not always wait for it.
   static let timeout: Duration = .seconds(2)
 
-  /// Takes both, from a predecessor that is just ending if need be. Nothing on the host has been touched when that fails.
+  /// Takes both locks, waiting for an exiting predecessor if needed. A failure leaves the host untouched.
   ///
   /// - Parameter directories: Where the daemon keeps its files, made if need be; the state's is the last one.
   init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(InstanceLockError) {
@@ -99,7 +99,7 @@ struct InstanceLock: ~Copyable {
     try retry(until: BootClock.now + timeout, while: { cause($0).code == EADDRINUSE }, open)
   }
 
-  /// - Parameter holder: Who has the name, once that was asked: each question costs its holder something.
+  /// - Parameter holder: Caches the process that holds the name, since each query costs that process resources.
   private static func take(
     _ settings: ClusterSettings,
     _ holder: inout pid_t?,
@@ -109,7 +109,7 @@ struct InstanceLock: ~Copyable {
       return try ExclusiveName(settings.gateName)
     } catch {
       if holder == nil {
-        // Whoever has the heartbeats' port as well is no stranger who only took a name: this one could not begin anyway.
+        // If the heartbeat port is taken too, assume that the holder is a daemon: this one could not start anyway.
         let sockets = (try? Listener.all(on: settings.port, .udp)) ?? []
         let isPortTaken = settings.node.boundAddresses.contains { address in sockets.contains { $0.serves(address) } }
         holder = ExclusiveName.trustedHolder(of: settings.gateName) ?? (isPortTaken ? 0 : nil)

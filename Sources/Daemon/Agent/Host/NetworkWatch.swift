@@ -11,7 +11,7 @@ final class NetworkWatch: Sendable {
   /// What it begins with; its thread takes it.
   private let monitor: Mutex<NetworkMonitor?>
 
-  /// - Parameter monitor: What happens from its making on is not missed.
+  /// - Parameter monitor: No event since its creation is missed.
   init(_ monitor: consuming sending NetworkMonitor) {
     self.monitor = Mutex(consume monitor)
   }

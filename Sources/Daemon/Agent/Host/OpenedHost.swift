@@ -1,4 +1,4 @@
-// The host as a serving node finds it at the start: what the last agent left is reported and removed, and the kernel's tables are read.
+// Startup of a serving node: reports and removes the last agent's leftovers, and reads the kernel's tables.
 
 import Base
 import ConfigFile
@@ -81,7 +81,7 @@ struct OpenedHost: Sendable {
     }
   }
 
-  /// Takes away the routes, rules and interfaces that an earlier incarnation may have left. Whoever gets the addresses adds them anew.
+  /// Removes routes, rules and interfaces left by an earlier incarnation. The next master adds them again.
   private static func removeRouting(
     _ settings: ClusterSettings,
     _ memory: StateFile,

@@ -1,5 +1,5 @@
-// Several daemons on one host: each has its cluster's name to itself, a gate by that name, a state directory and its own
-// addresses. Whoever wants what another one has is refused before it touches anything.
+// Several daemons on one host: each has its cluster's name to itself, a gate by that name, a state directory and its
+// own addresses. A daemon that conflicts with another is refused before it touches anything.
 
 import Base
 import Election
@@ -12,7 +12,7 @@ import System
 /// The gates of other clusters on this host.
 struct OtherGates {
   private let gate: LeaseGate
-  /// Those that were looked at.
+  /// The gates already examined.
   private var known: Set<String> = []
 
   init(_ gate: LeaseGate) { self.gate = gate }
@@ -36,8 +36,7 @@ struct OtherGates {
     }
   }
 
-  /// Looks at the gates that have appeared since the last time. Those that nobody keeps any more, such as that of a cluster
-  /// that was renamed, are removed where they would close these addresses.
+  /// Removes newly seen gates that block these addresses and have no daemon, such as that of a renamed cluster.
   mutating func removeStale(around addresses: [VirtualAddress], _ journal: JournalService) {
     for (other, shared) in overlaps(with: addresses) where ExclusiveName.holder(of: other) == nil {
       do throws(LeaseGateError) {

@@ -1,4 +1,4 @@
-// What a serving node has and a witness does without, as the main thread sees it: the guardian, the probes and the kernel's thread.
+// The main thread's view of the parts that a witness lacks: the guardian, the probes and the kernel thread.
 
 import ConfigFile
 import Election
@@ -53,7 +53,6 @@ struct RunningHost {
   /// Tells the guardian of new addresses, which must precede adding them.
   func prepare(for settings: ClusterSettings) { host.guardian.setPlan(Self.plan(settings, host, isGated: isGated)) }
 
-  /// Runs the probes of a configuration.
   func probe(_ configuration: NodeConfiguration) {
     probes.update(configuration.settings.probeSpecifications, atOnce: configuration.probesAtOnce)
   }
@@ -82,7 +81,6 @@ struct RunningHost {
 }
 
 extension ClusterSettings {
-  /// The probes that this node runs.
   var probeSpecifications: [ProbeKey: ProbeSpecification] {
     Dictionary(
       questions.map { question in

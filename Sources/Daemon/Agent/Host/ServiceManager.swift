@@ -1,5 +1,5 @@
-// Notifies systemd how the service is (sd_notify(3)): ready, reloading, stopping, one line of status, and, from the very
-// loop that sends heartbeats, that it is alive: if that loop hangs, systemd's watchdog notices.
+// Notifies systemd how the service is (sd_notify(3)): ready, reloading, stopping, one line of status, and, from the
+// very loop that sends heartbeats, that it is alive: if that loop hangs, systemd's watchdog notices.
 
 import Base
 import CLinux

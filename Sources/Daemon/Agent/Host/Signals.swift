@@ -2,8 +2,8 @@
 
 import Glibc
 
-/// The signals that a daemon obeys, taken one after the other by the main thread (sigwaitinfo(2)), so that no code of ours
-/// ever runs in a signal handler.
+/// The signals that a daemon obeys, taken one after the other by the main thread (sigwaitinfo(2)), so that no code of
+/// ours ever runs in a signal handler.
 struct Signals {
   enum Order {
     /// SIGTERM or SIGINT: hand over and leave.

@@ -1,8 +1,8 @@
-// How the agent comes by its configuration at the start. A host may get its name late, from DHCP for example, and without a
-// name it does not know which node it is. That heals by itself, so the agent waits for it. Any other mistake does not.
+// Loads the configuration at startup. The host name identifies the node and may arrive late, from DHCP for example, so
+// the agent waits for it. Any other error is fatal.
 //
-// Meanwhile the service counts as started: the host's own start would wait for it otherwise. Its status says what is missing.
-// Nothing on the host has been touched yet.
+// Meanwhile the service counts as started: the host's own start would wait for it otherwise. Its status says what is
+// missing. Nothing on the host has been touched yet.
 
 import Base
 import ConfigFile
@@ -19,7 +19,7 @@ struct Startup {
   let logger: Logger
   let signals: Signals
   let manager: ServiceManager
-  /// Who watches this process; nil for a witness, which has none.
+  /// Nil for a witness.
   var guardian: GuardianLink?
 
   /// Reads the configuration, once this host has a name that is in it.
@@ -40,7 +40,7 @@ struct Startup {
         names = error.awaitedNames
         guard let node = names.first else { throw .configuration(error) }
         do throws(ConfigurationErrors) {
-          // What else is wrong is not for another host name to mend, such as a missing key.
+          // Another host name would not fix other errors, such as a missing key.
           _ = try read(node)
         } catch {
           throw .configuration(error)
@@ -71,7 +71,7 @@ struct Startup {
     while HostName.current == name {
       manager.alive()
       if let guardian {
-        // Without it nobody would pass on an order to stop. The service manager starts both anew.
+        // Only the guardian forwards a stop signal. The service manager restarts both.
         guard getppid() == guardian.pid else { throw .system("the guardian ended while batond waited for a host name") }
         guardian.beat(holds: false, due: BootClock.now + Watch.beginningTime, obituaries: [])
       }

@@ -17,7 +17,6 @@ final class StatusSummary: Sendable {
     debouncer = Debouncer(.milliseconds(20), on: eventLoop)
   }
 
-  /// Takes a record of the journal.
   func noteEvent(_ record: EventRecord) {
     guard manager.isThere, record.kind == "transition" else { return }
     debouncer.schedule { [status, manager] in

@@ -1,6 +1,6 @@
-// Announcements for thousands of addresses would flood a switch, whose processor sees each broadcast. So there are only so many
-// in a slot of time, and the rest waits for its turn. But a takeover is urgent: there, one frame for each address goes out at
-// once.
+// Announcements for thousands of addresses would flood a switch, whose processor sees each broadcast. So there are only
+// so many in a slot of time, and the rest waits for its turn. But a takeover is urgent: there, one frame for each
+// address goes out at once.
 
 import Base
 
@@ -28,7 +28,7 @@ struct AnnouncementQueue {
 
   /// What waits, by group, and the number of its place in line.
   private var waiting: [WireID: (addresses: ArraySlice<VirtualAddress>, place: Int)] = [:]
-  /// The places that were given out and not reached yet. One that its group does not stand in any more is passed over.
+  /// Queue positions not reached yet. A position that its group has left is skipped.
   private var line: ArraySlice<(group: WireID, place: Int)> = []
   private var places = 0
   private var sent = 0

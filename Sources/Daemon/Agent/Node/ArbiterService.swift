@@ -1,5 +1,5 @@
-// Between the node and the prober, which speaks with etcd: claims go there, and what comes of them comes back as inputs. That one does not
-// need the key, and etcd's bytes never reach a process that has it.
+// Between the node and the prober, which speaks with etcd: claims go there, and what comes of them comes back as
+// inputs. That one does not need the key, and etcd's bytes never reach a process that has it.
 
 import Base
 import ConfigFile
@@ -33,7 +33,7 @@ final class ArbiterService: Sendable {
   /// How the arbiter does; nil where there is none, or before it was asked.
   var current: ArbiterState? { state.withLock(\.arbiter) }
 
-  /// Gets to know who asks.
+  /// Connects the probe runner, which talks to etcd.
   ///
   /// - Parameters:
   ///   - incarnation: The boot id of this agent.
@@ -90,8 +90,8 @@ final class ArbiterService: Sendable {
 }
 
 extension EtcdSettings {
-  /// The same with the members in the order in which this node asks them. One on its own host is there for as long as it is, and one on
-  /// another node's host falls silent with that one, just when it is needed.
+  /// The same with the members in the order in which this node asks them. One on its own host is there for as long as
+  /// it is, and one on another node's host falls silent with that one, just when it is needed.
   fileprivate func ordered(for settings: ClusterSettings) -> EtcdSettings {
     let own = settings.node.addresses
     let others = settings.peers.flatMap { settings.nodes[$0].addresses }

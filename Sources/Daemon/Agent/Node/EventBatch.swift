@@ -1,5 +1,5 @@
-// What happens to many groups in one turn is one entry of the journal, with their number. So is what happens to them in many turns that
-// follow each other closely, as when the kernel answers for one group after the other.
+// Merges the same event for many groups into one journal entry with a count, within one turn or across turns in quick
+// succession, as when the kernel answers for one group after another.
 
 import Election
 import NIOCore

@@ -1,5 +1,5 @@
-// The lease as this host's kernel keeps it: what the node decides becomes a gate in nf_tables, and what the kernel answers
-// becomes the node's input.
+// The lease as this host's kernel keeps it: what the node decides becomes a gate in nf_tables, and what the kernel
+// answers becomes the node's input.
 //
 // Every time that goes to the kernel is what is left until the end that the node decided on, so that whatever came in
 // between, a busy loop or a night's suspend, only makes it shorter. A tick is added, because the kernel rounds down
@@ -24,7 +24,7 @@ final class HostLease {
   private var others: OtherGates?
   private let journal: JournalService
   private let timePerAddress: Duration
-  /// What the configuration says, less what the host has by itself, from which nobody is to be cut off.
+  /// The configured addresses, less the host's own, which the gate must never block.
   private var guarded: GuardedAddresses { configured.without(spared) }
   private var configured = GuardedAddresses([])
   private var spared: Set<VirtualAddress> = []
@@ -102,7 +102,7 @@ final class HostLease {
     let open: [VirtualAddress] = addresses.filter(held.contains)
     draining.formUnion(open)
     guard let end = ends.node else { return .expired }
-    // A gate that somebody has removed stops nothing, so it is put back before the successor gets the addresses.
+    // A gate that another program has removed stops nothing, so it is put back before the successor gets the addresses.
     return attemptOnce(until: end) { (gate, _) throws(LeaseGateError) in try gate.drain(open) }
   }
 
@@ -112,7 +112,6 @@ final class HostLease {
   /// So many addresses take the kernel no time to speak of.
   static let few = 256
 
-  /// Closes the gate.
   func close(_ addresses: [VirtualAddress]) {
     held.subtract(addresses)
     draining.subtract(addresses)
@@ -141,8 +140,9 @@ final class HostLease {
     return guardAnew(until: until) ?? loss
   }
 
-  /// Keeps what is held open between the new rules, which ask for a quorum lease, and the node's beginning one. It ends with the node
-  /// lease, under which those addresses are open anyway. Where anything needs one already, only a majority may lengthen it.
+  /// Keeps what is held open between the new rules, which ask for a quorum lease, and the node's beginning one. It ends
+  /// with the node lease, under which those addresses are open anyway. Where anything needs one already, only a
+  /// majority may lengthen it.
   private func beginFirstQuorumLease(for addresses: GuardedAddresses, until: Instant) -> LeaseLoss? {
     guard configured.elected.isEmpty, !addresses.elected.isDisjoint(with: held) else { return nil }
     return begin(.quorum, until: until)
@@ -184,7 +184,7 @@ final class HostLease {
 
   /// Takes the gate away when nothing of the addresses is left behind it; else it stays, closed.
   func leave(isClean: Bool) {
-    // A beat may follow, whose look would put the gate back and leave the addresses blocked for whoever uses them next.
+    // A later heartbeat would otherwise restore the gate, and leave the addresses blocked for their next user.
     defer { gate = nil }
     do throws(LeaseGateError) {
       if isClean { try gate?.remove() } else { try gate?.end() }
@@ -195,8 +195,8 @@ final class HostLease {
 
   // MARK: What others do to the gate
 
-  /// Brings the gate to what it should be: goes on with what was too much for one change, or puts back what somebody else has
-  /// changed. To be called with each heartbeat: it costs next to nothing while nobody changes any rules.
+  /// Reconciles the gate: continues a change too large for one step, or reverts external changes. Call it with each
+  /// heartbeat; it costs almost nothing while the ruleset is unchanged.
   ///
   /// - Parameter due: By when the next heartbeat must have been sent.
   func look(due: Instant) -> LeaseLoss? {
@@ -242,8 +242,8 @@ final class HostLease {
     try gate.restore(guarded, holding: Array(held), for: time, quorum: quorum, most: portion(until: due))
   }
 
-  /// Whether a change failed only because somebody else had removed or replaced the gate. The lease must have been alive, and
-  /// the clock is all that vouches for that now.
+  /// Whether a change failed only because another program had removed or replaced the gate. The lease must have been
+  /// alive, and the clock is all that vouches for that now.
   private func isUndone(_ error: LeaseGateError, _ gate: LeaseGate, _ former: Instant?) -> Bool {
     let rest = former.map { $0 - BootClock.now }
     switch error {
@@ -319,7 +319,7 @@ final class HostLease {
     _ former: Instant?,
     _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
   ) throws(LeaseGateError) {
-    // Somebody may remove it several times in a row.
+    // Another program may remove it several times in a row.
     for _ in 0..<Self.repairs {
       do throws(LeaseGateError) {
         return try operation(gate, time)

@@ -1,5 +1,4 @@
-// The addresses and interfaces of this host as the kernel has them. That need not be what was asked of it: somebody may remove an
-// address, or pull a cable.
+// This host's addresses and interfaces as the kernel reports them, including changes made outside Baton.
 
 import Base
 import Control
@@ -19,7 +18,7 @@ final class HostNetwork {
   /// The kernel's answers that the node has not got yet.
   private let answers = BatchQueue<Answer>()
   private var reading = Reading.none
-  /// Whether a group has routes. They may lead through any interface, and the kernel drops them with it without an event.
+  /// Whether any group has routes. They may use any interface, and the kernel drops them with it without an event.
   private var hasRoutes = false
   /// The interfaces that have the node's own addresses, those of them where one answers, and what the node was told.
   private var reach = Reach()
@@ -112,7 +111,6 @@ final class HostNetwork {
 
   // MARK: What the kernel reports
 
-  /// Takes what has changed.
   func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
     var mayNeedRoutes = false
     for event in events {
@@ -121,7 +119,8 @@ final class HostNetwork {
       case .link(let link):
         view.take(link)
         mayNeedRoutes = mayNeedRoutes || hasRoutes || link.mark != nil
-        // A group that loses an address asks whether anybody hears this node still. What has just come up may not answer yet.
+        // A group that loses an address asks whether anybody hears this node still. What has just come up may not
+        // answer yet.
         if !link.isUp { reportReach(to: driver) }
         for name in link.names where view.interfaces.contains(name) {
           mayNeedRoutes = true
@@ -153,8 +152,9 @@ final class HostNetwork {
     !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface))
   }
 
-  /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of an
-  /// address are looked for before it answers, a carrier may come late, and link-local addresses come and go with IPv6.
+  /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of
+  /// an address are looked for before it answers, a carrier may come late, and link-local addresses come and go with
+  /// IPv6.
   private func concernsOwnAddress(_ event: NetworkEvent, _ settings: ClusterSettings) -> Bool {
     switch event {
     // Each refresh of a virtual address is reported, and that may be a link-local one.
@@ -189,7 +189,7 @@ final class HostNetwork {
           network.endReading(for: driver)
         }
       } catch  where error.code == EAGAIN {
-        // Somebody is changing many addresses just now. They are read when he is done.
+        // Another program is changing many addresses. Read them once it has finished.
         if attempt == Self.quietAttempts {
           journal.warn("\(error); addresses keep changing, and other network changes go unnoticed until they settle")
         }
@@ -213,8 +213,8 @@ final class HostNetwork {
     if isOutdated { readTables(for: driver) }
   }
 
-  /// Tells the node how this host stands to the interfaces and addresses of a configuration, before that comes into force: nothing
-  /// new is taken for servable that is not. The tables are to be read once it is.
+  /// Tells the node how this host stands to the interfaces and addresses of a configuration, before that comes into
+  /// force: nothing new is taken for servable that is not. The tables are to be read once it is.
   func prepare(for settings: ClusterSettings, _ driver: NodeDriver) {
     let former = view.interfaces
     configure(settings)
@@ -223,7 +223,6 @@ final class HostNetwork {
     report(view.bars.merging(bars) { new, _ in new }, to: driver)
   }
 
-  /// Takes what the tables say.
   func take(links: [Link], addresses: [InstalledAddress], for driver: NodeDriver) {
     view.take(links: links, addresses: addresses)
     takeReach(addresses, for: driver)
@@ -270,7 +269,7 @@ final class HostNetwork {
     driver.handle(.reach(isThere, through: reach.interfaces))
   }
 
-  /// Reports what bars this host from addresses, if that has changed. What the host has by itself is not guarded either.
+  /// Reports changes in the VIPs that this host cannot take. The gate does not cover the host's own addresses.
   private func report(_ new: [VirtualAddress: AddressFault], to driver: NodeDriver) {
     guard new != bars else { return }
     let freed = Set(bars.filter { if case .port = $0.value { new[$0.key] == nil } else { false } }.keys)

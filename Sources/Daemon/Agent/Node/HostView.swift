@@ -1,5 +1,4 @@
-// What the kernel reports of this host, as far as it matters for virtual addresses: which of them are here, put there by
-// Baton or by somebody else, and what their interfaces can do.
+// The kernel's state as it concerns VIPs: which are present, whether Baton added them, and their interfaces' state.
 
 import Base
 import Election
@@ -10,7 +9,7 @@ import Settings
 struct HostView: Sendable {
   /// The configured addresses that Baton has put here.
   private(set) var present: Set<VirtualAddress> = []
-  /// Those that Baton has asked the kernel to remove, until that has answered.
+  /// Addresses whose removal the kernel has not yet acknowledged.
   private var leaving: Set<VirtualAddress> = []
   /// All addresses that the host has by itself: a reload may name one.
   private var foreign: [Place: InstalledAddress] = [:]
@@ -21,7 +20,7 @@ struct HostView: Sendable {
   /// The configured addresses, and their interfaces.
   private var configured: [IPAddress: [VirtualAddress]] = [:]
   private(set) var interfaces: Set<String> = []
-  /// By interface, the addresses that depend on its receiving their traffic: not routed ones, nor those with `track: false`.
+  /// By interface, the VIPs that depend on it for their traffic: neither routed nor with `track: false`.
   private var onLink: [String: [VirtualAddress]] = [:]
 
   private struct Place: Hashable {
@@ -47,7 +46,6 @@ struct HostView: Sendable {
     for address in foreign.values { add(address) }
   }
 
-  /// Takes the kernel's tables.
   mutating func take(links: [Link], addresses: [InstalledAddress]) {
     self.links = Dictionary(links)
     (present, foreign, own) = (Set(minimumCapacity: min(addresses.count, configured.count)), [:], [:])
@@ -56,7 +54,6 @@ struct HostView: Sendable {
 
   mutating func take(_ link: Link) { links[link.index] = link }
 
-  /// Forgets the interface with this name.
   mutating func forgetLink(_ name: String) { links.remove(named: name) }
 
   /// Takes an address that is on the host.
@@ -92,10 +89,9 @@ struct HostView: Sendable {
   /// Whether an interface is up under this name.
   func isUp(_ interface: String) -> Bool { links.values.contains { $0.isUp && $0.names.contains(interface) } }
 
-  /// All names of an interface.
   func names(of index: Int32) -> [String] { links[index]?.names ?? [] }
 
-  /// What bars this host from addresses. One that is held stays so, whatever others put beside it.
+  /// Why this host cannot take certain VIPs. A VIP already held stays held, even if another program adds it too.
   var bars: [VirtualAddress: AddressFault] {
     var bars: [VirtualAddress: AddressFault] = [:]
     for link in links.values {
@@ -119,7 +115,7 @@ struct HostView: Sendable {
     configured[installed.address]?.first { address in
       guard installed.address.isLinkLocal else { return true }
       let link = links[installed.interfaceIndex]
-      // One that is there for a virtual MAC address stands for the interface below.
+      // A virtual MAC interface stands for its parent.
       return link?.mark?.interface.parent == address.interface
         || (link?.names ?? [installed.interface]).contains(address.interface)
     }

@@ -1,8 +1,9 @@
-// The kernel's tables, worked on by a thread of their own: a netlink call may wait for a lock that somebody else holds,
-// and a heartbeat must not wait with it. One thread, so that operations happen in the order in which they were decided.
+// The kernel's tables, worked on by a thread of their own: a netlink call may wait for a lock that another process
+// holds, and a heartbeat must not wait with it. One thread, so that operations happen in the order in which they were
+// decided.
 //
-// What makes this host answer for an address is done only while the lease lives, and taken back if it has run out
-// meanwhile: this process may have been stopped between any two instructions.
+// A change that makes this host answer for a VIP is made only while the lease is valid, and taken back if it has run
+// out meanwhile: this process may have been stopped between any two instructions.
 
 import Base
 import Glibc
@@ -38,7 +39,7 @@ final class Kernel: Sendable {
     var isOver = false
   }
 
-  /// - Parameter report: Gets to know what became of routes, rules and services, on the kernel's thread.
+  /// - Parameter report: Receives news of routes, rules and services, on the kernel's thread.
   init(report: @escaping @Sendable (RoutingNews) -> Void = { _ in }) throws(SystemError) {
     self.report = report
     table = try AddressTable()
@@ -100,7 +101,7 @@ final class Kernel: Sendable {
     submit(.change(Change(addresses: addresses, isToBePresent: present, lifetime: lifetime, completion: completion)))
   }
 
-  /// Says which addresses are here only for a drain; the completion gets the cause of a failure, on the kernel's thread.
+  /// Sets the addresses kept only for a drain. The completion gets any failure, on the kernel thread.
   func setDraining(_ all: Set<VirtualAddress>, completion: @escaping @Sendable (String?) -> Void) {
     perform { [table] in
       do throws(SystemError) {
@@ -135,7 +136,7 @@ final class Kernel: Sendable {
     perform { [announcer] in announcer.announce(own: addresses, on: interface) }
   }
 
-  /// Asks the neighbours about addresses that this host does not have. That needs no lease, since nobody learns anything from it.
+  /// Queries the link for addresses that this host lacks. This needs no lease, since it updates no neighbour cache.
   func ask(about addresses: [VirtualAddress], on interfaces: [String]) {
     submit(.question(addresses, interfaces: interfaces))
   }
@@ -173,7 +174,7 @@ final class Kernel: Sendable {
     carryOut(changes)
   }
 
-  /// How many addresses are waited for before those who asked for them get to know.
+  /// The most addresses changed before their completions are called.
   private static let addressesAtOnce = 256
 
   private func carryOut(_ changes: [Change]) {
@@ -199,7 +200,7 @@ final class Kernel: Sendable {
     let failures = table.add(addresses, lifetime: lifetime)
     if failures.isEmpty { Self.awaitLocalRoute(addresses) }
     guard isTimely else {
-      // Whoever holds the lease now must not find them here.
+      // Another node may hold the VIPs by now.
       _ = table.remove(addresses)
       table.settleServices()
       table.removeIdleInterfaces()
@@ -224,7 +225,7 @@ final class Kernel: Sendable {
   }
 
   private func carryOut(_ announcement: Announcement, _ targets: inout AnnouncementTargets) {
-    // Whoever hears it would send to a host that does not answer.
+    // A late announcement would draw traffic to a host that does not answer.
     guard isTimely else { return }
     let (addresses, interfaces) = (announcement.addresses, announcement.interfaces)
     let failures = announcer.announce(table.placed(addresses), on: interfaces, isBrief: announcement.isBrief, &targets)
@@ -243,8 +244,7 @@ final class Kernel: Sendable {
     }
   }
 
-  /// Sees to it that the clients of what is held can be answered, after the host's own addresses or links have changed, or
-  /// somebody has removed a route.
+  /// Repairs the routes to the clients of held VIPs, after addresses or links have changed or a route was removed.
   func reviewRoutes() {
     // One review answers for all events before it begins.
     guard !isReviewDue.exchange(true, ordering: .sequentiallyConsistent) else { return }
@@ -266,7 +266,7 @@ final class Kernel: Sendable {
     for news in news { report(news) }
   }
 
-  /// Removes routes, rules and services that an earlier incarnation left; those that were there, each with the cause if it still is.
+  /// Removes an earlier incarnation's routes, rules and services. Returns those found, with the error if one remains.
   func withdraw(_ entries: [RoutingEntry]) -> [(entry: RoutingEntry, cause: Errno?)] { table.withdraw(entries) }
 
   /// Removes what takes longer than anybody is to wait for, as soon as others have had the time to take over.
@@ -274,8 +274,9 @@ final class Kernel: Sendable {
 
   // MARK: Virtual services
 
-  /// Says which virtual services this host is to have, and with which addresses. To be called twice a second while there are any,
-  /// changed or not: it also puts back what somebody has removed, since the kernel has no event for that.
+  /// Says which virtual services this host is to have, and with which addresses. To be called twice a second while
+  /// there are any, changed or not: it also restores entries removed externally, since the kernel has no event for
+  /// that.
   func balance(_ groups: [GroupServices]) {
     perform { [self] in
       services.withLock { services in
@@ -302,7 +303,7 @@ final class Kernel: Sendable {
     }
   }
 
-  /// Reads what the kernel has counted for the services that are here. The completion gets it on a thread that may wait.
+  /// Reads the IPVS counters. The completion runs on a thread that may block.
   func serviceCounters(_ completion: @escaping @Sendable (Result<[ServiceCounters], SystemError>) -> Void) {
     // Only a host with services has this thread.
     reader.start()

@@ -1,5 +1,6 @@
-// A renewal is a few packets on `lo` where that works, and a transaction of nf_tables where it does not. Transactions are as
-// safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads its rules.
+// A renewal is a few packets on `lo` where that works, and a transaction of nf_tables where it does not. Transactions
+// are as safe, but each is written to the audit log, restarts `nft list ruleset`, and waits while another program loads
+// its rules.
 
 import Base
 import Glibc
@@ -48,7 +49,7 @@ final class LeaseRenewer {
   /// Why the gate could be put up only without the rules for packets.
   static func cause(ofRefusedRules error: LeaseGateError) -> String {
     guard case .refused(_, let cause) = error else { return "install the rules for packets: \(error)" }
-    // That is the kernel's answer to an unknown expression. The error's own detail names modules that have just proved to be there.
+    // ENOENT means an unknown expression. The error's own detail would name modules that are known to be present.
     if cause.code == ENOENT { return "the kernel refuses the rules for packets, which need the module nft_objref" }
     return "the kernel refuses the rules for packets: \(Errno(code: cause.code))"
   }

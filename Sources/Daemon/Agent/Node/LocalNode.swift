@@ -1,4 +1,4 @@
-// The node of this host with all that it needs on the heartbeat loop. Whoever is on another thread reaches it through that loop.
+// This host's node and its state on the heartbeat loop. Other threads reach it through that loop.
 
 import Base
 import ConfigFile
@@ -59,7 +59,6 @@ final class LocalNode {
   /// Lets the node run probes outside their schedule.
   func connect(_ probes: ProbeRunner) { host?.probes = probes }
 
-  /// Takes what probes have found.
   func probed(_ results: [ProbeRunner.Finished]) {
     effects.outages.note(results)
     driver.handle(
@@ -69,7 +68,6 @@ final class LocalNode {
     )
   }
 
-  /// Takes what the kernel says has changed.
   func networkChanged(_ events: [NetworkEvent]) {
     host?.network.changed(events, for: driver)
     host?.neighbours.changed(events, for: driver)
@@ -172,8 +170,8 @@ extension NIOLoopBound<LocalNode> {
     (try? eventLoop.submit { value.host?.connections }.wait())?.finish(on: eventLoop)
   }
 
-  /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they get all of
-  /// one: they come right after a heartbeat.
+  /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they
+  /// get all of one: they come right after a heartbeat.
   func reconfigure(_ settings: ClusterSettings, keys: KeyRing, ports: BoundHealthPorts) {
     let (new, count) = (PreparedSettings(settings, ports), settings.addressCount)
     let applied = eventLoop.flatSubmit {

@@ -1,4 +1,4 @@
-// What the neighbours know of this host's addresses: they are told at a pace that no switch minds, and anew when it is outdated.
+// Announces this host's VIPs at a rate that switches tolerate, and again when neighbours' caches may be stale.
 
 import Base
 import Election
@@ -102,7 +102,6 @@ final class Neighbours {
     journal.note(.ownAddress(address, .duplicate))
   }
 
-  /// Learns a new configuration.
   func configure(_ settings: ClusterSettings) {
     // It takes long for thousands, and is done before the next question is sent.
     kernel.perform { [conflicts, journal] in
@@ -119,8 +118,8 @@ final class Neighbours {
   /// Takes the interfaces as they are at the start.
   func take(_ links: [Link]) { self.links = Dictionary(links) }
 
-  /// Looks for interfaces that have got another MAC address, such as a bridge whose ports change, or that are back after an
-  /// interruption, in which a switch may have forgotten them.
+  /// Looks for interfaces that have got another MAC address, such as a bridge whose ports change, or that are back
+  /// after an interruption, in which a switch may have forgotten them.
   func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
     for event in events {
       if case .linkRemoved(let name) = event { links.remove(named: name) }
@@ -136,8 +135,7 @@ final class Neighbours {
     }
   }
 
-  /// Has the kernel find the hosts behind a link that is back, above all the peers. Nobody knows when the switch lets its
-  /// questions through.
+  /// Resolves neighbours, above all peers, after a link returns. Repeats, since the switch may not forward yet.
   private func findHosts(behind link: Link, for driver: NodeDriver) {
     for milliseconds in [20, 60, 140, 300, 620, 1260, 2540] as [Int64] {
       driver.eventLoop.scheduleTask(in: .milliseconds(milliseconds)) { [kernel] in

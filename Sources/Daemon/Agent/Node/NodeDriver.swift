@@ -1,8 +1,8 @@
-// Drives the node of this host: what happens goes in as inputs, and what the node wants done comes out as effects, which are
-// carried out one after the other. The driver decides nothing. `EffectRunner` knows what may still be done once the lease is
-// lost, and an `EffectHandler` how something is done on this host.
+// Drives the node of this host: what happens goes in as inputs, and what the node wants done comes out as effects,
+// which are carried out one after the other. The driver decides nothing. `EffectRunner` knows what may still be done
+// once the lease is lost, and an `EffectHandler` how something is done on this host.
 //
-// All of this happens on the heartbeat loop. What may block or take its time goes elsewhere: the kernel's tables to their own
+// All of this happens on the heartbeat loop. Slow or blocking work goes elsewhere: the kernel's tables to their own
 // thread, the journal to the control loop. The answers come back as inputs.
 
 import Base
@@ -68,7 +68,6 @@ final class NodeDriver: HeartbeatReceiver {
 
   // MARK: Questions
 
-  /// How the node stands now.
   var status: NodeStatus { node.status(at: clock()) }
   /// How one group stands now; nil when it is not configured (any more).
   func status(of group: WireID) -> GroupStatus? { ask { [now = clock()] in $0.status(of: group, at: now) } }
@@ -76,7 +75,7 @@ final class NodeDriver: HeartbeatReceiver {
   var bootID: UInt64 { node.bootID }
   /// The configuration in force.
   var settings: ClusterSettings { node.settings }
-  /// How long the kernel keeps an address that nobody refreshes.
+  /// How long the kernel keeps an address that is not refreshed.
   var addressLifetime: AddressLifetime { ask { $0.addressLifetime } }
   /// The addresses that are here, as far as the node knows.
   var held: [(group: WireID, addresses: [VirtualAddress])] { node.held }
@@ -86,9 +85,7 @@ final class NodeDriver: HeartbeatReceiver {
   var stopDeadline: Instant? { node.stopDeadline }
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
-  /// The sessions with the other nodes.
   var sessions: [PeerSession] { ask { $0.sessions } }
-  /// How long it is until the next heartbeat.
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   /// Whether the addresses of a group are here.
   func holds(_ group: WireID) -> Bool {
@@ -111,7 +108,7 @@ final class NodeDriver: HeartbeatReceiver {
   /// Whether this node and another, by its position, hear each other.
   func isTwoWay(with peer: Int) -> Bool { ask { $0.isTwoWay(with: peer) } }
 
-  /// Asks the node as if it were changed. Else it would be copied first, which costs more than the questions of each heartbeat.
+  /// `inout` avoids a copy of the node, which would cost more than each heartbeat's queries.
   private func ask<Answer>(_ question: (inout Node) -> Answer) -> Answer { question(&node) }
 
   // MARK: Inputs
@@ -134,8 +131,8 @@ final class NodeDriver: HeartbeatReceiver {
     settle()
   }
 
-  /// The same for several that happened together: what comes of them is one change, or one for each thousand, so that a heartbeat
-  /// can be sent in between.
+  /// The same for several that happened together: what comes of them is one change, or one for each thousand, so that a
+  /// heartbeat can be sent in between.
   func handleTogether(_ inputs: [Input]) {
     for start in stride(from: 0, to: inputs.count, by: Pacer.mostAtOnce) {
       turn(Array(inputs[start...].prefix(Pacer.mostAtOnce)))
@@ -165,7 +162,7 @@ final class NodeDriver: HeartbeatReceiver {
 
   private func settle() {
     setTimer()
-    // A look at all groups costs much, and most often nobody waits for one.
+    // The status of all groups is expensive, and usually no request waits for it.
     if requests.canSettle(isMoving: ask { $0.isMoving }, at: clock) { requests.settle(status) }
   }
 
@@ -204,8 +201,7 @@ final class NodeDriver: HeartbeatReceiver {
   private func wake(for deadline: Instant) {
     timer = nil
     lateness.note(clock() - deadline)
-    // NIO reads no socket for as long as some timer is due. A node that has more to do than time for it would hear nobody, and take
-    // its peers for dead.
+    // NIO reads no socket while a timer is due, so an overloaded node would otherwise declare its peers dead.
     host.drain(into: self)
     handle(.timer)
   }

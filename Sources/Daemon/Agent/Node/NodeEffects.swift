@@ -1,4 +1,4 @@
-// The effects of every node, a witness's too: it sends heartbeats, logs and remembers. All else is for the host, if it has one.
+// The effects common to all nodes, witnesses included: heartbeats, logging and state. The rest go to the host.
 
 import Base
 import Control

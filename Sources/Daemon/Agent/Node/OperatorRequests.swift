@@ -4,7 +4,6 @@ import Base
 import Control
 import Election
 
-/// The requests under way.
 struct OperatorRequests {
   private struct Handover {
     let group: String
@@ -37,7 +36,6 @@ struct OperatorRequests {
     return lastNumber
   }
 
-  /// Answers a handover.
   mutating func answer(_ number: UInt64, _ outcome: HandoverAnswer, _ node: NodeStatus) {
     guard let handover = handovers.removeValue(forKey: number) else { return }
     switch outcome {
@@ -58,7 +56,7 @@ struct OperatorRequests {
     }
   }
 
-  /// Notes that somebody wants to know how maintenance turned out.
+  /// Registers a client that waits for the outcome of maintenance.
   mutating func awaitSettling(at now: Instant, _ answer: @escaping @Sendable (Response) -> Void) {
     settlings.append(Settling(begun: now, answer: answer))
   }
@@ -70,7 +68,7 @@ struct OperatorRequests {
 
   /// Answers those who wait, once no group is on its way to another node any more.
   ///
-  /// - Parameter node: Asked for only if somebody waits.
+  /// - Parameter node: Evaluated only if a client waits.
   mutating func settle(_ node: @autoclosure () -> NodeStatus) {
     guard !settlings.isEmpty else { return }
     let node = node()

@@ -1,5 +1,5 @@
-// Has every outage in the journals of all nodes, with the same figures: those measured here ride on heartbeats, and those that
-// arrive are noted. Nothing is acknowledged. Each is sent several times to a peer that hears us, and waits for one that does not.
+// Copies outages to all nodes' journals, with the same figures, by way of heartbeats. Nothing is acknowledged: each
+// outage is sent several times to a peer that hears us, and is kept for a peer that does not.
 
 import Base
 import Election
@@ -28,7 +28,8 @@ final class OutageExchange {
   /// How often each is sent, and how many wait for a peer at most.
   private static let repeats: Int = 8
   private static let capacity: Int = 512
-  /// For how long the outages of many groups are collected, and a failing service may be followed by a handover unmentioned.
+  /// For how long the outages of many groups are collected, and a failing service may be followed by a handover
+  /// unmentioned.
   private static let pause: TimeAmount = .milliseconds(100)
 
   init(node: String, _ journal: JournalService) {
@@ -45,7 +46,6 @@ final class OutageExchange {
     }
   }
 
-  /// Takes what has happened to the node.
   func note(_ event: Event, for driver: NodeDriver) {
     if case .reconfigured = event { forgetRemoved(driver) }
     ledger.note(

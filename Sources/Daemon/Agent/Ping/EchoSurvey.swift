@@ -1,5 +1,5 @@
-// Pings the live peers now and then while all is well. That teaches `PingExchange` their MAC addresses before a takeover has to be
-// decided, and finds the peers whose firewall drops echo requests.
+// Pings the live peers now and then in normal operation. That teaches `PingExchange` their MAC addresses before a
+// takeover has to be decided, and finds the peers whose firewall drops echo requests.
 
 import Base
 import Election
@@ -17,7 +17,7 @@ struct EchoSurvey {
   /// What is pinged there.
   struct Target {
     let port: PingExchange.Port
-    /// Of each family that has VIPs: one that the peer serves, or else one of its own addresses.
+    /// For each family with VIPs: a VIP that the peer serves, or else one of its own addresses.
     var addresses: [IPAddress] = []
     /// The virtual MAC addresses of those VIPs, which belong to no one node.
     var virtualMACs: [HardwareAddress] = []

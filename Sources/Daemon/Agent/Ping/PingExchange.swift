@@ -1,8 +1,9 @@
-// The packets behind one ping of a VIP, without I/O: resolve the VIP, find out whose MAC address answered, and send it an echo.
+// One ping of a VIP, without I/O: resolve the VIP, identify the MAC address that answered, and send it an echo.
 //
-// The kernel's neighbour table cannot say which MAC addresses are those of nodes: their heartbeats may never have arrived, or take
-// another link. So the nodes' configured addresses are asked for on the VIP's own link, in two ways, since each fails somewhere:
-// by ARP or neighbour discovery, and by an echo to that MAC address, which a Linux host answers for any address that it has.
+// The kernel's neighbour table cannot say which MAC addresses are those of nodes: their heartbeats may never have
+// arrived, or take another link. So the nodes' configured addresses are asked for on the VIP's own link, in two ways,
+// since each fails somewhere: by ARP or neighbour discovery, and by an echo to that MAC address, which a Linux host
+// answers for any address that it has.
 
 import Base
 import Election

@@ -1,5 +1,5 @@
-// A ping needs an address of this host to come from. Without one it is not sent, and the node takes over as if nobody had answered.
-// The operator has to hear of that before heartbeats are blocked.
+// A ping needs an address of this host to come from. Without one it is not sent, and the node takes over as if it had
+// gone unanswered. The operator has to hear of that before heartbeats are blocked.
 
 import Base
 import Election

@@ -1,8 +1,8 @@
-// A host has one lease for all its groups, so one echo answers for every VIP that resolves to its MAC address. That keeps the pings
-// of any number of groups within a firewall's rate limit.
+// A host has one lease for all its groups, so one echo answers for every VIP that resolves to its MAC address. That
+// keeps the pings of any number of groups within a firewall's rate limit.
 //
-// A switch may go on answering ARP for a VIP that the host has released. So the VIPs take turns to be the target, and a VIP that
-// stays silent while another answers needs an echo of its own from then on.
+// A switch may go on answering ARP for a VIP that the host has released. So the VIPs take turns to be the target, and a
+// VIP that stays silent while another answers needs an echo of its own from then on.
 
 import Base
 import Election

@@ -1,5 +1,5 @@
-// Pings VIPs for a node. The replies are read on the heartbeat loop, shortly after each packet and before each of the node's
-// timers: no other thread's delay can make a served VIP look silent.
+// Pings VIPs for a node. The replies are read on the heartbeat loop, shortly after each packet and before each of the
+// node's timers: no other thread's delay can make a served VIP look silent.
 
 import Base
 import Election
@@ -176,13 +176,13 @@ final class VIPPinger {
     if !answers.isEmpty { driver.handleTogether(answers) }
   }
 
-  /// Sends the frames; what is left is for the node.
+  /// Sends the frames, and returns the other steps as inputs for the node.
   private func perform(_ steps: [PingExchange.Step]) -> [Input] {
     steps.compactMap { (step: PingExchange.Step) -> Input? in
       switch step {
       case .report(let group, let answer): return .vipAnswered(group: group, answer)
       case .send(let frame, let interface):
-        // What cannot be sent is not answered, and that a link is down is reported elsewhere.
+        // A failed send counts as no reply; link failures are reported elsewhere.
         _ = kernel.transmit(frame, on: interface)
         session?.sentAt = BootClock.now
         return nil

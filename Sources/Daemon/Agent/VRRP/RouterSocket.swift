@@ -1,5 +1,5 @@
-// The socket of the virtual routers of a link: raw IP packets of protocol 112 on one interface, from the host's own address there. It needs
-// CAP_NET_RAW, which the agent has for announcements anyway.
+// The socket of the virtual routers of a link: raw IP packets of protocol 112 on one interface, from the host's own
+// address there. It needs CAP_NET_RAW, which the agent has for announcements anyway.
 
 import Base
 import CLinux
@@ -83,7 +83,7 @@ final class RouterSocket {
     setSocketOption(socket, level: level, IP_MULTICAST_LOOP, to: 0)
     // Bound to an address, it would not hear what is sent to the group.
     if place.isUnicast { return try SocketName(place.own).use(socket, bind) }
-    // Else it hears every group that another socket has joined, where a stranger may have the same number.
+    // Else it hears every group that another socket has joined, where a foreign router may use the same VRID.
     setSocketOption(socket, level: level, IP_MULTICAST_ALL, to: 0)
     var request = ip_mreqn()
     request.imr_multiaddr.s_addr = UInt32(truncatingIfNeeded: place.group.number).bigEndian
@@ -155,7 +155,6 @@ final class RouterSocket {
   }
 }
 
-/// Hands packets on.
 private final class PacketReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
@@ -185,7 +184,7 @@ extension RouterSocket.Place {
 
   /// A raw IPv4 socket gets the header, too.
   private func packetV4(_ bytes: [UInt8]) -> RouterSocket.Packet? {
-    // One that a router has passed on is not of this link.
+    // A lower TTL means that the packet was routed here from another link.
     guard let packet = IPv4Packet(bytes), isUnicast || packet.timeToLive == Advertisement.timeToLive else { return nil }
     return RouterSocket.Packet(message: packet.payload, source: packet.source, destination: packet.destination)
   }

@@ -1,5 +1,5 @@
-// What is wrong with the advertisements of a virtual router. Each fault comes again with every interval: the log has it once, and
-// the status for as long as it lasts.
+// What is wrong with the advertisements of a virtual router. Each fault comes again with every interval: the log has it
+// once, and the status for as long as it lasts.
 
 import Base
 
@@ -22,6 +22,6 @@ struct RouterWarnings {
     return isNew
   }
 
-  /// Those whose cause was seen of late.
+  /// The warnings whose cause was seen recently.
   func current(at now: Instant) -> [String] { ends.filter { now < $0.value }.keys.sorted() }
 }

@@ -1,5 +1,6 @@
-// The virtual routers of this host: their sockets, and what is refused before a group gets to see it. A socket hears all virtual
-// routers of its link, so those of one link share one: else each advertisement would be read once for each group.
+// The virtual routers of this host: their sockets, and what is refused before a group gets to see it. A socket hears
+// all virtual routers of its link, so those of one link share one: else each advertisement would be read once for each
+// group.
 
 import Base
 import Election
@@ -32,13 +33,13 @@ final class VirtualRouters {
     var sentAt: Instant?
     var sendFailure: Errno?
 
-    /// The virtual MAC address that advertisements leave from. Unicast needs the kernel's routes and neighbours, and has none.
+    /// The virtual MAC address that advertisements leave from. Unicast needs the kernel's routes and neighbours, and
+    /// has none.
     var origin: VirtualInterface? {
       guard let place, !place.isUnicast, let address = virtualMAC?.address(for: place.own.family) else { return nil }
       return virtualInterfaces.first { $0.parent == place.interface && $0.hardwareAddress == address }
     }
 
-    /// Whom it tells.
     var destinations: [IPAddress] {
       guard let place else { return [] }
       let others = settings.peers.filter { $0 != place.own }
@@ -71,7 +72,6 @@ final class VirtualRouters {
   /// What is wrong with the advertisements that each group has heard of late.
   var warnings: [WireID: [String]] { routers.mapValues { $0.warnings.current(at: BootClock.now) } }
 
-  /// Begins to listen for a node.
   func listen(for driver: NodeDriver) {
     self.driver = driver.bound
     configure(driver.settings)
@@ -133,7 +133,7 @@ final class VirtualRouters {
       if let place = router.place { links[place]?.groups[router.settings.number, default: []].append(id) }
     }
     failed = failed.filter { places.contains($0.key) && links[$0.key] == nil }
-    // Whoever sets addresses anew takes them away for a moment.
+    // Reconfiguring an interface removes its addresses for a moment.
     reviewFaults(in: routers.values.map(\.settings.interval).reduce(Node.renumberingTime) { min($0, $1) })
   }
 
@@ -150,8 +150,8 @@ final class VirtualRouters {
     }
   }
 
-  /// Tells the node of the faults that there are after a delay, and sees to it that their end is noticed: no event says when a
-  /// shortage is over, or a firewall has changed.
+  /// Tells the node of the faults that there are after a delay, and sees to it that their end is noticed: no event says
+  /// when a shortage is over, or a firewall has changed.
   private func reviewFaults(in delay: Duration) {
     guard let eventLoop = driver?.eventLoop else { return }
     let bound = NIOLoopBound(self, eventLoop: eventLoop)
@@ -171,7 +171,7 @@ final class VirtualRouters {
     retry = nil
     for (group, router) in routers where router.sendFailure != nil {
       guard var trial = router.latest else { continue }
-      // No virtual router has this number, so nobody acts on it. Only a master may try from a virtual MAC address.
+      // No virtual router has VRID 0, so receivers ignore it. Only a master may try from a virtual MAC address.
       trial.router = 0
       let failure: Errno? = router.origin == nil ? transmit(trial, of: router, group, from: nil) : nil
       routers[group]?.sendFailure = failure
@@ -179,7 +179,7 @@ final class VirtualRouters {
     settleLinks()
   }
 
-  /// Looks for interfaces and own addresses that have changed. That takes too long to do it for each virtual address that moves.
+  /// Looks for changed interfaces and own addresses. That is too slow to do for each VIP that moves.
   func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
     if !routers.isEmpty, events.contains(where: mayMovePlace) { configure(driver.settings) }
   }
@@ -194,8 +194,8 @@ final class VirtualRouters {
     }
   }
 
-  /// The interface of a group's advertisements, and the host's own address there. A port receives nothing itself, so its bridge or bond
-  /// takes its place.
+  /// The interface of a group's advertisements, and the host's own address there. A port receives nothing itself, so
+  /// its bridge or bond takes its place.
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
@@ -266,7 +266,7 @@ final class VirtualRouters {
     }
   }
 
-  /// Whether an advertisement is about this virtual router, and not about somebody else's with the same number.
+  /// Whether an advertisement is about this virtual router, and not about a foreign one with the same VRID.
   private func isOwn(_ advertisement: Advertisement, from source: IPAddress, _ router: Router, _ group: WireID) -> Bool
   {
     switch AddressComparison(of: advertisement.addresses, advertised: router.advertised, held: router.held) {

@@ -1,6 +1,6 @@
 // One client of the control socket, as a small state machine: it waits for a request, waits for the answer, waits until
-// the client has read the answer, and only then reads the next request. A stream instead goes on until the client leaves
-// or falls too far behind.
+// the client has read the answer, and only then reads the next request. A stream instead goes on until the client
+// leaves or falls too far behind.
 //
 //   greeting ─► idle ─► handling ─► replying ─► idle …
 //                 └──► streaming                       each may end in `closed`
@@ -88,7 +88,7 @@ final class ControlServerConnection: ChannelInboundHandler {
     isInputClosed = true
     switch state {
     case .idle: close(context)
-    // What was asked before is still answered; `idle` closes afterwards.
+    // Earlier requests are still answered; `idle` closes afterwards.
     case .greeting, .handling, .replying, .streaming, .parting, .closed: break
     }
   }

@@ -1,26 +1,23 @@
 // How the control socket comes to be where clients look for it, so that no moment exists in which the wrong user could
 // connect, and so that two daemons never share a runtime directory.
 //
-// A lock on a file beside the socket decides who owns the directory: the kernel lets go of it when its holder dies, in
-// whatever way. Only its holder may remove a socket file that an earlier incarnation left behind, and only if nobody answers on
-// it. The socket gets owner and mode between bind(2) and listen(2): before listen nobody can connect.
+// A lock file beside the socket decides which daemon owns the directory; the kernel releases it when its holder dies.
+// Only the holder may remove a stale socket file, and only if no process listens on it. Owner and mode are set between
+// bind(2) and listen(2), before any client can connect.
 
 import Control
 import Glibc
 import Synchronization
 import System
 
-/// Why the control socket cannot be served.
 package enum ControlServerError: Error, Hashable, Sendable {
   /// Another daemon serves this runtime directory; its process if known.
   case alreadyServed(runtimeDirectory: String, process: Int32?)
   /// Something that is no socket is in the socket's place.
   case notASocket(path: String)
-  /// The path is too long for a Unix socket.
   case pathTooLong(path: String)
   /// The group that may read does not exist.
   case unknownGroup(String)
-  /// A system call failed.
   case system(SystemError)
 }
 
@@ -42,7 +39,6 @@ extension ControlServerError: CustomStringConvertible {
 
 /// A bound control socket and the lock on its directory.
 final class ControlListener: Sendable {
-  /// The socket's path.
   let path: String
   /// The descriptors that are still this value's to close; nil when handed over or closed.
   private let descriptors: Mutex<(socket: Int32?, lock: Int32?)>
@@ -52,7 +48,7 @@ final class ControlListener: Sendable {
 
   /// Locks the runtime directory (made if missing) and binds its control socket, which does not listen yet.
   ///
-  /// - Parameter group: Who may read beside root; with nil the default group, as far as there is one.
+  /// - Parameter group: The group with read access besides root; nil for the default group, if it exists.
   init(runtimeDirectory: String, group: String?) throws(ControlServerError) {
     path = ControlSocket.path(in: runtimeDirectory)
     let groupID = try group.map { name throws(ControlServerError) in try Self.groupID(name) }
@@ -81,7 +77,7 @@ final class ControlListener: Sendable {
     }
   }
 
-  /// Removes the socket file, so that clients learn that nobody is there.
+  /// Removes the socket file, so that clients learn that no daemon runs.
   func removeSocket() {
     unlink(path)
   }
@@ -130,7 +126,7 @@ final class ControlListener: Sendable {
     return count > 0 ? Int32(String(decoding: text[..<count].prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)) : nil
   }
 
-  /// Removes what an earlier incarnation left behind; refuses where somebody answers or where it is no socket.
+  /// Removes an earlier incarnation's socket. Throws if a process listens on it, or if the path is not a socket.
   private static func removeStale(_ path: String, _ runtimeDirectory: String) throws(ControlServerError) {
     var status = stat()
     guard lstat(path, &status) == 0 else {
@@ -145,7 +141,7 @@ final class ControlListener: Sendable {
     case nil: throw .pathTooLong(path: path)
     case ECONNREFUSED?:
       guard unlink(path) == 0 || errno == ENOENT else { throw .last("remove \(path)") }
-    // EAGAIN: its queue is full, so somebody owns it.
+    // EAGAIN: its queue is full, so a process is listening.
     case 0?, EAGAIN?: throw .alreadyServed(runtimeDirectory: runtimeDirectory, process: nil)
     case let code?: throw .system(SystemError("connect to \(path)", code: code))
     }

@@ -1,5 +1,5 @@
-// An answer as it goes over the control socket. A stream can have many readers who all get the same: it is encoded once for all
-// of them, and they share the bytes.
+// An answer as it goes over the control socket. A stream can have many readers who all get the same: it is encoded once
+// for all of them, and they share the bytes.
 
 import Control
 import NIOCore
@@ -11,7 +11,7 @@ package struct EncodedResponse: Sendable {
   /// Whether it says why there is no answer, which ends a stream.
   let isFailure: Bool
 
-  /// Encodes an answer; one that has no JSON form becomes a failure.
+  /// Encodes a response, or a failure if it cannot be encoded as JSON.
   package init(_ response: Response) {
     switch Result(catching: { () throws(ProtocolError) -> [UInt8] in try response.encoded() }) {
     case .success(let bytes):

@@ -1,11 +1,10 @@
 // The daemon's end of the control socket. It runs on an event loop of its own and never touches the node: it hands each
-// request to a `ControlHandler`, which hops to wherever the node lives and answers when it can. So nothing that a client
-// does (connect and stay silent, ask and not read, ask for too much) can delay a heartbeat; it costs at most a bounded
-// number of connections with a bounded number of bytes each.
+// request to a `ControlHandler`, which hops to wherever the node lives and answers when it can. So nothing that a
+// client does (connect and stay silent, ask and not read, ask for too much) can delay a heartbeat; it costs at most a
+// bounded number of connections with a bounded number of bytes each.
 //
-// Who may do what: the kernel lets root and the socket's group connect (0660), which is enough for reading; what changes
-// anything is for uid 0, by the credentials that the kernel noted when the client connected (SO_PEERCRED, unix(7)).
-// A request that brings a token is judged by the token instead.
+// Access control: root and the socket's group may connect (0660) and read. Changes need uid 0, according to SO_PEERCRED
+// (unix(7)). A request with a token is judged by the token instead.
 
 import Control
 import Glibc
@@ -39,7 +38,7 @@ extension ControlHandler {
   package func refusal(of command: Command, token: String, from peer: ControlPeer) -> Failure? { .actionsAreOff }
 }
 
-/// Who asks, as the kernel knows it.
+/// The client's credentials, from the kernel.
 package struct ControlPeer: Hashable, Sendable {
   /// The process that connected; 0 when it is in another PID namespace.
   package let process: Int32
@@ -78,7 +77,6 @@ package struct ControlLimits: Hashable, Sendable {
   package init() {}
 }
 
-/// A control socket that is being served.
 package final class SocketServer: Sendable {
   private let listener: ControlListener
   private let channel: any Channel

@@ -9,7 +9,6 @@ import Journal
 import Settings
 
 extension Snapshot {
-  /// Reports on a group.
   func report(group: GroupStatus, _ probeChanges: [ProbeName: Timestamp]) -> GroupReport {
     let name = group.settings.name
     let ofRouters: [String] = routerWarnings[WireID(name: name)] ?? []
@@ -162,7 +161,7 @@ extension Snapshot {
     "\(nodes.joined(separator: " and ")) \(nodes.count == 1 ? one : several)"
   }
 
-  /// Who does not vote, and what that means; nothing while all do.
+  /// Describes the missing votes and their consequence; empty if none is missing.
   private func missingVotes(in group: GroupStatus) -> [String] {
     guard let votes = group.votes else { return [] }
     let names = { (answer: VoteStatus.Answer) in

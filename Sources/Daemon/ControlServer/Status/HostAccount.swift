@@ -1,4 +1,4 @@
-// What is known of a node's host: of this one from the agent, of a peer from its heartbeats. What a dead peer said is not shown.
+// Facts about a node's host, from the agent or from a peer's heartbeats. A dead peer's are not shown.
 
 import Base
 import Control
@@ -24,7 +24,6 @@ struct HostAccount {
     return session.isAlive ? session.report?.host : nil
   }
 
-  /// Adds it to the report on the node.
   func completing(_ report: NodeReport) -> NodeReport {
     var report: NodeReport = report
     let own: [KeyTag] = snapshot.node.host.keys

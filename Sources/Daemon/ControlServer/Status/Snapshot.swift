@@ -113,7 +113,6 @@ extension Node.Rejections {
   }
 }
 
-/// Whether the gate is in force.
 package enum GateState: Hashable, Sendable {
   case on
   /// The configuration wants none.

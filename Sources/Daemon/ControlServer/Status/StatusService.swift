@@ -1,5 +1,5 @@
-// How things stand, for whoever asks: the node is looked at on its own loop, the hooks on theirs, and the report is made on the
-// control loop, so that its cost never falls on the heartbeat loop.
+// Builds status reports. The node and the hooks are read on their own loops, and the report is assembled on the control
+// loop to keep that cost off the heartbeat loop.
 
 import Control
 import Journal
@@ -37,7 +37,7 @@ package final class StatusService: Sendable {
     files = .makeBoxSendingValue((nil, nil), eventLoop: eventLoop)
   }
 
-  /// Gets to know the node. Any thread may call this.
+  /// Any thread may call this.
   package func connect(_ node: any NodeAccess) {
     eventLoop.execute { [connected] in connected.value = node }
   }

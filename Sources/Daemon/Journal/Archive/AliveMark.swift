@@ -1,5 +1,5 @@
-// Until when the agent was alive. A journal that ends says nothing of why: a quiet night and a power cut look the same. So a mark
-// beside it is renewed every few seconds.
+// Until when the agent was alive. A journal that ends says nothing of why: a quiet night and a power cut look the same.
+// So a mark beside it is renewed every few seconds.
 
 import Base
 import Control
@@ -17,13 +17,13 @@ package struct AliveMark: Codable {
 
   static let name = "alive.json"
 
-  /// What the last agent left; nil when there was none, or nobody can read it.
+  /// The last agent's mark; nil if it is missing or unreadable.
   static func load(directory: String) -> AliveMark? {
     guard let content = try? FileContent(path: "\(directory)/\(name)", limit: 4_096) else { return nil }
     return try? JSONDecoder().decode(AliveMark.self, from: Data(content.bytes))
   }
 
-  /// Writes it over the last one, in place: it is always as long and within one sector, so that it is whole or the old one.
+  /// Overwrites the last mark in place. That is atomic, since it has a fixed length within one sector.
   func save(directory: String) throws(SystemError) {
     try Directories.make(directory, mode: 0o700)
     let path = "\(directory)/\(Self.name)"

@@ -1,5 +1,5 @@
-// The journal on disk, for questions about the past that outlive the agent. A disk may be slow, full, read-only or gone: that costs
-// records, which are counted, and never time.
+// The journal on disk, for questions about the past that outlive the agent. A disk may be slow, full, read-only or
+// gone: that costs records, which are counted, and never time.
 
 import Base
 import Control
@@ -49,7 +49,6 @@ package final class Archive: Sendable {
   /// How it fares.
   var health: JournalReport { state.withLock { JournalReport(lost: $0.lost, problem: $0.problem) } }
 
-  /// Keeps a record.
   func keep(_ record: EventRecord) {
     guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
       waiting.subtract(1, ordering: .relaxed)

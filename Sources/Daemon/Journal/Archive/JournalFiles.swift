@@ -1,5 +1,5 @@
-// The files of the journal. Each has one record on a line, is called by the time at which it begins, and is followed by another
-// one when it is large or old. Whatever the disk does, each line in them is whole.
+// The files of the journal. Each has one record on a line, is called by the time at which it begins, and is followed by
+// another one when it is large or old. Whatever the disk does, each line in them is whole.
 
 import Control
 import Glibc
@@ -59,8 +59,7 @@ struct JournalFiles {
     current = nil
   }
 
-  /// The file that takes so many bytes more: the present one if somebody has not deleted it, the last one of an earlier agent,
-  /// or a new one.
+  /// The file to append `count` bytes to: the current one unless deleted, an earlier agent's last, or a new one.
   private mutating func file(for count: Int, at now: Timestamp) throws(SystemError) -> File {
     if let current, Self.isDeleted(current.descriptor) { close() }
     if current == nil {
@@ -123,7 +122,7 @@ struct JournalFiles {
       let start: Int = max(end - size, 0)
       var bytes: [UInt8] = [UInt8](repeating: 0, count: end - start)
       guard pread(descriptor, &bytes, end - start, off_t(start)) == end - start else { return }
-      // What stands before the first newline is the end of a line that begins in the block before.
+      // The text before the first newline is the end of a line that begins in the block before.
       guard let first = start == 0 ? 0 : bytes.firstIndex(of: UInt8(ascii: "\n")) else {
         size *= 2
         continue

@@ -1,5 +1,5 @@
-// Looks through a journal from its end, and keeps only what is asked for. To decode a line costs a hundred times as much as to look
-// for a word in it, so lines that cannot matter are not decoded.
+// Looks through a journal from its end, and keeps only what is asked for. To decode a line costs a hundred times as
+// much as to look for a word in it, so lines that cannot matter are not decoded.
 
 import Base
 
@@ -38,8 +38,8 @@ struct JournalSearch {
 
   var isDone: Bool { room <= 0 }
 
-  /// Whether what is older than the last record lies before the filter's time. The clock may have been wrong by then, but hardly
-  /// by more than a day.
+  /// Whether what is older than the last record lies before the filter's time. The clock may have been wrong by then,
+  /// but hardly by more than a day.
   var isPast: Bool {
     guard let from = filter.from, let reached else { return false }
     return reached + .seconds(86_400) < from
@@ -49,7 +49,7 @@ struct JournalSearch {
   mutating func take(lines: ArraySlice<UInt8>) {
     guard mayMatter(lines) else { return }
     for line in lines.split(separator: UInt8(ascii: "\n")).reversed() where !isDone {
-      // A line that nobody can read is left out.
+      // Skip lines that do not parse.
       guard mayMatter(line), let record = try? EventRecord(line: Array(line)),
         !known.contains(record.position)
       else { continue }

@@ -1,15 +1,15 @@
-// A use of the action token. What comes of the request is told by the events of the handover, maintenance or drain.
+// A use of the action token. The outcome is told by the events of the handover, maintenance or drain.
 
 import Control
 
-/// That somebody asked for an action with a token, right or wrong.
+/// A request for an action with a token, valid or not.
 package struct ActionEvent: Sendable {
   let isAdmitted: Bool
   let group: String?
   let message: String
   let fields: [String: String]
 
-  /// - Parameter user: Who connected to the control socket; usually baton-web.
+  /// - Parameter user: The user that connected to the control socket; usually baton-web.
   package init(_ command: Command, user: UInt32, isAdmitted: Bool) {
     self.isAdmitted = isAdmitted
     fields = ["command": command.name, "user": "\(user)", "result": isAdmitted ? "admitted" : "refused"]

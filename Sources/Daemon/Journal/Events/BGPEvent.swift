@@ -1,5 +1,5 @@
-// What the journal says of the sessions with routers. A router that keeps refusing is asked every few seconds, so only a new
-// cause is news.
+// What the journal says of the sessions with routers. A router that keeps refusing is asked every few seconds, so only
+// a new cause is news.
 
 import BGP
 import Base

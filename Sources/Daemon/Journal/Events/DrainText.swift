@@ -46,6 +46,7 @@ extension DrainEnd {
     }
   }
 
-  /// Whether something went wrong. Idle connections often last until the deadline, and the transition says why a group came back.
+  /// Whether something went wrong. Idle connections often last until the deadline, and the transition says why a group
+  /// came back.
   var isFailure: Bool { if case .aborted = self { true } else { false } }
 }

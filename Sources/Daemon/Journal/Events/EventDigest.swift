@@ -1,5 +1,4 @@
-// What many groups go through for one cause is one event, with their number: a thousand lines that say the same would hide the
-// one that does not.
+// Merges events of many groups with one cause into one with a count, so that repetition does not hide other events.
 
 import Base
 import Control
@@ -40,7 +39,6 @@ struct EventDigest {
     }
   }
 
-  /// The event as a journal record.
   func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     var record = events[0].record(sequence: sequence, at: time)
     guard events.count > 1 else { return record }

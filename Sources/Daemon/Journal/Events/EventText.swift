@@ -5,7 +5,6 @@ import Control
 import Election
 
 extension Event {
-  /// The event as a journal record.
   func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     EventRecord(
       sequence: sequence,
@@ -18,7 +17,6 @@ extension Event {
     )
   }
 
-  /// How much the event matters.
   var level: EventRecord.Level {
     switch self {
     // A witness has no part in it.

@@ -14,13 +14,12 @@ import Probes
 package enum HostEvent: Sendable {
   /// The agent before this one died, and its guardian released what it held.
   case agentDied(CrashReport)
-  /// Something became of the guardian.
   case guardian(GuardianNews)
   /// A hook has ended, or its time was up.
   case hookRan(group: String, hook: String, HookReport.Run)
   /// A change was left out because others wait for the same program.
   case hookSkipped(group: String, hook: String, term: UInt64, cause: String)
-  /// The lease gate had been removed or changed by somebody else and is back.
+  /// The lease gate had been removed or changed by another program and is back.
   case gateRestored
   /// An address of this node does not work, or works again.
   case ownAddress(IPAddress, OwnAddresses.Fault?)
@@ -38,7 +37,7 @@ package enum HostEvent: Sendable {
   case shortage(String)
   /// Connections were reset after a move: of one group, or of many.
   case reset(group: String?, ResetCount)
-  /// Somebody used the action token, or tried to.
+  /// A client used the action token, or tried to.
   case action(ActionEvent)
   /// Something became of a session with a router.
   case bgp(BGPEvent)
@@ -60,7 +59,6 @@ package enum HostEvent: Sendable {
     return resets.sorted { $0.key < $1.key }.map { .reset(group: $0.key, $0.value) }
   }
 
-  /// The event as a journal record.
   package func record(sequence: UInt64, at time: Timestamp) -> EventRecord {
     var record = EventRecord(
       sequence: sequence,

@@ -1,5 +1,6 @@
-// The addresses that this node's heartbeats come from and go to. A socket can be bound to one that the host does not have (yet),
-// so the agent starts before DHCP has answered. But a typing error, or a host that was renumbered, looks the same.
+// The addresses that this node's heartbeats come from and go to. A socket can be bound to one that the host does not
+// have (yet), so the agent starts before DHCP has answered. But a typing error, or a host that was renumbered, looks
+// the same.
 
 import Base
 import LinuxNetwork

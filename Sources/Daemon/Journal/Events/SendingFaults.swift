@@ -1,5 +1,4 @@
-// Heartbeats that the host itself does not let go: a packet filter forbids them, or there is no route. Nobody else can tell the
-// operator, because to the peers it looks like a silent network.
+// Reports heartbeats that a local packet filter or a missing route stops. Peers cannot: they see only silence.
 
 import Base
 import Election
@@ -37,7 +36,7 @@ package struct SendingFaults: Sendable {
 
   package private(set) var faults: [Route: Fault] = [:]
 
-  /// A fault is over when nothing has been refused for so long: a filter that lets every second heartbeat through is one fault.
+  /// A fault ends after this long without a failed send, so that intermittent drops count as one fault.
   static let calm: Duration = .seconds(10)
 
   package init() {}

@@ -16,7 +16,6 @@ package struct ServiceName: Hashable, Sendable, CustomStringConvertible {
   package var description: String { "\(group)/\(service)" }
 }
 
-/// Something that happened to a service.
 package struct ServiceEvent: Hashable, Sendable {
   package let name: ServiceName
   package let change: BalanceEvent

@@ -1,4 +1,4 @@
-// Recordings on disk: of agents that died, of incidents, and of whatever somebody wants to keep.
+// Recordings on disk: of agents that died, of incidents, and those that an operator requested.
 
 import Base
 import Control

@@ -1,8 +1,8 @@
-// Memory that outlives the agent: a file without a name, which guardian and agent hand to each other. The last turns of the node are
-// written there as they come, so that the next agent finds what led to a crash.
+// Memory that outlives the agent: a file without a name, which guardian and agent hand to each other. The last turns of
+// the node are written there as they come, so that the next agent finds what led to a crash.
 //
-// Two parts take turns. Each has a log, and the checkpoint of the node with which it begins. So what is there always reaches back for
-// at least as long as one log lasts.
+// Two parts take turns. Each has a log, and the checkpoint of the node with which it begins. So what is there always
+// reaches back for at least as long as one log lasts.
 
 import Base
 import Glibc
@@ -102,8 +102,8 @@ package final class FlightMemory {
     return true
   }
 
-  /// Says that nothing is to be found here any more. The file stays as long as it is: the heartbeat loop may write on, and to touch
-  /// what was cut off ends a process (SIGBUS, mmap(2)).
+  /// Says that nothing is to be found here any more. The file stays as long as it is: the heartbeat loop may write on,
+  /// and to touch what was cut off ends a process (SIGBUS, mmap(2)).
   package static func clear(_ descriptor: Int32) {
     withUnsafeBytes(of: UInt64(0)) { _ = pwrite(descriptor, $0.baseAddress, $0.count, 0) }
   }

@@ -1,4 +1,4 @@
-// The flight recorder: whatever goes into the node is written down before the node takes it (Docs/Design/Architecture.md).
+// Records each input of the node before the node handles it (Docs/Design/Architecture.md).
 
 import Base
 import Control
@@ -20,8 +20,9 @@ package final class FlightRecorder {
   /// Whether there is a thread for it.
   package typealias Background = (@escaping @Sendable () -> Void) -> Bool
 
-  /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for seconds, which
-  /// they need themselves, and to write down a reload of thousands of addresses takes the time of the lease.
+  /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for
+  /// seconds, which they need themselves, and to write down a reload of thousands of addresses takes the time of the
+  /// lease.
   package static func supports(_ settings: ClusterSettings) -> Bool {
     settings.groups.count <= 200 && settings.addressCount <= 2000
   }

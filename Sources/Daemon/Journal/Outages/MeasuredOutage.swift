@@ -16,14 +16,14 @@ package struct MeasuredOutage: Hashable, Sendable {
   /// By their numbers on the wire.
   private static let origins: [OutageCause.Origin] = [.unknown, .hardware, .software, .people, .environment]
 
-  /// One that was measured here.
+  /// An outage measured on this node.
   package init(groups: [String], from: Instant, until: Instant?, cause: OutageCause) {
     (id, self.groups, self.from) = (.random(in: .min ... .max), groups, from)
     length = until.map { .microseconds(max(($0 - from).nanoseconds, 0) / 1_000) }
     self.cause = OutageCause(cause.origin, isPlanned: cause.isPlanned, OutageNotice.sendable(cause.text))
   }
 
-  /// One that another node tells of now.
+  /// An outage that a peer has just reported.
   package init(_ notice: OutageNotice, groups: [String], at now: Instant) {
     (id, self.groups, from) = (notice.id, groups, now - .microseconds(notice.age))
     length = notice.length.map { .microseconds($0) }
@@ -78,7 +78,7 @@ package struct MeasuredOutage: Hashable, Sendable {
     return "\(subject): \(length.map { "outage of \($0.readable)" } ?? "outage began"): \(cause.text)"
   }
 
-  /// - Parameter node: Who has measured it.
+  /// - Parameter node: The node that measured it.
   func fields(by node: String, at now: Instant) -> [String: String] {
     var fields: [String: String] = [
       "id": String(id, radix: 16), "node": node, "ageMicroseconds": "\((now - from).nanoseconds / 1_000)",

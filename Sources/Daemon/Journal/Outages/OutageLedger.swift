@@ -1,8 +1,8 @@
-// Measures the outages that this node is best placed to measure, and leaves the others to whoever is.
+// Measures the outages that this node is best placed to measure, and leaves the others to its peers.
 //
-// The old master measures a move that it made on purpose: it alone knows since when its service had failed, and it hears the
-// successor begin. The new master measures all others, since the old one is dead or out of hearing. No clock and no I/O.
-// An anycast group has an outage only while no node serves it.
+// The old master measures a move that it made on purpose: it alone knows since when its service had failed, and it
+// hears the successor begin. The new master measures all others, since the old one is dead or out of hearing. No clock
+// and no I/O. An anycast group has an outage only while no node serves it.
 
 import Base
 import Control

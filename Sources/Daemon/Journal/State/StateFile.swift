@@ -1,5 +1,5 @@
-// What the next incarnation of the agent must know, such as how far the terms have come, whether the node is in maintenance, and
-// which addresses were Baton's business, so that one that was dropped from the configuration meanwhile is not left behind.
+// State for the agent's next incarnation, such as terms, maintenance, and the managed VIPs, so that a VIP dropped from
+// the configuration meanwhile is still cleaned up.
 
 import Base
 import ConfigFile
@@ -13,7 +13,6 @@ import System
 package struct StateFile: Codable, Equatable {
   /// The highest term known of each group, by name.
   var terms: [String: UInt64] = [:]
-  /// Whether the node is in maintenance.
   var isInMaintenance = false
   /// When maintenance ends, by the wall clock: the boot clock does not outlive the host's boot.
   var maintenanceUntil: Timestamp?

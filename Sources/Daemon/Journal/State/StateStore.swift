@@ -1,4 +1,4 @@
-// What the next incarnation of the agent must know, kept up to date and written soon after it has changed.
+// State for the agent's next incarnation, written soon after each change.
 
 import Base
 import Control
@@ -170,7 +170,7 @@ extension StateFile {
     return memory
   }
 
-  /// How much is left of maintenance, by the wall clock, and never more than when this was written; nil when it has no end.
+  /// Remaining maintenance by the wall clock, capped at its value when written; nil if indefinite.
   private var maintenanceLeft: Duration? {
     let left = [maintenanceUntil.map { $0 - .now }, maintenanceMilliseconds.map { .milliseconds($0) }].compactMap { $0 }
     return left.min().map { min(max($0, .zero), .seconds(ControlProtocol.maximumMaintenance)) }

@@ -1,4 +1,4 @@
-// A database's past as the state file has it. The keys are a stored format, so they do not follow the election's own types.
+// A database's role history in the state file. The keys are a stored format, independent of the election's types.
 
 import Election
 import Health

@@ -1,5 +1,5 @@
-// A state file in which anything may be damaged: by a disk, an editor, or another release. Each field is taken by itself, for
-// a term that is lost costs less than an agent that does not start, or one that has forgotten its maintenance.
+// Decodes each field separately, since a disk, an editor or another release may have damaged any of them. A lost term
+// costs less than an agent that fails to start or forgets its maintenance.
 
 import Control
 import Election

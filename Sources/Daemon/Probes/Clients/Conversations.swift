@@ -7,7 +7,7 @@ import Protocols
 import System
 
 extension Conversation {
-  /// A handshake; a connection is held only where somebody asked for it, for the service may have few to give.
+  /// The connection is held open only if configured, since the service may allow few connections.
   init(_ probe: TCPProbe) {
     self.init(target: probe.target, keepAlive: probe.isHeld ? .watched : .none) {
       () throws(DialogueUnavailable) in probe.exchange.map { ExchangeDialogue($0) }

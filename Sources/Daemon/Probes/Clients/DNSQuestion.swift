@@ -7,7 +7,6 @@ import Health
 import NIOCore
 import Protocols
 
-/// A question to a name server.
 struct DNSQuestion: DatagramQuestion {
   private let probe: DNSProbe
   private let query: DNSQuery
@@ -36,7 +35,8 @@ struct DNSQuestion: DatagramQuestion {
       let mayLackRecords: Bool = response.isTruncated && response.code == probe.expectedCode
       return mayLackRecords ? .askAgain(DNSQuestion(probe, usesEDNS: true)) : .answer(fault: fault)
     }
-    // The first response showed that there are records. If none comes now, the server has refused EDNS, by whatever code.
+    // The first response showed that there are records. If none comes now, the server has refused EDNS, by whatever
+    // code.
     guard response.isTruncated || response.matching == 0 else { return .answer(fault: fault) }
     return .askOverTCP(Conversation(probe))
   }

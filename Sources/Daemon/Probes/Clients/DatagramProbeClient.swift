@@ -10,7 +10,6 @@ import NIOCore
 import NIOPosix
 import Protocols
 
-/// A question in one datagram.
 protocol DatagramQuestion {
   /// What is sent.
   var bytes: [UInt8] { get }
@@ -18,7 +17,6 @@ protocol DatagramQuestion {
   func judge(_ datagram: ByteBufferView) -> DatagramJudgement
 }
 
-/// What a datagram is to a question.
 enum DatagramJudgement {
   /// An answer to something else.
   case foreign

@@ -1,8 +1,9 @@
-// The exec probe: the service is well when a program says so by its exit status.
+// The exec probe: the service is healthy when a program says so by its exit status.
 //
-// One run at a time, and one failure for each: the verdict on a program that hangs is given when its time is up, not when
-// it is gone. The next attempt waits for that with its time running, and since a program is killed after half a timeout
-// more, at least the other half is left. Only should the kernel keep even one that was killed, that is a timeout as well.
+// One run at a time, and one failure for each: the verdict on a program that hangs is given when its time is up, not
+// when it is gone. The next attempt waits for that with its time running, and since a program is killed after half a
+// timeout more, at least the other half is left. Only should the kernel keep even one that was killed, that is a
+// timeout as well.
 
 import Base
 import Health
@@ -11,7 +12,6 @@ import System
 
 /// Runs a program for its exit status. Lives on one event loop.
 final class ExecProbeClient: ProbeClient {
-  /// An attempt under way.
   private struct Attempt {
     let number: Int
     /// When its time is up.

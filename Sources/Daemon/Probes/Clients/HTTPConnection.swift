@@ -18,7 +18,6 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   /// The most bytes of header fields in one answer; many servers stop at 8 or 16 KiB too.
   package static let maximumHeaders = 32 * 1024
-  /// The most header fields in one answer.
   package static let maximumHeaderFields = 128
 
   private enum State {
@@ -120,7 +119,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   package func close() {
     let isIdle = if case .idle = state { true } else { false }
     state = .over
-    // A farewell in the middle of something would wait for what the server says to it.
+    // A graceful close during a request would wait for the server.
     if isIdle { channel?.close(promise: nil) } else { gate.closeSocket() }
   }
 
@@ -208,7 +207,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  /// The parser takes an answer without a length for one that ends with the connection, also where HEAD has no body to end.
+  /// The parser takes a response without a length as delimited by the close, even for HEAD, which has no body.
   private func keepsAlive(_ answer: HTTPResponseHead) -> Bool {
     guard head.method == .HEAD, answer.version == .http1_1 else { return answer.isKeepAlive }
     return !answer.headers[canonicalForm: "connection"].contains { $0.lowercased() == "close" }

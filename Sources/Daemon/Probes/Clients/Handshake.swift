@@ -1,9 +1,8 @@
 // A handshake with a service on this very host, and nothing else: the probe that most people have, and have many of.
 //
-// Over loopback the kernel has done it when connect(2) returns, so there is nothing to wait for, and a plain socket will do:
-// a channel with its pipeline, its options and its readiness costs three times what the kernel asks. One that is not done by
-// then waits for room in the listen backlog, until the kernel tries again a second later; a look every few milliseconds
-// is soon enough. How the connection ends is as polite as elsewhere, see StreamConnection.
+// Over loopback the handshake is normally complete when connect(2) returns, so a plain socket will do: a NIO channel
+// costs three times the kernel's work. If the listen backlog is full, the kernel retries after a second, so polling
+// every few milliseconds is enough. The connection is closed gracefully, as in StreamConnection.
 
 import Glibc
 import Health

@@ -1,8 +1,8 @@
 // Bare line feeds in an HTTP response, as check scripts behind xinetd send them with `echo`.
 //
-// RFC 9112, section 2.2, lets a recipient accept them, and curl and HAProxy do. NIO's parser does not and has no switch for
-// it, so the carriage returns are put in before it reads. The body stays as it is, since its length and content count.
-// Nothing is judged here: whatever is not understood goes on to the parser unchanged.
+// RFC 9112, section 2.2, lets a recipient accept them, and curl and HAProxy do. NIO's parser does not and has no switch
+// for it, so the carriage returns are put in before it reads. The body stays as it is, since its length and content
+// count. Nothing is judged here: whatever is not understood goes on to the parser unchanged.
 
 import NIOCore
 
@@ -29,7 +29,7 @@ final class LineEndRepair: ChannelInboundHandler {
   private var line: [UInt8] = []
   private var followsReturn: Bool = false
 
-  /// What comes next is a new response.
+  /// Prepares for a new response.
   func reset() {
     part = .statusLine
     line.removeAll(keepingCapacity: true)

@@ -1,5 +1,5 @@
-// What Patroni's REST API says of its PostgreSQL. The status of `/primary` tells only who has the leader lock, so it is 200 before
-// a promotion is over, and after PostgreSQL has crashed. The body tells the rest.
+// What Patroni's REST API says of its PostgreSQL. The status of `/primary` tells only who has the leader lock, so it is
+// 200 before a promotion is over, and after PostgreSQL has crashed. The body tells the rest.
 
 import FoundationEssentials
 import Health
@@ -44,7 +44,8 @@ struct PatroniAnswer: Decodable {
     guard let answer = try? JSONDecoder().decode(PatroniAnswer.self, from: Data(body)) else {
       return (other ?? .malformed("not Patroni's JSON with `state` and `role`"), nil)
     }
-    // The role is then only the last one that Patroni knew. The state is also `unknown` when its own query was too slow.
+    // The role is then only the last one that Patroni knew. The state is also `unknown` when its own query was too
+    // slow.
     guard answer.state == "running" else {
       return (other ?? .unexpected("PostgreSQL's state is \(ReceivedText.shown(answer.state))"), nil)
     }

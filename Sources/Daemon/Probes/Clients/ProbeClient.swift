@@ -1,4 +1,4 @@
-// Who asks: one client for each kind of probe.
+// One client for each kind of probe.
 
 import Health
 import NIOCore

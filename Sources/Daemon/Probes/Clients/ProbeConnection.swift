@@ -39,7 +39,7 @@ extension ProbeConnection {
   package var evidence: RoleEvidence? { nil }
 }
 
-/// Who owns a connection and hears what becomes of it, on the connection's event loop.
+/// Receives a connection's results, on the connection's event loop.
 package protocol ProbeConnectionOwner: AnyObject {
   /// A request was answered; `fault` says what is wrong with the answer. If the connection is not standing it is
   /// closed now, and nothing more is heard of it.

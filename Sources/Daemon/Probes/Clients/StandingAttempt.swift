@@ -19,7 +19,6 @@ struct StandingAttempt {
   enum Next: Equatable {
     /// Connect and ask again after this long.
     case reconnect(after: TimeAmount)
-    /// That is the result.
     case finish(ProbeResult)
   }
 
@@ -64,7 +63,6 @@ struct StandingAttempt {
     return attempt
   }
 
-  /// An attempt on the standing connection.
   static func onStandingConnection(at now: NIODeadline) -> StandingAttempt {
     StandingAttempt(started: now, isExtra: false, usesStandingConnection: true, standingConnectionBroke: false)
   }

@@ -1,11 +1,11 @@
 // The client of all kinds that speak over a stream: asks at every interval, over one standing connection where the
 // protocol allows, and in between listens for its end.
 //
-// When a service dies, its kernel says so: the FIN or RST of the idle connection arrives within microseconds. The client
-// then connects and asks at once, in the same tick of the loop, and either the service answers (it only closed an idle
-// connection, which is its right) or the verdict is there without waiting for the interval. StandingAttempt decides
-// which. A service that will not keep connections is asked over a new one each time. One whose connections bear a single
-// question is asked over a new one as well, and the old one stands until then.
+// When a service dies, its kernel says so: the FIN or RST of the idle connection arrives within microseconds. The
+// client then connects and asks at once, in the same tick of the loop, and either the service answers (it only closed
+// an idle connection, which is its right) or the verdict is there without waiting for the interval. StandingAttempt
+// decides which. A service that will not keep connections is asked over a new one each time. So is a service that
+// allows one request per connection; the old connection stays open until then.
 
 import Base
 import Health
@@ -100,7 +100,7 @@ final class StandingProbeClient: ProbeClient {
 
   private func standingConnectionEnded(wasHealthy: Bool, saidGoodbye: Bool?) {
     state = .broken(saidGoodbye: saidGoodbye)
-    // From a service that was sick already nothing is lost by waiting for the interval.
+    // If the service was already unhealthy, the next regular attempt is soon enough.
     guard wasHealthy else { return }
     let delay = Self.pause(beforeExtraAttempt: extraAttempts)
     extraAttempts += 1
@@ -202,8 +202,8 @@ extension StandingProbeClient: ProbeConnectionOwner {
       let span = Duration.nanoseconds((NIODeadline.now() - attempt.started).nanoseconds)
       report(ProbeResult(outcome: .passed(span), warning: connection.warning, evidence: connection.evidence))
     }
-    // A server that keeps connections ends one with its answer now and then: after so many requests, or on its way
-    // down, when its other workers may answer a little longer. One that does so at every tick keeps none.
+    // A keep-alive server sometimes closes with its response: at a request limit, or during shutdown, when other
+    // workers may answer a little longer. A server that does so at every tick has no keep-alive.
     if !isStanding, connection.answers > 1 || attempt.isExtra {
       standingConnectionEnded(wasHealthy: fault == nil, saidGoodbye: connection.saidGoodbye)
     }

@@ -1,9 +1,8 @@
 // One stream connection on which a dialogue is held: TCP with or without text, Redis, PostgreSQL, MySQL.
 //
-// What is said is the dialogue's; here is what all have in common: how a connection begins and ends, how far it got, and
-// how much of the service's talk is listened to. A connection that is no longer needed is closed as politely as TCP
-// allows: half-closed first, and what the service still sends (a banner, perhaps) is read and dropped until it closes
-// too. A plain close with unread bytes would send a reset, which fills the service's log once per interval.
+// The dialogue supplies the protocol; this file handles connecting, progress, read limits and closing. A connection is
+// half-closed first, and remaining input (a banner, perhaps) is discarded until the service closes too. A plain close
+// with unread bytes would send a reset, which the service would log at every interval.
 
 import Health
 import NIOCore
@@ -179,7 +178,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
         answered(with: fault ?? tls?.fault, isStanding: isIntact)
       }
     case .idle:
-      // Talk that nobody asked for: a dialogue would take it for its next answer.
+      // Unsolicited data: a dialogue would take it for its next answer.
       if takesFurtherQuestions { end(with: .closed) }
     case .connecting, .agreeing, .over:
       break
@@ -243,7 +242,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       case .watched: isStanding && fault == nil
       case .askedAgain: isStanding && tls?.fault == nil && dialogue?.canGoOn ?? true
       }
-    // Of a broken answer nobody waits for the end.
+    // Do not wait for the end of a broken response.
     if isStanding { state = .idle }
     if !isKept { close() }
     owner?.connection(self, answeredWith: fault, isStanding: isKept)

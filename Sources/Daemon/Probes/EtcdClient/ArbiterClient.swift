@@ -1,5 +1,4 @@
-// This host's side of the arbiter: keeps the node's claims in etcd. What is to be asked is `Claimant`'s business; here it is asked, of one
-// member after the other.
+// Keeps the node's claims in etcd. `Claimant` decides the requests; this client tries the members in turn.
 
 import Base
 import Etcd
@@ -97,7 +96,8 @@ final class ArbiterClient {
   private var timeout: TimeAmount { TimeAmount(settings.span / 4) }
   /// How long etcd's gRPC proxy may hold a renewal: it passes them on twice a second.
   private static let proxyDelay: Duration = .milliseconds(600)
-  /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a turn.
+  /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a
+  /// turn.
   private static let renewalGap: Duration = .milliseconds(50)
 
   func claim(_ claims: [LockRequest]) {
@@ -162,8 +162,8 @@ final class ArbiterClient {
     }
   }
 
-  /// Gives a session up, with all that was asked of it, unless the timers are cancelled by an answer. A renewal gets more time from an
-  /// endpoint that answers something else meanwhile.
+  /// Gives a session up, with all that was asked of it, unless the timers are cancelled by an answer. A renewal gets
+  /// more time from an endpoint that answers something else meanwhile.
   private func limitTime(of request: StoreRequest, on session: EtcdSession) -> [Scheduled<Void>] {
     var isAlive: Bool = false
     let fault = EtcdFault(text: "no answer within \(Duration(timeout).readable)")
@@ -206,7 +206,7 @@ final class ArbiterClient {
     return isAdmitted ? nil : EtcdFault(text: "\(settings.endpoints[member]) belongs to another etcd cluster")
   }
 
-  /// Asks every endpoint which cluster it belongs to, now and again: a stray one would else be found only when it is needed.
+  /// Periodically checks each endpoint's cluster id, so that a stray endpoint is found before it is needed.
   func surveyEndpoints() {
     guard !isStopped else { return }
     for index in settings.endpoints.indices {

@@ -1,4 +1,4 @@
-// One connection to a member of etcd: calls over HTTP/2, several at the same time, each with one message there and one back.
+// One connection to an etcd member, with concurrent unary calls over HTTP/2.
 
 import Base
 import Etcd
@@ -10,7 +10,7 @@ import Protocols
 /// Why etcd has not done what it was asked for, for people.
 package struct EtcdFault: Error, Hashable {
   package let text: String
-  /// Whether the same member would say the same again, though it is well.
+  /// Whether the same member would say the same again, though it is healthy.
   var isRefusal = false
 }
 
@@ -39,7 +39,6 @@ package final class EtcdConnection {
     (authority, isSecure) = (settings?.serverName ?? "\(endpoint)", settings != nil)
   }
 
-  /// Whether it takes further calls.
   var isUsable: Bool { client.takesCalls }
 
   /// That the server's certificate ends soon; nil when it does not.
@@ -54,8 +53,8 @@ package final class EtcdConnection {
 
   /// Calls a method; `completion` gets the message that comes back.
   ///
-  /// - Parameter isStream: Whether the method takes any number of messages. This side then stays open until the answer is there: etcd's
-  ///   gRPC proxy drops what it has not answered when the client closes.
+  /// - Parameter isStream: Whether the method takes any number of messages. This side then stays open until the answer
+  ///   is there: etcd's gRPC proxy drops what it has not answered when the client closes.
   package func call(_ method: String, _ message: [UInt8], isStream: Bool = false, _ completion: @escaping Completion) {
     if let ending { return completion(.failure(ending)) }
     let head: HPACKHeaders = GRPCCall.head(method, at: authority, overTLS: isSecure)

@@ -1,5 +1,5 @@
-// The agent's side of the prober: the process that speaks with the services, so that whatever a hostile one sends can do no more
-// than end a process without rights. One that ended is replaced, and the probes that it asked for could not ask.
+// The agent's side of the prober, the unprivileged process that talks to possibly hostile services. A prober that exits
+// is replaced, and its pending attempts count as not asked.
 
 import Etcd
 import Health
@@ -9,7 +9,7 @@ import System
 
 /// A prober that was started, or a BGP speaker.
 package struct StartedProber: Sendable {
-  /// The stream to it, which whoever gets this has to close.
+  /// The stream to the prober. The receiver must close it.
   package let stream: Int32
   /// Ends it, whatever it does.
   package let end: @Sendable () -> Void
@@ -32,7 +32,7 @@ final class ProberLink {
   private var isStopped = false
   /// Until when a prober that has said nothing yet may still be starting.
   private var startsUntil: NIODeadline = .distantPast
-  /// What each prober is told of the arbiter, and who hears of it.
+  /// The arbiter's settings and claims, sent to each new prober.
   private var arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?
   private var claims: [LockRequest] = []
   var onNews: (([ArbiterNews]) -> Void)?

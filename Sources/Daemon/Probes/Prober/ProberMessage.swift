@@ -1,5 +1,5 @@
-// What agent and prober say to each other: which services to ask, when, and what came of it. Both are of one release, so nothing
-// here needs a version. What is said at every attempt is a few bytes, and so is that a service is gone; the rest is JSON.
+// Messages between agent and prober. Both are of one release, so there is no version. Per-attempt messages and the
+// notice that a service is gone take a few bytes; the rest is JSON.
 
 import Base
 import Etcd
@@ -12,7 +12,7 @@ package enum ProberMessage: Codable, Hashable {
   // To the prober.
   /// There is a client more.
   case open(UInt32, ProbeSpecification.Kind, timeout: Duration)
-  /// Make an attempt, and tell of its steps if somebody watches.
+  /// Make an attempt, and report its steps if `isWatched`.
   case ask(UInt32, isWatched: Bool)
   /// Let go of what is held between two attempts.
   case yield(UInt32)
@@ -31,8 +31,8 @@ package enum ProberMessage: Codable, Hashable {
     case json, ask, watchedAsk, passed, gone
   }
 
-  /// What is found of a service that has crashed, while clients wait. Swift's runtime would search for milliseconds when one of them is
-  /// first written as JSON, and again when it is read.
+  /// What is found of a service that has crashed, while clients wait. Swift's runtime would search for milliseconds
+  /// when one of them is first written as JSON, and again when it is read.
   private static let gone = [
     ProbeOutcome.refused, .gone(saidGoodbye: false), .gone(saidGoodbye: true), .reset, .closed,
   ]
@@ -60,14 +60,13 @@ package enum ProberMessage: Codable, Hashable {
     }
   }
 
-  /// Whether an attempt can have this result. The agent calculates with its numbers, and a prober may have been taken over.
+  /// Validates a result: the agent calculates with its numbers, and the prober may be compromised.
   private static func isPossible(_ result: ProbeResult) -> Bool {
     let longest: Duration = .nanoseconds(Int64.max)
     if case .passed(let span) = result.outcome, span > longest || span < .zero - longest { return false }
     return (-254...254).contains(result.weight)
   }
 
-  /// Writes it.
   package func write(into bytes: inout ByteBuffer) throws {
     switch self {
     case .ask(let number, let isWatched):
@@ -92,7 +91,7 @@ enum ProberFault: Error {
   case malformed
 }
 
-/// Either end of the stream: messages in, and messages out, all of one turn of the loop together. Lives on one event loop.
+/// Either end of the stream. Batches the messages of one loop turn. Lives on one event loop.
 package final class ProberStream: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
 

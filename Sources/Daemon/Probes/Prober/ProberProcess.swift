@@ -1,5 +1,4 @@
-// The prober: a process that speaks with services, which may be hostile, and gives up everything that it does not need for that.
-// What it is sent is read here and nowhere else; only verdicts reach the agent.
+// The prober talks to possibly hostile services without privileges. Only verdicts reach the agent, never responses.
 
 import Base
 import CLinux
@@ -9,7 +8,6 @@ import NIOCore
 import NIOPosix
 import System
 
-/// A prober at work.
 package enum ProberProcess {
   /// What `ps -e` and `top` show.
   package static let name = "baton-prober"
@@ -63,14 +61,14 @@ package enum ProberProcess {
     }
   }
 
-  /// Once this returns, whoever took this process over could not read what the agent knows, change the host's network, start a
+  /// Once this returns, an attacker in this process cannot read the agent's memory, change the host's network, start a
   /// program or become root.
   package static func giveUpRights() throws(SystemError) {
     hide_memory()
     if geteuid() == 0 {
       let users = try? UserDatabase(path: UserDatabase.systemPath)
       let user = users?.user(name) ?? users?.user("nobody")
-      // 65534 is nobody's number, also where no file says so.
+      // 65534 is the conventional id of the user `nobody`.
       if become_user(user?.id ?? 65_534, user?.group ?? 65_534, nil, 0, 0) != 0 {
         // A container in which root may not become another user.
         guard keep_capabilities(0) == 0 else { throw .last("give up capabilities") }

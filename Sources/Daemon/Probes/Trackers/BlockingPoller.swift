@@ -105,7 +105,7 @@ final class BlockingPoller<Reading: Sendable> {
 
   private func returned(_ reading: Reading) {
     isThreadOut = false
-    // What comes after the deadline is too old to be told.
+    // A reading that arrives after the deadline is stale.
     if deadline != nil { finish(.success(reading)) }
   }
 
@@ -123,7 +123,6 @@ final class BlockingPoller<Reading: Sendable> {
 
 /// Why a look saw nothing.
 struct PollError: Error, Hashable {
-  /// What that is for a probe.
   let outcome: ProbeOutcome
 
   /// It took too long.

@@ -137,8 +137,8 @@ private final class DirectoryEvents {
   }
 }
 
-/// Looks at a file; may hang with its file system. Decisive is what could be seen: that a file is there, or is not. What
-/// is in it may be half written.
+/// Looks at a file; may hang with its file system. Decisive is what could be seen: that a file is there, or is not.
+/// What is in it may be half written.
 func look(at watch: FileWatch) -> ProbeResult {
   var weight = 0
   var isDecisive = false

@@ -88,7 +88,7 @@ final class GatewayClient: ProbeClient {
     guard count < watch.atLeast else {
       return report(ProbeResult(outcome: .passed(.nanoseconds(duration.nanoseconds))))
     }
-    // Those that could not be asked may be there.
+    // Gateways that could not be probed may still be reachable.
     let unasked = silent.compactMap(\.shortage)
     if let cause = unasked.first, count + unasked.count >= watch.atLeast {
       return report(ProbeResult(outcome: .notAsked("\(cause)")))

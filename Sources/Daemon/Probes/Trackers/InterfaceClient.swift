@@ -1,7 +1,7 @@
 // The interface's carrier: the kernel tells of a change at once, and after the debounce it is a verdict.
 //
-// A carrier that comes back within the debounce was never gone, and one that goes within it never came. At every tick
-// the table is read as well, should an event have been lost.
+// A carrier change that reverts within the debounce time is ignored. The table is also read at every tick, in case an
+// event was lost.
 
 import Health
 import LinuxNetwork

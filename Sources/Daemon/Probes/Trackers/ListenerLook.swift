@@ -5,7 +5,6 @@ import Health
 import LinuxNetwork
 import System
 
-/// Looks for a listening socket.
 func look(at watch: ListenerWatch) -> ProbeOutcome {
   timed {
     do throws(SystemError) {

@@ -1,6 +1,6 @@
 // Processes that must run. A descriptor on each (pidfd_open(2)) tells of its exit at once; then it is looked whether
-// others took its place, and if not, that is a verdict: there is nothing to wait for. Where others are about to, as in a
-// pool whose members are replaced now and then, the debounce gives them the time.
+// others took its place, and if not, that is a verdict: there is nothing to wait for. Where others are about to, as in
+// a pool whose members are replaced now and then, the debounce gives them the time.
 //
 // While all that must run do, nothing is searched for. Only when one is missing, /proc is read.
 

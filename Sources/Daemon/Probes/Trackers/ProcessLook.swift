@@ -13,7 +13,7 @@ final class ProcessHandle: Sendable {
   let number: Int32
   private let file: OwnedDescriptor
 
-  /// Holds the process of this number; nil when none runs. One that has ended and was not waited for does not run.
+  /// Nil when no process has this PID, or it is a zombie.
   init?(_ number: Int32) {
     let descriptor = open_process(number)
     guard descriptor >= 0 else { return nil }
@@ -42,7 +42,7 @@ final class ProcessHandle: Sendable {
 enum ProcessLook {
   /// What a look found.
   struct Reading: Sendable {
-    /// Those that must run and do.
+    /// The required processes that are running.
     var processes: [ProcessHandle] = []
     /// What is wrong; nil when nothing is.
     var fault: String?
@@ -54,7 +54,7 @@ enum ProcessLook {
 
   /// Looks for the processes that must run, no more of them than that.
   ///
-  /// - Parameter known: Those that are held already.
+  /// - Parameter known: The process handles that are already open.
   static func look(for watch: ProcessWatch, known: [Int32: ProcessHandle]) -> Reading {
     let start = NIODeadline.now()
     var reading: Reading =

@@ -12,7 +12,7 @@ package final class BoringCryptography: LoginCryptography {
     let iterations: Int
   }
 
-  /// Salt and count change only with the password, so all logins but the first are spared the milliseconds that this takes.
+  /// Cached: derivation takes milliseconds, and salt and count change only with the password.
   private var latest: (from: Derivation, key: [UInt8])?
   /// How often the salted password was computed.
   private(set) var derivations: Int = 0
@@ -51,7 +51,7 @@ package final class BoringCryptography: LoginCryptography {
   }
 
   package func encrypted(_ message: [UInt8], forPEM key: [UInt8]) -> [UInt8]? {
-    // What a failure leaves in the thread's queue would be taken for an error of the next TLS connection.
+    // An error left in the thread's queue would be taken for an error of the next TLS connection.
     defer { ERR_clear_error() }
     let lines: [ArraySlice<UInt8>] = key.split { $0 <= UInt8(ascii: "\r") }.filter { $0.first != UInt8(ascii: "-") }
     guard let der = decoded(base64: Array(lines.joined())) else { return nil }

@@ -15,7 +15,7 @@ package enum CertificateNames {
     return parts.count == 5 && parts[2].content == parts[4].content
   }
 
-  /// Whether a DNS name of a certificate is for a host. A wildcard stands for the whole first label (RFC 9525, section 6.3).
+  /// A wildcard matches the whole first label (RFC 9525, section 6.3).
   package static func covers(_ pattern: String, _ host: String) -> Bool {
     let given: [Substring] = pattern.lowercased().split(separator: ".")
     let wanted: [Substring] = host.lowercased().split(separator: ".")

@@ -61,8 +61,8 @@ enum Connecting {
     channel.pipeline.syncOperations.writeAndFlush(data, promise: sent)
   }
 
-  /// A bootstrap with small buffers. Over TCP it is without Nagle's delay, and a peer that falls silent, on a connection
-  /// that stands or with something unacknowledged, is given up after about the timeout (tcp(7)).
+  /// A bootstrap with small buffers. Over TCP it is without Nagle's delay, and a peer that falls silent, on a
+  /// connection that stands or with something unacknowledged, is given up after about the timeout (tcp(7)).
   private static func bootstrap(on loop: any EventLoop, timeout: TimeAmount, to target: Target) -> ClientBootstrap {
     let bootstrap = ClientBootstrap(group: loop)
       .connectTimeout(timeout)
@@ -81,7 +81,6 @@ enum Connecting {
       .channelOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: .init(milliseconds))
   }
 
-  /// The target as NIO wants it.
   static func socketAddress(_ target: Target) throws -> SocketAddress {
     switch target {
     case .endpoint(let endpoint):

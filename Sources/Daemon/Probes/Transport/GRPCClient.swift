@@ -1,7 +1,8 @@
-// The HTTP/2 connection under the gRPC probe and the etcd client (RFC 9113; github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
+// The HTTP/2 connection under the gRPC probe and the etcd client (RFC 9113;
+// github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
 //
-// NIO's multiplexer numbers the streams and does the flow control. This handler stands in front of it, so that the owner hears why a
-// connection ended before its streams close.
+// NIO's multiplexer numbers the streams and does the flow control. This handler stands in front of it, so that the
+// owner hears why a connection ended before its streams close.
 
 import Glibc
 import Health
@@ -10,7 +11,7 @@ import NIOHTTP2
 import NIOTLS
 import Protocols
 
-/// A connection that carries gRPC calls. Its owner decides what each event means, and closes it. Lives on one event loop.
+/// Carries gRPC calls. Its owner interprets each event, and closes it. Lives on one event loop.
 final class GRPCClient: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame
   typealias InboundOut = HTTP2Frame

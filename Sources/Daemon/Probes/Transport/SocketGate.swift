@@ -7,11 +7,11 @@ struct AnswerTooLong: Error {}
 
 /// The handler next to the socket.
 ///
-/// - It bounds what one answer may cost: whatever the server sends, in whatever part of the protocol, past the limit the
-///   answer is dropped and `AnswerTooLong` is raised once.
-/// - It can close the socket without a farewell in any protocol above.
-/// - It raises the error of a write that failed. NIO tells that to whoever wrote, which may be a layer that nobody hears of,
-///   and closes: a reset would look like any other end.
+/// - It bounds what one answer may cost: whatever the server sends, in whatever part of the protocol, past the limit
+///   the answer is dropped and `AnswerTooLong` is raised once.
+/// - It can close the socket without a shutdown message in any protocol above.
+/// - It raises the error of a failed write. NIO tells only the writer, which may be a layer that ignores it, and
+///   closes: a reset would look like any other close.
 final class SocketGate: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer

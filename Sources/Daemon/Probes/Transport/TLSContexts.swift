@@ -15,7 +15,6 @@ import System
 /// TLS cannot be spoken as configured; says which file is at fault and why.
 struct TLSUnusable: Error {
   let cause: String
-  /// What it is for a probe.
   let outcome: ProbeOutcome
 
   init(cause: String) { (self.cause, outcome) = (cause, .tls(cause)) }
@@ -78,13 +77,14 @@ enum TLSContexts {
     configuration.minimumTLSVersion = .tlsv12
     configuration.certificateVerification = settings.verifies ? .fullVerification : .none
     configuration.applicationProtocols = protocols
-    // The library's defaults are a browser's, without P-521 and Ed25519. In TLS 1.2 the curves also limit the server's key.
+    // The library's defaults are a browser's, without P-521 and Ed25519. In TLS 1.2 the curves also limit the server's
+    // key.
     configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
     configuration.verifySignatureAlgorithms = [
       .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256,
       .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512, .rsaPkcs1Sha1,
     ]
-    // A server that does not answer the farewell is not waited for.
+    // A server that does not answer close_notify is not waited for.
     configuration.shutdownTimeout = .milliseconds(100)
     if let file = settings.authorities {
       configuration.trustRoots = .certificates(try certificates(in: file))

@@ -1,9 +1,8 @@
 // TLS on one connection, and what became of it in words that send an operator to the right place.
 //
-// The library says that a certificate could not be verified, not why. So the certificate is looked at once more when that
-// happens: one that is out of its time is the cause that operators meet most. A connection that stands outlives its
-// certificate without noticing, while new clients are turned away; so its end is remembered and looked at with each
-// answer.
+// The library does not say why verification failed, so the certificate's validity period, the most common cause, is
+// checked again here. An open connection outlives its certificate while new clients fail, so the expiry is also checked
+// with each response.
 
 import Glibc
 import Health
@@ -43,7 +42,8 @@ struct TLSLayer {
     return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
   }
 
-  /// The library accepts a certificate for the address even where a name was asked for. Clients that use the name do not.
+  /// The library accepts a certificate for the address even where a name was asked for. Clients that use the name do
+  /// not.
   private var nameWarning: String? {
     guard settings.verifies, let name: String = settings.serverName, let certificate = handler.peerCertificate else {
       return nil

@@ -60,8 +60,8 @@ struct ShellLine {
   let command: [String]
   /// Whether it has shell syntax and names no shell. keepalived 2 starts none.
   let lacksShell: Bool
-  /// The words and operators, without what discards output, and without an `exit` that repeats the program's status. None when the
-  /// text does not tell what they are.
+  /// The words and operators, without what discards output, and without an `exit` that repeats the program's status.
+  /// None when the text does not tell what they are.
   let words: [String]
   /// Whether the words are more than a program and its arguments.
   let hasOperators: Bool

@@ -1,4 +1,4 @@
-// Many scripts fail over by stopping keepalived, and end with status 0. Under Baton the dead service would keep the VIP.
+// Many scripts fail over by stopping keepalived, and exit with 0. Under Baton the dead service would keep the VIP.
 
 import Base
 

@@ -1,12 +1,12 @@
 // Programs that look at a service from outside, and the probes of Baton that do the same without a program. A command
-// that is not understood in every argument, or means anything else, stays a program. So does `ss | grep :80`, which also matches port
-// 8080 and loopback listeners, and `wget`, which follows redirects.
+// that is not understood in every argument, or means anything else, stays a program. So does `ss | grep :80`, which
+// also matches port 8080 and loopback listeners, and `wget`, which follows redirects.
 
 import Base
 
 /// What a probe asks or watches.
 struct NativeProbe: Hashable {
-  /// The key that says how, and those that belong to it.
+  /// The key that selects the kind of probe, and its options.
   var settings: [Setting]
   /// How long the program would have waited.
   var timeout: Duration?
@@ -64,7 +64,7 @@ struct NativeProbe: Hashable {
     return parsed.flag("x", "exact") ? process(named: [pattern]) : nil
   }
 
-  /// Nil for a path, which selects by executable, and for a name that is longer than the 15 bytes that the kernel keeps.
+  /// Nil for a path, which selects by executable, and for a name beyond the kernel's limit of 15 bytes.
   private static func process(named operands: [String]) -> NativeProbe? {
     guard operands.count == 1, let name = operands.first, (1...15).contains(name.utf8.count),
       name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-.:_".contains($0)) })

@@ -15,7 +15,7 @@ struct ProbeText {
   let tracker: Tracker
   /// Nil for an interface, which needs no definition.
   let check: Check?
-  /// Whom programs run as if the check does not say it.
+  /// The user that programs run as, unless the check names one.
   let user: String
   private(set) var settings: [Setting] = []
   /// What stands above the probe.

@@ -1,5 +1,5 @@
-// keepalived lets a check run for longer than its interval, and Baton does not. Cutting the timeout would fail a slow service that
-// passed before, so the interval grows.
+// keepalived lets a check run for longer than its interval, and Baton does not. Cutting the timeout would fail a slow
+// service that passed before, so the interval grows.
 
 import Base
 

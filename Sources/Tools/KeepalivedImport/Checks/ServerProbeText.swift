@@ -1,5 +1,6 @@
-// The probe that asks a server in place of keepalived's checks. It names the server as `server` and its port as `port`, so that the
-// probes of most servers are one and the same. Where Baton's defaults are not keepalived's, they are written out.
+// The probe that asks a server in place of keepalived's checks. It names the server as `server` and its port as `port`,
+// so that the probes of most servers are one and the same. Where Baton's defaults are not keepalived's, they are
+// written out.
 
 import Base
 
@@ -8,9 +9,9 @@ struct ServerProbeText {
   let member: VirtualServer.Member
   /// The port that the server has in Baton's file; nil where a mark makes the service, and none is said.
   let port: Int?
-  /// Whom programs run as if the check does not say it.
+  /// The user that programs run as, unless the check names one.
   let user: String
-  /// None when nobody asks the server.
+  /// Empty when the server is not probed.
   private(set) var settings: [Setting] = []
   private(set) var findings: [Finding] = []
 
@@ -47,7 +48,7 @@ struct ServerProbeText {
 
   // MARK: Which check
 
-  /// Whoever answers a question also takes connections, and can be reached.
+  /// A protocol check implies a TCP check, which implies a ping.
   private static func rank(_ check: ServerCheck) -> Int {
     switch check.kind {
     case .ping: 0
@@ -66,7 +67,7 @@ struct ServerProbeText {
     return other.kind == .ping || other.kind == .tcp && ![.dns, .udp].contains(check.kind)
   }
 
-  // MARK: Whom to ask
+  // MARK: Target
 
   private func host(_ check: ServerCheck) -> String {
     guard let address = check.address, address != member.address else { return "server" }

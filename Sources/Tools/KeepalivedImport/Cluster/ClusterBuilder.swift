@@ -1,4 +1,4 @@
-// From hosts to a cluster. What keepalived does today is what counts, also where its file says something else.
+// Builds a cluster from the hosts. keepalived's actual behaviour counts, even where its file suggests otherwise.
 
 import Base
 
@@ -7,7 +7,8 @@ struct ClusterBuilder {
   let hosts: [Host]
   private(set) var cluster: ClusterFile
   var findings: [Finding] = []
-  /// What each host calls the interfaces of all groups, also where that is the same: a new name holds for the whole file.
+  /// What each host calls the interfaces of all groups, also where that is the same: a new name holds for the whole
+  /// file.
   private var interfaceNames: [Int: [String: String]] = [:]
 
   init(hosts: [Host], _ options: ImportOptions) {
@@ -38,8 +39,8 @@ struct ClusterBuilder {
     for file in files { findings += KeepalivedControl.findings(in: file, readScript: options.readScript) }
   }
 
-  /// The shortest silence that moves an instance, so that no hiccup moves a group which keepalived would have left alone. Beside
-  /// VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
+  /// The shortest silence that moves an instance, so that no hiccup moves a group which keepalived would have left
+  /// alone. Beside VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
   private func timeout(_ files: [HostFile], keepsVRRP: Bool) -> Duration? {
     let all: [Advertising] = files.flatMap { file in
       file.instances.map { Advertising(instance: $0, defaults: file.packets) }
@@ -134,7 +135,7 @@ struct ClusterBuilder {
     )
   }
 
-  /// Checks that nobody uses.
+  /// Reports unused checks.
   private mutating func noteUntracked() {
     for file in hosts.compactMap(\.file) {
       let trackers = file.instances.flatMap(\.trackers) + file.syncGroups.flatMap(\.trackers)

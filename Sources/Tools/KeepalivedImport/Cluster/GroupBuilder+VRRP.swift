@@ -1,5 +1,5 @@
-// A group that goes on speaking VRRP as keepalived does, so that hosts can be exchanged one by one. Routers that do not hear each
-// other are both master, so whatever Baton cannot say as keepalived does is a mistake.
+// A group that goes on speaking VRRP as keepalived does, so that hosts can be exchanged one by one. Routers that do not
+// hear each other are both master, so whatever Baton cannot say as keepalived does is a mistake.
 
 import Base
 

@@ -1,4 +1,4 @@
-// One group of Baton's file: addresses, priorities, and who gives way to whom.
+// One group of Baton's file: addresses, priorities, and preemption.
 
 import Base
 
@@ -111,7 +111,7 @@ struct GroupBuilder {
     instance.interface ?? hosts[host].file?.defaultInterface ?? "eth0"
   }
 
-  // MARK: Who is master
+  // MARK: Election
 
   /// Hosts with different numbers do not hear each other, so each is master.
   private mutating func compareNumbers() {

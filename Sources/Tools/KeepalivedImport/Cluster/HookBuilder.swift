@@ -18,7 +18,6 @@ struct HookBuilder {
     (self.bundle, self.hosts, self.priorities, self.shim) = (bundle, hosts, priorities, shim)
   }
 
-  /// One command at an event, and whom it runs as.
   private struct Command: Hashable {
     var arguments: [String]
     var user: String
@@ -69,7 +68,7 @@ struct HookBuilder {
     )
   }
 
-  // MARK: Who is to be told
+  // MARK: Mail recipients
 
   /// The commands that send mail, by their hooks: those of the first host that has any.
   private mutating func chooseMails() -> [String: [String]] {

@@ -1,5 +1,5 @@
-// Settings that keepalived has for each host or instance, and Baton once. Checks, hooks, routes and services are compared where they
-// are built.
+// Settings that keepalived has for each host or instance, and Baton once. Checks, hooks, routes and services are
+// compared where they are built.
 
 import Base
 

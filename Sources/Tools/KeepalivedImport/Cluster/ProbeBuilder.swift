@@ -141,6 +141,6 @@ struct ProbeBuilder {
 }
 
 extension HostFile {
-  /// Whom checks and hooks run as where nothing else is said.
+  /// The default user for checks and hooks.
   var programUser: String { scriptUser ?? (isStrictAboutPrograms ? "keepalived_script" : "root") }
 }

@@ -1,5 +1,5 @@
-// Priorities. In keepalived a check may raise one while it passes. In Baton it only lowers one while it fails, so what it raises is in
-// the priority from the start.
+// Priorities. In keepalived a check may raise one while it passes. In Baton it only lowers one while it fails, so what
+// it raises is in the priority from the start.
 
 import Base
 
@@ -32,13 +32,13 @@ struct Ranking {
     }
     // Baton's VRRP treats equal priorities as keepalived does.
     if !keepsVRRP { breakTies() }
-    // A file that lacks the group says that its host has no part in it. Of a host without a file nobody knows.
+    // A host whose file lacks the group is not a member. For a host without a file, we have to guess.
     for host in hosts where host.file == nil { guess(host) }
     fit()
     noteUselessWeights()
   }
 
-  /// Of equal hosts, the one with `state MASTER` is the first to claim the group. In Baton the greater address would win.
+  /// In a tie, the host with `state MASTER` claims the group first. In Baton the higher address would win.
   private mutating func breakTies() {
     let prefers: [Bool] = bundle.members.map { bundle.instances(on: $0).first?.startsAsMaster ?? false }
     let values: [Int] = result.map(\.value)
@@ -67,8 +67,8 @@ struct Ranking {
     )
   }
 
-  /// A host that is `MASTER` in its own file is preferred, and the others come after it. The step is small enough for a failing check
-  /// to matter.
+  /// A host that is `MASTER` in its own file is preferred, and the others come after it. The step is small enough for a
+  /// failing check to matter.
   private mutating func guess(_ host: Host) {
     guard let instance = bundle.instances.first, let known = result.first?.value else { return }
     let step = min(10, max(1, (leastWeight ?? 20) / 2))

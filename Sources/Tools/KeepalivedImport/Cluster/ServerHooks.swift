@@ -19,7 +19,7 @@ struct ServerHooks {
 
   /// - Parameters:
   ///   - service: Its name in Baton's file.
-  ///   - user: Whom programs run as if the file does not say it.
+  ///   - user: The user that programs run as, unless the file names one.
   mutating func add(_ text: ServiceText, as service: String, in group: Int, user: String, mail: MailAlerts) {
     for member in text.members {
       for hook in ["server-up", "server-down"] {
@@ -46,7 +46,7 @@ struct ServerHooks {
 
   /// The hooks of a group.
   ///
-  /// - Parameter others: Those that it has already: their user is not that of these.
+  /// - Parameter others: The group's existing hook settings, whose user does not apply to these hooks.
   func settings(for group: Int, beside others: [Setting]) -> [Setting] {
     ["server-up", "server-down"].compactMap { hook in
       let entries = entries[group, default: []].filter { $0.hook == hook }

@@ -131,7 +131,7 @@ struct ServiceBuilder {
     )
   }
 
-  /// What keepalived does without the word is rarely what was meant.
+  /// keepalived's behaviour without `protocol` is rarely intended.
   private mutating func noteProtocol(_ server: VirtualServer, _ traffic: [BalancedTraffic]) {
     guard server.transport == nil, traffic.contains(where: { $0.mark == nil }) else { return }
     note(

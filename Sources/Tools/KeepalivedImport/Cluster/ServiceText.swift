@@ -88,7 +88,7 @@ struct ServiceText {
     25: "smtp", 53: "dns", 80: "http", 443: "https", 3306: "mysql", 5432: "postgres", 6443: "kubernetes",
   ]
 
-  // MARK: Who serves
+  // MARK: Real servers
 
   /// Whether the balancers are servers themselves, and so have the address on `lo`.
   var sendsToOwnHosts: Bool {
@@ -144,7 +144,7 @@ struct ServiceText {
       findings += text.findings
       return text.settings.isEmpty ? Value.text("off") : .mapping(text.settings)
     }
-    // What most servers are asked is written once.
+    // The most common probe is written only once.
     let counts = Dictionary(probes.map { ($0, 1) }, uniquingKeysWith: +)
     let common = probes.max { counts[$0, default: 0] < counts[$1, default: 0] }
     let values = zip(members, probes).map { value(of: $0, $1 == common ? nil : $1) }

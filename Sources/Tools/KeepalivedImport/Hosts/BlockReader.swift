@@ -1,4 +1,4 @@
-// Goes through the words of a block: says what becomes of each, names those that nobody knows, and reads values.
+// Reads a block's values, records the outcome of each keyword, and reports unknown ones.
 
 import Base
 
@@ -96,7 +96,7 @@ struct BlockReader {
 
   static func unknown(_ statement: Statement, in section: Section) -> Finding {
     let word = statement.name
-    // What keepalived ignores is left out, as long as it is clear that the word is none of a newer version.
+    // Omit a keyword that keepalived ignores, unless it could belong to a newer version.
     var kind = Finding.Kind.warning
     let home = KnownWords.otherSections(knowing: word, than: section).first
     let known = KnownWords.words(in: section)

@@ -1,4 +1,4 @@
-// What is checked, and who tracks it.
+// Reads checks and the trackers that refer to them.
 
 import Base
 

@@ -1,5 +1,4 @@
-// Who the hosts are: their names, and the addresses at which they reach each other. keepalived needs neither in its files, so most
-// of them leave out the one or the other.
+// Works out the hosts' names and peer addresses. keepalived needs neither, so most files omit one or the other.
 
 import Base
 
@@ -13,9 +12,8 @@ package struct GivenNode: Hashable, Sendable {
   }
 }
 
-/// A host of the cluster.
 struct Host {
-  /// Empty while nobody has said it.
+  /// Empty while unknown.
   var name: String
   /// One for each path, in the same order on all hosts.
   var addresses: [IPAddress]
@@ -56,8 +54,8 @@ struct HostList {
     let rules: [(Int, GivenNode) -> Bool] = [
       { own[$0].contains($1.address) },
       { [files] in HostNames.candidates(of: files[$0]).contains($1.name.lowercased()) },
-      // What is left are the files' hosts in their order, unless a file says that it is another one. One that names no host at
-      // all, but itself, may have others without files.
+      // Match the remaining hosts to the files in order, unless a file contradicts that. A file that names only its own
+      // host is skipped: the remaining hosts may have no files.
       { [files] in !files[$0].peers.contains($1.address) && (own[$0].isEmpty || !files[$0].peers.isEmpty) },
     ]
     for fits in rules {
@@ -167,7 +165,7 @@ struct HostList {
         "add `--node \(name)=\(address)`"
       )
     }
-    // What is missing is easy to find in a file that is written all the same.
+    // Placeholders make missing names easy to find in the output.
     for index in hosts.indices where hosts[index].name.isEmpty { hosts[index].name = "NAME-\(index + 1)" }
     if hosts.count < 2 {
       mistake(

@@ -2,9 +2,8 @@
 
 import Base
 
-/// One host's file after it was read. What it leaves out is nil, so that keepalived's defaults are written in one place.
+/// One host's file after it was read. Omitted settings are nil, so that keepalived's defaults are written in one place.
 struct HostFile {
-  /// The path of the file.
   let path: String
   /// The host that its conditional lines were read for.
   var identity: String?
@@ -39,7 +38,7 @@ struct Announcement: Hashable {
   var refresh: Duration?
   var interval: Duration?
 
-  /// What is not said here is taken from `other`.
+  /// Fills unset values from `other`.
   func completed(by other: Announcement) -> Announcement {
     Announcement(count: count ?? other.count, refresh: refresh ?? other.refresh, interval: interval ?? other.interval)
   }

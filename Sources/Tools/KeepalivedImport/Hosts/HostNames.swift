@@ -1,5 +1,5 @@
-// Baton knows a host by its host name, and keepalived by none. People name the files or folders after the hosts, or write the name
-// into `router_id`.
+// Baton knows a host by its host name, and keepalived by none. People name the files or folders after the hosts, or
+// write the name into `router_id`.
 
 import Base
 

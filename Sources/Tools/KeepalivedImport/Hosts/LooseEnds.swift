@@ -1,4 +1,4 @@
-// Names in one part of a host's file that nothing in another part answers to, and lines of a list that repeat each other.
+// Finds dangling references and duplicate list entries in a host's file.
 
 import Base
 
@@ -10,7 +10,7 @@ struct LooseEnds {
   init(in file: HostFile, _ statements: [Statement]) {
     var names: Set<String> = []
     for instance in file.instances {
-      // Some people keep the instances of all hosts in one file. keepalived cannot tell them apart, and neither can anybody else.
+      // Some files hold the instances of all hosts. Neither keepalived nor the import can tell them apart.
       if !names.insert(instance.name).inserted {
         let text: String = "there is another `vrrp_instance` \(quoted(instance.name)) above"
         let advice: String = "keep the instances of each host in a file of its own, or give them different names"

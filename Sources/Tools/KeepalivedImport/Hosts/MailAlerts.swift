@@ -1,4 +1,4 @@
-// `smtp_alert` becomes hooks that run Baton's `mail-hook`. keepalived speaks SMTP itself; the hook hands mail to the local `sendmail`.
+// `smtp_alert` becomes hooks that run `mail-hook`, which uses the local `sendmail`; keepalived speaks SMTP itself.
 
 import Base
 

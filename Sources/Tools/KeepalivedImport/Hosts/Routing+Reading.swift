@@ -41,7 +41,8 @@ struct RoutingLine {
     }
   }
 
-  /// A line such as `src 192.0.2.10 to 10.1.0.0/16 via 192.0.2.1 dev eth0`; nil when Baton has no such route, which is reported.
+  /// A line such as `src 192.0.2.10 to 10.1.0.0/16 via 192.0.2.1 dev eth0`; nil when Baton has no such route, which is
+  /// reported.
   static func route(_ line: Statement, _ reader: inout BlockReader) -> VirtualRoute? {
     let names = [
       "via": "via", "gw": "via", "dev": "dev", "oif": "dev", "src": "src", "table": "table", "metric": "metric",

@@ -1,6 +1,5 @@
-// Every statement passes through here before a reader sees it. What the reader would not look at is taken out and reported:
-// surplus values, stray blocks, words in the wrong block, and repetitions that do not count. So a reader cannot drop a word
-// in silence by overlooking it.
+// Removes and reports everything that a reader would otherwise ignore silently: surplus values, stray blocks, keywords
+// in the wrong block, and repetitions without effect. Every statement passes through here first.
 
 import Base
 
@@ -76,7 +75,7 @@ struct Screening {
     if lacksBlock, statement.block == nil {
       add(.mistake, statement, "expected `{` after \(quoted(statement.name)), found \(surplus)", "add the braces")
     } else if let loss = Grammar.loss(after: statement.name) {
-      // `script_user root root`: a user's own group is among his groups.
+      // `script_user root root`: naming the user's own group changes nothing.
       let isOwnGroup: Bool = words.count == 1 && statement.words.dropLast().last == words.first
       add(isOwnGroup ? .dropped : .warning, statement, "\(surplus) is left out: \(loss)")
     } else {

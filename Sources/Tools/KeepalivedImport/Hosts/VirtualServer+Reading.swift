@@ -41,7 +41,7 @@ extension VirtualServer {
 
   private static let usualPersistence = Duration.seconds(360)
 
-  /// A mask for IPv4, a number of bits for IPv6. It means that clients come back to their servers, also where nothing else says so.
+  /// A mask for IPv4, a prefix length for IPv6. It turns on persistence by itself.
   private mutating func readGranularity(_ statement: Statement, _ reader: inout BlockReader) {
     let text = statement.value ?? ""
     let mask = IPAddress(text).map { Int($0.number.nonzeroBitCount) }

@@ -62,7 +62,7 @@ struct BalancedTraffic {
   let place: Place
 }
 
-/// How often servers are asked. What is not said at a check is said around it.
+/// Check timing. Unset values are inherited from the enclosing block.
 struct CheckRhythm: Hashable {
   /// `delay_loop`
   var interval: Duration?

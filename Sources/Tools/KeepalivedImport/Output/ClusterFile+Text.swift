@@ -1,6 +1,6 @@
-// Baton's file as text. It says in a few words where each part comes from, because people go on from there.
-// Keys are spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only the line with `timeout` keeps its nodes
-// from sharing the file.
+// Baton's file as text. It says in a few words where each part comes from, because people go on from there. Keys are
+// spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only the line with `timeout` keeps
+// its nodes from sharing the file.
 
 import Base
 

@@ -1,9 +1,7 @@
-// What an import says in the end: what has become of each word, what nobody will miss, what is lost, and what must be decided. The
-// same thing in several files is said once.
+// The import's final report: each keyword's outcome, losses and open decisions. Duplicates across files are merged.
 
 import Base
 
-/// The report about an import.
 package struct ImportReport {
   private let findings: [Finding]
 
@@ -26,7 +24,7 @@ package struct ImportReport {
     }.map(Self.printable)
   }
 
-  /// The sections that have something to say. The gravest comes last, because the end of a long text is what a terminal shows.
+  /// The non-empty sections. The most severe comes last, where a terminal still shows it.
   package var lines: [String] {
     let sections: [(Finding.Kind, String)] = [
       (.translated, "TRANSLATED"),

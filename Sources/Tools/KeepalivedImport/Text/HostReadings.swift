@@ -4,7 +4,7 @@ import Base
 
 /// The lines of every host.
 struct HostReadings {
-  /// Those that were read to the end, with the path of their file.
+  /// The readers that reached the end of their file.
   private(set) var readers: [(path: String, reader: LineReader)] = []
   private(set) var findings: [Finding] = []
 

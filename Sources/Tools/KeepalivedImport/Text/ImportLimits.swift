@@ -8,7 +8,7 @@ package struct ImportLimits: Hashable, Sendable {
   package var lineBytes: Int = 10_000
   /// Lines that `~SEQ`, `~LST` and definitions of several lines generate.
   package var generatedLines: Int = 250_000
-  /// Included files; one that is included twice counts twice.
+  /// A file that is included twice counts twice.
   package var includedFiles: Int = 50_000
   /// Blocks within blocks. The same number holds for includes, variables and sequences within each other.
   package var depth: Int = 32

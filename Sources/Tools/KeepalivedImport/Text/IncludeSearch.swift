@@ -1,5 +1,6 @@
-// Which files an `include` means. An absolute path is one on the file's host, and the import runs elsewhere: reading it here
-// would give every host the files of this machine. So it is looked for in the directory that the host's file was copied to.
+// Which files an `include` means. An absolute path is one on the file's host, and the import runs elsewhere: reading it
+// here would give every host the files of this machine. So it is looked for in the directory that the host's file was
+// copied to.
 
 import Base
 

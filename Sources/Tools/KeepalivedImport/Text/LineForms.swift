@@ -20,7 +20,7 @@ enum Comment {
     for byte in line {
       let isMark: Bool = !isQuoted && (byte == UInt8(ascii: "#") || byte == UInt8(ascii: "!"))
       if isEscaped {
-        // What an escaped character means is seen when words are made of it.
+        // Escapes are interpreted later, when the line is split into words.
         if !isMark { result.append(backslash) }
         result.append(byte)
         isEscaped = false

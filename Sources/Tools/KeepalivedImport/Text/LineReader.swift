@@ -1,5 +1,5 @@
-// From a file's text to the lines that count. keepalived.conf(5) calls it advanced configuration: `include`, lines for one
-// host alone (`@lb1 …`), variables (`$NAME=…`), and lines that are written once for many values (`~SEQ`, `~LST`).
+// From a file's text to the lines that count. keepalived.conf(5) calls it advanced configuration: `include`, lines for
+// one host alone (`@lb1 …`), variables (`$NAME=…`), and lines that are written once for many values (`~SEQ`, `~LST`).
 
 import Base
 
@@ -145,7 +145,8 @@ struct LineReader {
     return false
   }
 
-  /// - Parameter ahead: How many lines are certain to come of these, so that nested sequences are refused before they run.
+  /// - Parameter ahead: How many lines are certain to come of these, so that nested sequences are refused before they
+  ///   run.
   private mutating func generate(_ count: Int, ahead: Int = 0, _ place: Place) -> Bool {
     generatedLines += count
     guard max(generatedLines, ahead) > limits.generatedLines else { return true }

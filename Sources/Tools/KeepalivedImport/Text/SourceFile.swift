@@ -32,7 +32,7 @@ package struct SourceFile: Hashable, Sendable {
     problem = Problem(message: message, suggestion: suggestion)
   }
 
-  /// Whether two paths lead to the same file, as far as their text says. A loop through links ends at the limit of depth.
+  /// Compares without resolving symlinks; a symlink loop ends at the depth limit.
   func isSame(as other: SourceFile) -> Bool { text == other.text && components == other.components }
 
   private var components: [Substring] {

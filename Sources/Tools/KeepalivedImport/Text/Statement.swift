@@ -11,9 +11,7 @@ struct Statement: Hashable {
 
   /// The first word, which says what it is.
   var name: String { words.first ?? "" }
-  /// The word after the first one.
   var value: String? { words.dropFirst().first }
-  /// The words after the first one.
   var arguments: [String] { Array(words.dropFirst()) }
   var body: [Statement] { block ?? [] }
 }
@@ -35,7 +33,7 @@ struct StatementParser {
         return (nil, [Finding(.mistake, at: line.place, text, advice: "add the `}` that are missing above")])
       }
     }
-    // At the end of the file nobody can read it otherwise, and keepalived does not mind.
+    // A missing brace at the end of the file is unambiguous, and keepalived accepts it.
     while parser.open.count > 1 { parser.close(missing: .warning) }
     return (parser.open.first ?? [], parser.findings)
   }
@@ -51,7 +49,7 @@ struct StatementParser {
       }
     default:
       let words = Words.of(piece)
-      // Such a word only stands outside of all blocks. Else a brace is missing, and everything after it would be read wrongly.
+      // A top-level keyword inside a block means a missing brace; everything after it would be misread.
       if KnownWords.beginsOutside(words) {
         while open.count > 1 { close(missing: .mistake) }
       }

@@ -47,7 +47,8 @@ enum Typing {
     hasTemplateMarks(line) && hasTemplateMarks(Quotes.outside(line))
   }
 
-  /// Whether a line may have a template's variable in quotes. `{{.State}}` and `{{json .State}}` are Go's, for a container tool.
+  /// Whether a line may have a template's variable in quotes. `{{.State}}` and `{{json .State}}` are Go's, for a
+  /// container tool.
   static func mayBeOfTemplate(_ line: String) -> Bool {
     hasTemplateMarks(line) && !["{{.", " .", "sh -c"].contains { line.contains($0) }
   }

@@ -1,5 +1,5 @@
-// A line as words. Quotes keep blanks together. A command is taken apart twice: `script "/etc/check ' a b'"` has two words, and
-// the second one is a program with an argument.
+// A line as words. Quotes keep blanks together. A command is taken apart twice: `script "/etc/check ' a b'"` has two
+// words, and the second one is a program with an argument.
 
 import Base
 

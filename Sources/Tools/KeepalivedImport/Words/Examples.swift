@@ -1,5 +1,4 @@
-// The example that distributions install has virtual servers at the end. Many people wrote their own lines above them and left them
-// there. Their addresses are nobody's.
+// Many files still end with the virtual servers of the distributions' example, whose addresses are not in use.
 
 import Base
 

@@ -1,5 +1,5 @@
-// What may follow each word, how often it may stand in a block, and where. A translated word that is not named here takes
-// one value and no block, and the last of several counts. `Screening` reports whatever does not fit.
+// What may follow each word, how often it may stand in a block, and where. A translated word that is not named here
+// takes one value and no block, and the last of several counts. `Screening` reports whatever does not fit.
 
 /// The form of keepalived's statements, as far as the importer reads them.
 enum Grammar {

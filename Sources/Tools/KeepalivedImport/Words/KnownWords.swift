@@ -10,7 +10,7 @@ package enum Fate: Hashable, Sendable {
   case dropped(String)
   /// It is left out, and here is what is lost.
   case lost(String)
-  /// Baton lacks it. What can be done today is the advice.
+  /// Baton lacks the feature; `advice` gives a workaround.
   case decision(String, advice: String)
 
   package var kind: Finding.Kind {
@@ -69,7 +69,6 @@ package enum KnownWords {
   /// What becomes of a word in a section; nil when keepalived does not know it there.
   package static func fate(of word: String, in section: Section) -> Fate? { fates[section]?[word] }
 
-  /// All words of a section.
   package static func words(in section: Section) -> [String] { (fates[section] ?? [:]).keys.sorted() }
 
   /// Words of former versions, and what keepalived calls them today.

@@ -8,7 +8,7 @@ package protocol RemoteHost: AnyObject {
 
   /// Nil if there is no such file.
   func read(_ path: String) throws(RolloutError) -> HostFile?
-  /// Replaces a file atomically. One that is there keeps its owner and mode.
+  /// Replaces a file atomically. An existing file keeps its owner and mode.
   func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile
   /// The paths of the configurations in the witness's directory.
   func witnessFiles() throws(RolloutError) -> [String]

@@ -5,7 +5,6 @@ import Control
 import FoundationEssentials
 import System
 
-/// A host behind a shell.
 final class ShellHost: RemoteHost {
   private let node: String
   private let session: ShellSession

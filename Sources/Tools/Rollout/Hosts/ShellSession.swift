@@ -1,5 +1,6 @@
-// A shell on a host, for the length of a run. It reads one request a line from its standard input, so no file or key is ever on a
-// command line, and a request that is cut short is never carried out. It needs nothing of Baton, since a host may have any release.
+// A shell on a host, for the length of a run. It reads one request a line from its standard input, so no file or key is
+// ever on a command line, and a request that is cut short is never carried out. It needs nothing of Baton, since a host
+// may have any release.
 
 import FoundationEssentials
 import Glibc
@@ -18,8 +19,8 @@ package final class ShellSession {
   /// Twice the largest configuration, encoded.
   private static let longestReply: Int = 64 << 20
 
-  /// What bash runs. It passes through any login shell between single quotes, so it has no single quote, backslash, exclamation mark
-  /// or newline. A request that has begun is finished, whatever happens to the connection.
+  /// What bash runs. It passes through any login shell between single quotes, so it has no single quote, backslash,
+  /// exclamation mark or newline. A request that has begun is finished, whatever happens to the connection.
   package static func loop(lockFile: String = "/run/baton-apply.lock") -> String {
     [
       #"trap "" INT HUP"#, "umask 077", "export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
@@ -111,7 +112,7 @@ package final class ShellSession {
   }
 }
 
-/// A program of the operator's, found by PATH and run with the operator's environment and terminal. `Child` gives it neither.
+/// Runs a program from PATH with the operator's environment and terminal, which `Child` does not pass on.
 enum ChildProcess {
   /// Returns it with a socket that is its standard input and output.
   static func start(_ command: [String]) throws(SystemError) -> (id: pid_t, descriptor: Int32) {

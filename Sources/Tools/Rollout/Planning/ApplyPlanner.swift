@@ -1,5 +1,6 @@
-// From what each host has on disk and in force to the steps that are left. Within a round, nodes that leave are stopped first and new
-// ones are started last, because nodes that are missing from each other's files do not hear each other, and could both serve.
+// From what each host has on disk and in force to the steps that are left. Within a round, nodes that leave are stopped
+// first and new ones are started last, because nodes that are missing from each other's files do not hear each other,
+// and could both serve.
 
 import Base
 import ConfigFile
@@ -13,7 +14,7 @@ struct ApplyPlanner {
   private let keys: KeyDistribution
   /// Nodes that get the file and are not started.
   private let leftStopped: Set<String>
-  /// What the steps so far will have brought about: the nodes that run, the files that they run, and those that have their keys.
+  /// The state after the steps planned so far.
   private var running: Set<String>
   private var inForce: [String: ClusterFile]
   private var changed: Set<String> = []
@@ -88,7 +89,7 @@ struct ApplyPlanner {
       else { return nil }
       note = "its address changes"
     } else {
-      // One that is down would come back with its old file at the next boot.
+      // A node that is down would come back with its old file at the next boot.
       let isListed: Bool = !changed.contains(host.node) && host.disk?.content?.names.contains(host.node) == true
       guard !target.names.contains(host.node), running.contains(host.node) || isListed else { return nil }
       note = "it leaves the cluster"

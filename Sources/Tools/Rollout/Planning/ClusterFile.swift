@@ -90,7 +90,8 @@ package struct ClusterFile: Sendable {
     "# An intermediate step of `baton apply`. Run it again to go on to the file that is encoded at the end.\n"
   private static let mark: String = "#| "
 
-  /// A file on the way to this one. It may replace the operator's only copy of this one, and so carries it along for a second run.
+  /// A file on the way to this one. It may replace the operator's only copy of this one, and so carries it along for a
+  /// second run.
   func intermediate(_ tree: ConfigurationTree) throws(RolloutError) -> ClusterFile {
     var common: ConfigurationTree = tree
     common["node"] = nil

@@ -1,4 +1,4 @@
-// What a host has on disk and in force. Plans are made from this alone, so a run needs to know nothing of an earlier one.
+// A host's state on disk and in force. Plans depend on this alone, never on an earlier run.
 
 import Base
 import ConfigFile
@@ -27,7 +27,8 @@ package struct Place: Hashable, Sendable {
   /// A copy of the text in force, for when the file itself has been edited.
   var recordPath: String { "\(directory)/.\(Self.baseName(path)).loaded" }
 
-  /// Where a configuration's `key-file` is. A witness prefers a file in its own directory, as `WitnessDirectory` has it.
+  /// Where a configuration's `key-file` is. A witness prefers a file in its own directory, as `WitnessDirectory` has
+  /// it.
   func keyPath(_ keyFile: String) -> String {
     let named: String = keyFile.hasPrefix("/") ? keyFile : "\(directory)/\(keyFile)"
     let inner: [Substring] = named.dropFirst(UsualPaths.witness.count).split(separator: "/")
@@ -38,7 +39,6 @@ package struct Place: Hashable, Sendable {
   private static func baseName(_ path: String) -> Substring { path.split(separator: "/").last ?? "" }
 }
 
-/// A file on a host.
 package struct HostFile: Hashable, Sendable {
   let bytes: [UInt8]
   /// By the host's clock.
@@ -77,7 +77,6 @@ struct StoredKeys: Sendable {
   }
 }
 
-/// One node's host.
 struct HostState: Sendable {
   let node: String
   let hostName: String

@@ -1,4 +1,4 @@
-// Which hosts need the cluster's key. A running host's key is never replaced here: that takes the rounds of `RotationPlanner`.
+// Finds the hosts that need the cluster's key. Only `RotationPlanner` replaces a running host's key.
 
 /// Finds the cluster's key, and the hosts that lack it.
 struct KeyDistribution {

@@ -1,4 +1,4 @@
-// The keys that a daemon of an earlier release refuses. `baton check` on its host cannot tell: the package may be newer than the daemon.
+// The keys that an older daemon refuses. `baton check` cannot tell: the package may be newer than the daemon.
 
 import Base
 import ConfigFile

@@ -1,5 +1,5 @@
-// A key is replaced in three rounds: all hosts accept the new one, all sign with it, and all forget the old one. Between the first
-// two, the order of a file's keys does not tell which is new, so a comment does.
+// A key is replaced in three rounds: all hosts accept the new one, all sign with it, and all forget the old one.
+// Between the first two, the order of a file's keys does not tell which is new, so a comment does.
 
 import ConfigFile
 import System

@@ -1,5 +1,5 @@
-// The files that lead from those in force to a new one. Mostly that is the new one alone. Voters come and go one at a time, and an
-// arbiter changes while no majority is needed (Docs/Design/Quorum.md#changing-the-configuration).
+// The files that lead from those in force to a new one. Mostly that is the new one alone. Voters come and go one at a
+// time, and an arbiter changes while no majority is needed (Docs/Design/Quorum.md#changing-the-configuration).
 
 import Base
 import ConfigFile
@@ -94,7 +94,7 @@ struct Route {
     }
   }
 
-  /// One node more or less. Those that serve leave last, when their successors are there.
+  /// Adds or removes one node. Serving nodes leave last, once their successors have joined.
   private func next(after current: ClusterFile) -> Set<String> {
     let leaving: [NodeSettings] = current.settings.nodes.filter { !target.names.contains($0.name) }
     let addresses = Set<IPAddress>(target.settings.nodes.flatMap(\.addresses))
@@ -108,7 +108,7 @@ struct Route {
     return current.names.subtracting(leaving.prefix(1).map(\.name))
   }
 
-  /// The target with these nodes. Those that are yet to leave stay as they were.
+  /// The target with these nodes. Nodes that are yet to leave stay as they were.
   private func file(with names: Set<String>, from origin: ClusterFile) throws(RolloutError) -> ClusterFile {
     var tree: ConfigurationTree = target.tree
     let differing: [String] = names.symmetricDifference(target.names).sorted()

@@ -69,7 +69,8 @@ struct SafetyRules {
     zip(target.settings.nodes, group.priorities).contains { $0.name == node.name && $1 != nil }
   }
 
-  /// Nodes whose addresses all change are stopped while the others learn them. The rest must have a path in common throughout.
+  /// Nodes whose addresses all change are stopped while the others learn them. The rest must have a path in common
+  /// throughout.
   private func checkPaths() throws(RolloutError) {
     var kept: [Set<Int>] = []
     for host in cluster.running {

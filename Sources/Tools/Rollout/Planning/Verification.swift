@@ -1,4 +1,4 @@
-// Whether a step or a round has had its effect, judged by what the daemons report. Each answer is what is still amiss, or nil.
+// Verifies a step or a round against the daemons' reports. Each check returns the remaining problem, or nil.
 
 import Control
 
@@ -29,7 +29,8 @@ struct StepVerification {
     return lost.map { "\(step.node) can no longer hold \($0)" } ?? missingSession(of: daemon)
   }
 
-  /// Peers are not in the fingerprint, and a wrong one must not reach the master. What was down before is not the step's fault.
+  /// Peers are not in the fingerprint, and a wrong one must not reach the master. A session that was down before is not
+  /// the step's fault.
   private func missingSession(of daemon: DaemonState) -> String? {
     guard keepsEligibility, let old = before?.sessions, old.values.contains(where: \.isUp) else { return nil }
     let hasNone: Bool = !daemon.sessions.values.contains(where: \.isUp)
@@ -49,7 +50,7 @@ struct StepVerification {
 /// What all hosts must report after a round. Pure.
 struct RoundVerification {
   let round: Round
-  /// How things were before the run. What was broken then is not the round's fault. Nil to excuse nothing.
+  /// The state before the run, whose faults are not blamed on the round. Nil to excuse nothing.
   let before: ClusterState?
 
   func shortfall(_ daemons: [String: DaemonState]) -> String? {

@@ -23,7 +23,8 @@ package struct ApplyRun {
     fleet = Fleet(console, options)
   }
 
-  /// - Parameter isSourceUnchanged: Whether the operator's file still is the target. Another run may have replaced it meanwhile.
+  /// - Parameter isSourceUnchanged: Whether the operator's file still is the target. Another run may have replaced it
+  ///   meanwhile.
   package func run(isSourceUnchanged: () -> Bool = { true }) throws(RolloutError) {
     let cluster: ClusterState = try survey()
     guard isSourceUnchanged() else {
@@ -103,8 +104,8 @@ package struct ApplyRun {
     }
   }
 
-  /// The programs, certificates and password files that a node needs and has not needed so far. They may differ from host to host, so
-  /// they are not copied.
+  /// The programs, certificates and password files that a node needs and has not needed so far. They may differ from
+  /// host to host, so they are not copied.
   private func newPaths(for node: String, _ cluster: ClusterState) throws(RolloutError) -> [String] {
     let paths = { (configuration: NodeConfiguration?) -> Set<String> in
       guard let configuration, !configuration.settings.ownGroups.isEmpty else { return [] }

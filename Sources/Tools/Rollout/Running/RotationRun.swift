@@ -1,7 +1,7 @@
 // `baton rotate-key` from its start to its end.
 
-/// Replaces the key on all nodes of a cluster. None can be skipped: it would not hear the others when it returns, and could serve
-/// beside them.
+/// Replaces the key on all nodes of a cluster. None can be skipped: it would not hear the others when it returns, and
+/// could serve beside them.
 package struct RotationRun {
   private let file: ClusterFile
   private let console: any Console
@@ -27,7 +27,7 @@ package struct RotationRun {
       try runner.run(rounds) { begun.append(($0, $1)) }
     } catch {
       guard error.kind == .failed else { throw error.with(hint: ApplyRun.runAgain) }
-      // Only the last round is undone. A host that cannot reload must still hear the others, which two rounds apart it would not.
+      // Undo only the last round: a host that cannot reload would not hear peers that are two rounds apart.
       let steps: [Step] = begun.filter { $0.round == begun.last?.round }.reversed().compactMap { (step, round) in
         undo(step, after: rounds[..<round].flatMap(\.steps))
       }

@@ -12,7 +12,7 @@ package struct RolloutOptions: Sendable {
   package var skipped: Set<String> = []
   /// The nodes that the command line names, all of which must exist.
   package var named: Set<String> = []
-  /// Who runs this, for a run that finds a host locked.
+  /// Identifies this run's operator to another run that finds a host locked.
   package var owner: String = ""
   /// That of a configuration on a host that has none yet.
   package var mode: UInt16 = 0o644
@@ -106,7 +106,7 @@ struct StepRunner {
       if isRollback, step.action == .reload, former?.fingerprint == step.file?.fingerprint { return }
       var failure: RolloutError = error
       if failure.details.isEmpty { failure.details = try host.log(at: place) }
-      // One that the others do not hear could serve beside them.
+      // A node that its peers do not hear could cause a split brain.
       if step.action == .start {
         if let port = step.file?.settings.port, try host.daemon(at: place) != nil {
           failure.hint = "is UDP port \(port) open between the hosts, in both directions?"
@@ -153,7 +153,7 @@ struct StepRunner {
 
   private func stop(_ step: Step) throws(RolloutError) {
     try give(.stop, step)
-    // With a file that does not name it, a host that has left takes nothing even if somebody starts it.
+    // With a file that does not name it, a host that has left takes nothing even if it is started again.
     if let file = step.file {
       _ = try fleet.host(step.node).write(file.bytes(for: step.host), to: step.host.place.path, mode: options.mode)
     }

@@ -134,7 +134,7 @@ struct PlanText {
     guard Self.ranking(group, new).contains(master) else {
       return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
     }
-    // One that ranked higher before as well has not taken it back, as after a handover.
+    // A node that already outranked the master has not preempted it, as after a handover.
     let formerlyBetter: ArraySlice<String> = Self.ranking(former, old).prefix { $0 != master }
     if group.preempt, let best = ranking.first, best != master,
       starting.contains(best) || !formerlyBetter.contains(best)

@@ -1,4 +1,4 @@
-// The buttons. Each carries its request and the words of its confirmation, so the script knows nothing about the cluster.
+// Each button carries its request and confirmation text, so the script knows nothing about the cluster.
 
 import Control
 

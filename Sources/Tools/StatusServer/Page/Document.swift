@@ -23,8 +23,8 @@ enum Document {
     """
   }
 
-  /// What a browser may do with the page (Content Security Policy, level 3): the style and the script that it came with are
-  /// known by their digests.
+  /// What a browser may do with the page (Content Security Policy, level 3): the style and the script that it came with
+  /// are known by their digests.
   static let policy = """
     default-src 'none'; style-src '\(digest(style))'; script-src '\(digest(script))'; connect-src 'self'; img-src data:; \
     base-uri 'none'; form-action 'none'; frame-ancestors 'none'

@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// Lists events.
 struct EventsPart {
   /// How many events are shown at first sight; the others are folded.
   private static let unfolded: Int = 12

@@ -1,11 +1,10 @@
-// The groups, each with its reason in words. Those that need a look come first. Where there are many, the others are folded.
+// Lists groups with their reasons. Groups that need attention come first; in a long list the rest are folded.
 
 import Base
 import Control
 
-/// Lists groups.
 struct GroupsPart {
-  /// The most groups that are well and shown all the same.
+  /// The limit on healthy groups shown without folding.
   private static let unfolded = 20
 
   private let status: StatusReport

@@ -1,13 +1,11 @@
-// Text for a page that cannot be anything else than text: what is interpolated is escaped, so that no name, reason or message
-// of another host can bring markup into it.
+// Text for a page that cannot be anything else than text: what is interpolated is escaped, so that no name, reason or
+// message of another host can bring markup into it.
 
 import Base
 
-/// A piece of HTML.
 struct HTML: Hashable, Sendable {
   var text: String
 
-  /// Pieces in a row.
   init(_ pieces: some Sequence<HTML>) { text = pieces.lazy.map(\.text).joined() }
 
   var isEmpty: Bool { text.isEmpty }

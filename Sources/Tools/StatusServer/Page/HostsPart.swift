@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// Draws hosts and paths.
 struct HostsPart {
   private let status: StatusReport
 

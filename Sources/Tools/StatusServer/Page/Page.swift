@@ -1,10 +1,9 @@
-// The page: parts that each render themselves, so that a viewer is sent those that have changed. It is a document that needs no
-// script; the script only puts new parts in the place of old ones.
+// The page: parts that each render themselves, so that a viewer is sent those that have changed. It is a document that
+// needs no script; the script only puts new parts in the place of old ones.
 
 import Base
 import Control
 
-/// The page at a moment.
 struct Page: Sendable {
   /// A part with a place of its own.
   struct Part: Sendable {
@@ -113,7 +112,7 @@ struct Page: Sendable {
       """
   }
 
-  /// What it means that all is well.
+  /// The summary for a healthy cluster.
   private static func summary(_ groups: [GroupReport]) -> String {
     if groups.contains(where: \.isAnycast) {
       guard groups.count == 1 else { return "All \(groups.count) groups are served, and can lose a node." }

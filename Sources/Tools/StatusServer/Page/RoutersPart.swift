@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// Lists routers.
 struct RoutersPart {
   let status: StatusReport
 

@@ -1,12 +1,10 @@
-// The virtual services, each with its servers, in the words of `baton services`. Those that need a look come first. Where there are
-// many, the others are folded.
+// Lists virtual services like `baton services`, those needing attention first. In a long list the rest are folded.
 
 import Base
 import Control
 
-/// Lists virtual services.
 struct ServicesPart {
-  /// The most services that are well and shown all the same.
+  /// The limit on healthy services shown without folding.
   private static let unfolded = 10
 
   /// Nil when nothing is known of services.

@@ -1,4 +1,4 @@
-// Where packets cannot renew the lease, each heartbeat is a transaction of nf_tables, and auditd logs every one of them.
+// Where packets cannot renew the lease, each heartbeat is an nf_tables transaction, which auditd logs.
 
 import Glibc
 import System

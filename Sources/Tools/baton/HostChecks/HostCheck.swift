@@ -1,6 +1,5 @@
-// What only the host itself can say against a configuration that is meant for it, beside its interfaces and addresses
-// (HostAdvice). Everything is asked of the kernel at this moment and may change, so nearly all of it is a warning. What cannot
-// be told with certainty is not mentioned.
+// Checks a configuration against this host's kernel; HostAdvice covers interfaces and addresses. That state may change,
+// so nearly all findings are warnings. Uncertain findings are omitted.
 
 import Base
 import ConfigFile
@@ -166,7 +165,7 @@ package struct HostCheck {
 
   // MARK: Addresses
 
-  /// Virtual addresses that somebody else has put here.
+  /// VIPs that another program has added to this host.
   private func foreignAddresses() -> [Diagnostic] {
     let others: [InstalledAddress] = (try? AddressTable())?.addressesOfOthers ?? []
     let installed: [IPAddress: InstalledAddress] = Dictionary(others.map { ($0.address, $0) }) { first, _ in first }

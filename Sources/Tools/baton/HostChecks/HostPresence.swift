@@ -1,5 +1,5 @@
-// Whether a host that stays silent is there at all. The kernel's neighbour table remembers one that is off for half a minute, so a
-// datagram to it vanishes just as one does in a firewall.
+// Whether a host that stays silent is there at all. The kernel's neighbour table remembers one that is off for half a
+// minute, so a datagram to it vanishes just as one does in a firewall.
 
 import Base
 import Glibc

@@ -48,7 +48,7 @@ extension HostCheck {
     }
   }
 
-  /// What lets heartbeats through for good, in the words of the program that has made the chain. It would wipe what others add.
+  /// How to allow heartbeats permanently in the firewall tool that owns the chain; it would wipe foreign rules.
   private func opening(in obstacle: PacketFilter.Obstacle) -> String {
     if obstacle.table.hasSuffix(" firewalld") {
       return "run `firewall-cmd --permanent --add-port=\(settings.port)/udp`, then `firewall-cmd --reload`"
@@ -72,8 +72,8 @@ extension HostCheck {
 
   // MARK: Settings of interfaces
 
-  /// The kernel drops what comes in by another interface than the answer would leave through (`rp_filter`). That is so where
-  /// a host has two interfaces in one network.
+  /// The kernel drops what comes in by another interface than the answer would leave through (`rp_filter`). That is so
+  /// where a host has two interfaces in one network.
   func returnPaths() -> [Diagnostic] {
     pairs.compactMap { own, peer in
       let holder = network.interfaces.first { $0.value.contains { $0.address == own } }

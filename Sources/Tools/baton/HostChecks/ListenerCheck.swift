@@ -1,4 +1,4 @@
-// A probe of 127.0.0.1 or of a Unix socket passes while the service is bound to other addresses than the VIP, and every client is refused.
+// A probe of 127.0.0.1 or a Unix socket passes even if the service does not listen on the VIP.
 
 import Base
 import ConfigFile
@@ -19,7 +19,8 @@ struct ListenerCheck {
     }
   }
 
-  /// One for each group whose services all miss a VIP. A single service that listens there may be a proxy for the others.
+  /// One for each group whose services all miss a VIP. A single service that listens there may be a proxy for the
+  /// others.
   func problems() -> [(message: String, suggestion: String)] {
     groups.compactMap { group in
       let services: [[Listener]] = group.probes.map { sockets(of: $0.kind) }.filter { !$0.isEmpty }

@@ -6,7 +6,6 @@ import System
 
 /// A program that listens for clients of other hosts.
 package struct LocalService: Hashable, Sendable {
-  /// The name of the program.
   package let program: String
   /// The lowest of its TCP ports.
   package let port: UInt16
@@ -19,9 +18,8 @@ package struct LocalService: Hashable, Sendable {
   static let patroni: String = "patroni"
   private static let patroniPort: UInt16 = 8008
 
-  /// All that listen in the network namespace of the calling thread, by port. Those that every host has are left out: remote
-  /// login, the port mapper, and what the service manager listens for. So is what a probe of every host could not ask at
-  /// 127.0.0.1, except Patroni, whose word counts wherever it listens. Only root sees those of other users.
+  /// The listeners in the calling thread's network namespace, by port. Omits SSH, the port mapper, the service
+  /// manager's sockets, and services unreachable at 127.0.0.1, except Patroni. Only root sees other users' services.
   package static func all() -> [LocalService] {
     let listeners: [Listener] = ((try? Listener.all(on: nil, .tcp)) ?? []).filter { ![22, 111].contains($0.port) }
     let programs = RunningProcess.all().filter { $0.id != 1 }.map { (name: $0.name, sockets: $0.sockets) }

@@ -1,5 +1,5 @@
-// Why another host is not heard, tried from here: its kernel, a router or a firewall often says so when asked. A datagram that is no
-// heartbeat is enough for that, and batond throws it away.
+// Why another host is not heard, tried from here: its kernel, a router or a firewall often says so when asked. A
+// datagram that is no heartbeat is enough for that, and batond throws it away.
 
 import Base
 import Glibc
@@ -14,9 +14,10 @@ package enum PeerTrial: Hashable, Sendable {
   /// Nothing, as where batond listens; or where everything is dropped.
   case silent(HostPresence)
 
-  /// How long the kernel looks for a neighbour before it gives up, and a little more (arp(7): three questions, a second apart).
+  /// Slightly longer than the kernel's neighbour resolution (arp(7): three requests, a second apart).
   private static let patience: Int32 = 3_500
-  /// A host refuses one datagram a second (icmp(7), icmp_ratelimit), and the agent's heartbeats compete for that answer.
+  /// A host refuses one datagram a second (icmp(7), icmp_ratelimit), and the agent's heartbeats compete for that
+  /// answer.
   private static let pace: Int32 = 25
 
   /// Sends datagrams, and waits for a refusal for some seconds at most.

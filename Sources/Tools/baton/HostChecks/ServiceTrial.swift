@@ -1,5 +1,5 @@
-// One request to a service of this host, so that `baton init` writes no probe that would fail on a healthy service: the port
-// may speak TLS or the PROXY protocol, the first page may be forbidden, Redis may want a password.
+// One request to a service of this host, so that `baton init` writes no probe that would fail on a healthy service: the
+// port may speak TLS or the PROXY protocol, the first page may be forbidden, Redis may want a password.
 
 import Base
 import Glibc

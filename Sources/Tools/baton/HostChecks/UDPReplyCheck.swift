@@ -1,5 +1,6 @@
-// A UDP server on the wildcard address leaves the source of its replies to the kernel, unless it uses IP_PKTINFO. The kernel chooses the
-// host's own address, and a client that asked the VIP discards the reply. Probes of 127.0.0.1 do not notice.
+// A UDP server on the wildcard address leaves the source of its replies to the kernel, unless it uses IP_PKTINFO. The
+// kernel chooses the host's own address, and a client that asked the VIP discards the reply. Probes of 127.0.0.1 do not
+// notice.
 
 import Base
 import LinuxNetwork
@@ -78,7 +79,8 @@ struct UDPReplyCheck {
     }
   }
 
-  /// Whether the kernel chooses a VIP as the source by itself: the default route says so, or the interface has no other address.
+  /// Whether the kernel chooses a VIP as the source by itself: the default route says so, or the interface has no other
+  /// address.
   private func isSource(_ virtual: VirtualAddress, in group: GroupSettings) -> Bool {
     if group.routes.contains(where: { $0.source == virtual.address && $0.destination.isEverything }) { return true }
     guard !group.isRouted else { return false }

@@ -3,7 +3,6 @@
 import ArgumentParser
 import Control
 
-/// `baton reload [--check] [--json]`
 struct Reload: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Reload the configuration and the key, and wait for the daemon's verdict.",

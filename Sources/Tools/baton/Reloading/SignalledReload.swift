@@ -1,5 +1,4 @@
-// A reload by SIGHUP, for the daemons that cannot be asked: one of release 0.1.0 that an upgrade has left running, and one that
-// waits for its host name and has no control socket yet.
+// Reloads by SIGHUP, for a 0.1.0 daemon or a daemon that waits for its host name and has no control socket yet.
 
 import ConfigFile
 import Control
@@ -42,8 +41,8 @@ struct SignalledReload {
     return report
   }
 
-  /// Has a daemon without a control socket read its file again, and says whether it then starts. It has no PID file either, so
-  /// this works only for `systemctl reload`, which names the process.
+  /// Has a daemon without a control socket read its file again, and says whether it then starts. It has no PID file
+  /// either, so this works only for `systemctl reload`, which names the process.
   func wakeStartingDaemon() -> Bool {
     guard let process = getenv("MAINPID").flatMap({ pid_t(String(cString: $0)) }),
       hangUp(process, named: "baton-guardian")

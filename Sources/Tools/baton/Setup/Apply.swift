@@ -7,7 +7,6 @@ import Glibc
 import Rollout
 import System
 
-/// `baton apply [FILE]`
 struct Apply: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Bring a configuration into force on all nodes, over ssh.",
@@ -37,7 +36,6 @@ struct Apply: ParsableCommand {
   }
 }
 
-/// `baton rotate-key [FILE]`
 struct RotateKey: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Replace the cluster's key on all nodes, over ssh.",

@@ -6,7 +6,6 @@ import ConfigFile
 import Glibc
 import System
 
-/// Why there is no first configuration.
 struct FirstFilesError: Error {
   let message: String
   let hint: String?

@@ -43,7 +43,6 @@ struct ImportFiles: ParsableCommand {
   @Option(help: "The name of the cluster.")
   var name = "main"
 
-  /// Who is to elect the master.
   enum ElectionProtocol: String, CaseIterable, ExpressibleByArgument {
     case baton, vrrp
   }

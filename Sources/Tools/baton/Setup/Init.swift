@@ -6,7 +6,6 @@ import ConfigFile
 import Glibc
 import System
 
-/// `baton init`
 struct Init: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "init",

@@ -1,5 +1,5 @@
-// Where the answers for a first configuration come from: from options, from what the host shows, and from a person, in this
-// order. What is found out is proposed to a person, and taken where nobody can be asked.
+// Gathers the answers for a first configuration from options, the host and the user, in this order. Detected values are
+// offered as defaults, or used directly in a non-interactive run.
 
 import Base
 import ConfigFile
@@ -8,7 +8,7 @@ import ConfigFile
 struct Interview {
   let given: GivenAnswers
   let host: HostView
-  /// Asks a person, who may take the proposal; nil when nobody is there.
+  /// Prompts the user with a default; nil in a non-interactive run.
   let ask: Ask?
 
   typealias Ask = (_ question: String, _ proposal: String?) -> String?

@@ -4,7 +4,6 @@ import ArgumentParser
 import ConfigFile
 import Glibc
 
-/// `baton keygen [FILE]`
 struct Keygen: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Generate a key file, readable only by its owner.",

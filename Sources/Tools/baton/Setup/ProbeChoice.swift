@@ -1,8 +1,8 @@
-// Which probe `baton init` writes for a service that it has found: one that passes now, and notices the service's end at once.
+// Chooses the probe that `baton init` writes for a service. It must pass now, and notice the service's exit at once.
 //
 // An HTTP probe does that by its standing connection, and sees a hang too. Beside any other, the process is watched.
-// `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close it
-// when it stops in order.
+// `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close
+// it when it stops in order.
 
 import ConfigFile
 
@@ -35,7 +35,7 @@ struct ProbeChoice {
 
   /// Nil when the port does not answer plain HTTP as a healthy server would. A port for TLS says 400.
   private func http() -> FirstConfiguration.Probe? {
-    // HEAD, since nobody knows how large the first page is.
+    // HEAD, since the page may be large.
     let request: String = "HEAD / HTTP/1.1\r\nHost: \(service.port == 80 ? "127.0.0.1" : endpoint)\r\n"
     guard let answer: String = trial(request + "User-Agent: baton\r\n\r\n", service.port)?.lowercased(),
       answer.hasPrefix("http/1."), let status = Int(answer.dropFirst(9).prefix(3)),

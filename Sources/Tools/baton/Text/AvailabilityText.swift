@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// The text of a report on one group.
 func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String {
   guard let availability = report.availability else {
     return "\(canvas.paint(report.group, .title)): no data since \(report.from)\n"

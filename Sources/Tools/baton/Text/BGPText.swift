@@ -3,7 +3,8 @@
 import Base
 import Control
 
-/// The reporting node's sessions; without rows where it has no routers. An error that is over appears only if `verbose`.
+/// The reporting node's sessions; without rows where it has no routers. An error that is over appears only if
+/// `verbose`.
 func sessionTable(_ report: StatusReport, verbose: Bool) -> Table {
   var table = Table("BGP ROUTER", ">AS", "SESSION", "FOR", ">ANNOUNCED", ">HOLD TIME", "FAMILIES")
   guard let bgp = report.bgp else { return table }

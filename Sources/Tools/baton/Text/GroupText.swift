@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// The text of one group.
 func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
   var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
   if !group.virtualAddresses.isEmpty {
@@ -124,7 +123,6 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
   return table
 }
 
-/// Who lets the reporting node have a group.
 private func voteTable(_ votes: VoteReport, in report: StatusReport) -> Table {
   var table = Table("VOTER", "VOTE", "EXPIRES IN")
   table.add(Cell(report.node, .title), Cell(votes.promisedTo.map { "for \($0)" } ?? "none"), Cell.none)
@@ -207,7 +205,6 @@ func eventText(_ event: EventRecord, on canvas: Canvas) -> String {
   return canvas.paint(head, .faint) + canvas.paint(message, event.level.style) + "\n"
 }
 
-/// A handover that is done.
 func handoverText(_ report: HandoverReport) -> String {
   let took = Duration.microseconds(report.tookMicroseconds).readable
   guard report.from != report.to else { return "\(report.to) is master of \(report.group), term \(report.term)\n" }
@@ -215,7 +212,6 @@ func handoverText(_ report: HandoverReport) -> String {
   return "\(report.group) moved\(source) to \(report.to) in \(took), term \(report.term)\n"
 }
 
-/// Maintenance that was switched.
 func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String {
   let end =
     outcome.maintenance.until.map { "until \($0), \(($0 - now).readable) from now" } ?? "until `baton maintenance off`"

@@ -2,7 +2,8 @@
 
 import Control
 
-/// Each peer's part in each group. Without `verbose`, a master or standby without probes is left to the table of groups.
+/// Each peer's part in each group. Without `verbose`, a master or standby without probes is left to the table of
+/// groups.
 func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
   var table = Table("PEER", "GROUP", "ROLE", "PROBES")
   var hasProbes: Bool = false
@@ -45,7 +46,6 @@ private func probesCell(_ part: GroupNodeReport) -> Cell {
   )
 }
 
-/// The ids of a node's keys.
 func keysCell(_ node: NodeReport) -> Cell {
   node.keyIDs.map { Cell($0.map(String.init).joined(separator: ", ")) } ?? .none
 }

@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// The text of all probes.
 func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
   guard !report.groups.isEmpty else { return "no probes are configured\n" }
   var table = Table("PROBE", "GROUP", "KIND", "STATE", ">LATENCY", ">FAILED", "LAST 60", "RESULT")
@@ -77,7 +76,6 @@ func sparkline(_ history: ProbeHistoryReport) -> String {
   )
 }
 
-/// The text of one attempt.
 func trialText(_ report: ProbeTrialReport, on canvas: Canvas) -> String {
   var lines = [
     "\(canvas.paint("\(report.group)/\(report.probe)", .title)) (\(report.kind)): \(printable(report.target))"

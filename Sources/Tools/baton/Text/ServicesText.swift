@@ -3,7 +3,6 @@
 import Base
 import Control
 
-/// The text of all virtual services.
 func servicesText(_ report: ServicesReport, on canvas: Canvas) -> String {
   guard report.groups.contains(where: { !$0.services.isEmpty }) else {
     return "no virtual services are configured on \(report.node)\n"
@@ -63,7 +62,6 @@ private func bytesCell(_ bytes: UInt64?) -> Cell {
   return Cell("\(value) \(units[unit])")
 }
 
-/// The answer to a drain.
 func drainText(_ report: DrainReport, at now: Timestamp) -> String {
   let place = "\(report.server.name) of \(report.group)/\(report.service.name)"
   guard let drain = report.server.drain else { return "\(place) gets new connections from \(report.node) again\n" }

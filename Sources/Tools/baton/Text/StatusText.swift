@@ -227,25 +227,23 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
   return table
 }
 
-/// Who holds a group.
 func masterCell(_ group: GroupReport) -> Cell {
   guard let master = group.master else { return Cell(group.isAnycast ? "anycast: none" : "none", .bad) }
   return Cell(group.isAnycast ? "anycast: \(group.servers.joined(separator: ", "))" : master, .good)
 }
 
-/// Who would take the group over, best first.
+/// The nodes that could take the group over.
 private func standbyCell(_ group: GroupReport) -> Cell {
   guard !group.isAnycast else { return .none }
   let ready: [String] = group.standbyNames
   return ready.isEmpty ? Cell("none", .warning) : Cell(ready.joined(separator: ", "))
 }
 
-/// A state in a group's words: nobody is master or backup of an anycast group.
+/// An anycast group has no master or backup, so its states have other names.
 func stateCell(_ state: GroupReport.State, in group: GroupReport) -> Cell {
   Cell(group.word(for: state), stateCell(state).style)
 }
 
-/// A state in its colour.
 func stateCell(_ state: GroupReport.State) -> Cell {
   switch state {
   case .initial: Cell("init", .faint)
@@ -312,7 +310,6 @@ private func notes(on probe: ProbeReport, at time: Timestamp) -> [String] {
   return [heldDown, probe.warning].compactMap(\.self)
 }
 
-/// A verdict in its colour.
 func verdictCell(_ verdict: ProbeReport.Verdict) -> Cell {
   switch verdict {
   case .passing: Cell("passing", .good)

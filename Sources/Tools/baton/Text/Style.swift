@@ -31,7 +31,6 @@ struct Canvas: Equatable {
   /// The columns of a terminal; nil when lines may be of any length.
   var width: Int?
 
-  /// `text` in a style.
   func paint(_ text: String, _ style: Style) -> String {
     let text: String = Base.printable(text, keepingLines: true)
     guard isColoured, let parameters = style.parameters, !text.isEmpty else { return text }
@@ -91,7 +90,6 @@ struct Cell {
 
   /// Stands for "nothing known": a dash reads better than a hole.
   static let none = Cell("-", .faint)
-  /// A cell with nothing in it.
   static let empty = Cell("")
 }
 

@@ -46,7 +46,7 @@ enum Terminal {
       if count > 0 {
         rest = rest.dropFirst(count)
       } else if errno != EINTR {
-        // Whoever reads no further has had enough, and nobody can be told that there is nowhere to complain.
+        // EPIPE means that the reader has had enough, and a failure on standard error cannot be reported.
         guard descriptor == STDOUT_FILENO, errno != EPIPE else { return }
         complain("\(SystemError.last("write to standard output"))")
         exit(Exit.failed.rawValue)
