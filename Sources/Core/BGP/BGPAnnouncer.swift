@@ -57,7 +57,8 @@ struct BGPAnnouncer: Sendable {
     }
   }
 
-  /// Routes with equal attributes share their messages. The order is that of the prefixes, so the bytes can be foretold.
+  /// Routes with equal attributes share their messages. The order is that of the prefixes, so the bytes can be
+  /// foretold.
   private static func announce(_ routes: Routes, by writer: BGPUpdates) -> [UInt8] {
     var order: [BGPRoute.Attributes] = []
     var networks: [BGPRoute.Attributes: [IPNetwork]] = [:]

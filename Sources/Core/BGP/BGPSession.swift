@@ -1,6 +1,7 @@
 // The session with one router (RFC 4271, section 8), for a speaker that only connects and only announces.
 //
-// It never listens, so there are no collisions to resolve. It has no socket or clock: it takes inputs and returns actions.
+// It never listens, so there are no collisions to resolve. It has no socket or clock: it takes inputs and returns
+// actions.
 
 import Base
 

@@ -3,9 +3,11 @@
 //
 // - A server that fails leaves, or keeps only the connections that it has. A server that returns gets its share back,
 //   at once or bit by bit.
-// - While the servers that are left have less weight than the quorum, the sorry server gets all new connections, if there is one.
-// - Where there is none and all servers have failed, they stay as they were. That costs nothing, since clients would get no answer
-//   otherwise, and it helps when the probe is wrong, or when all of them fail it for the same small reason.
+// - While the servers that are left have less weight than the quorum, the sorry server gets all new connections, if
+//   there is one.
+// - Where there is none and all servers have failed, they stay as they were. That costs nothing, since clients would
+//   get no answer otherwise, and it helps when the probe is wrong, or when all of them fail it for the same small
+//   reason.
 //
 // Every director keeps such a state of each service, master or not, so a new master knows where to send clients.
 
@@ -57,7 +59,8 @@ package struct Balancer: Hashable, Sendable {
     }
   }
 
-  /// Gives a server no new connections, for a while or until told otherwise; of one that is drained already, only the end changes.
+  /// Gives a server no new connections, for a while or until told otherwise; of one that is drained already, only the
+  /// end changes.
   package mutating func drain(_ server: Endpoint, for span: Duration?, at now: Instant) -> [BalanceEvent] {
     guard let index = index(of: server) else { return [] }
     let until = span.map { now + $0 }

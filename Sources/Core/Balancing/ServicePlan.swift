@@ -1,5 +1,5 @@
-// What to tell the kernel so that its virtual services become what they should be: only what differs, and never all of them anew.
-// So a service that stays as it is costs nothing, and no change takes a connection from a server that stays.
+// What to tell the kernel so that its virtual services become what they should be: only what differs, and never all of
+// them anew. So a service that stays as it is costs nothing, and no change takes a connection from a server that stays.
 
 import Base
 

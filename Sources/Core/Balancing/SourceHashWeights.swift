@@ -1,5 +1,6 @@
-// Weights for the scheduler `sh`. It deals its 256 buckets to the servers in turn, to each as many in a row as its weight, and stops
-// when none is left (net/netfilter/ipvs/ip_vs_sh.c). So with four servers of weight 100 the last one gets no client.
+// Weights for the scheduler `sh`. It deals its 256 buckets to the servers in turn, to each as many in a row as its
+// weight, and stops when none is left (net/netfilter/ipvs/ip_vs_sh.c). So with four servers of weight 100 the last one
+// gets no client.
 
 import Base
 
@@ -10,8 +11,8 @@ package struct SourceHashWeights: Sendable {
   /// Weights up to this sum are dealt eight times or more, so the incomplete last round matters little.
   private static let smallSum: Int = 32
 
-  /// What makes the weights small enough; nil when nothing does. It depends on the configuration alone, so that a server's health
-  /// does not change the weights of the others.
+  /// What makes the weights small enough; nil when nothing does. It depends on the configuration alone, so that a
+  /// server's health does not change the weights of the others.
   private let divisor: Int?
 
   init(configured: [UInt16]) {

@@ -1,6 +1,6 @@
-// Addresses in few words. Most groups have addresses that follow each other, and each such row is one span. Where there are
-// more rows than may be named, the narrowest gaps between them count as well. So a node may be thought to have an address that
-// it does not have, and never the other way round.
+// Addresses in few words. Most groups have addresses that follow each other, and each such row is one span. Where there
+// are more rows than may be named, the narrowest gaps between them count as well. So a node may be thought to have an
+// address that it does not have, and never the other way round.
 
 /// A set of addresses, as spans.
 public struct AddressSpans: Hashable, Codable, Sendable {

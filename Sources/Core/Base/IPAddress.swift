@@ -1,7 +1,8 @@
 // An IP address as a value: enough to compare, print and hand to the kernel, and no more.
 //
 // Both families live in one type, because a cluster may mix them; order is family first, then numeric, so that
-// "the greater address wins" (RFC 9568, section 6.4.3) is total. Text follows RFC 4291 (reading) and RFC 5952 (writing).
+// "the greater address wins" (RFC 9568, section 6.4.3) is total. Text follows RFC 4291 (reading) and RFC 5952
+// (writing).
 
 package struct IPAddress: Hashable, Sendable {
   package enum Family: UInt8, Comparable, Codable, Sendable {

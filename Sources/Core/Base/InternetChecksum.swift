@@ -1,12 +1,13 @@
 // The checksum that IPv4, ICMP, TCP and VRRP share (RFC 1071).
 
-/// The one's complement of the one's complement sum of 16-bit words. It is zero over a message that has its right checksum in it.
+/// The one's complement of the one's complement sum of 16-bit words. It is zero over a message that has its right
+/// checksum in it.
 package enum InternetChecksum {
   /// An odd byte at the end counts as if a zero followed.
   package static func of(_ bytes: [UInt8]) -> UInt16 { complement(of: sum(bytes)) }
 
-  /// The same with a pseudo-header. Those of IPv4 and IPv6 (RFC 8200, section 8.1) both add up to the addresses, the protocol and
-  /// the length.
+  /// The same with a pseudo-header. Those of IPv4 and IPv6 (RFC 8200, section 8.1) both add up to the addresses, the
+  /// protocol and the length.
   package static func of(_ message: [UInt8], ipProtocol: UInt8, from source: IPAddress, to destination: IPAddress)
     -> UInt16
   {

@@ -1,4 +1,5 @@
-// The two leases under which a host answers for a VIP. They work alike, and differ in what renews them and what they cover.
+// The two leases under which a host answers for a VIP. They work alike, and differ in what renews them and what they
+// cover.
 
 package enum LeaseKind: Hashable, Sendable, CaseIterable {
   /// Covers every VIP of the node. Sending a heartbeat renews it.

@@ -2,8 +2,8 @@
 
 /// The timeouts that the gate has rules for, the longest first.
 ///
-/// The first ones are a tick apart, so a renewal that is a little late gets exactly what a transaction would give it. All of them
-/// cover about a quarter of the lease.
+/// The first ones are a tick apart, so a renewal that is a little late gets exactly what a transaction would give it.
+/// All of them cover about a quarter of the lease.
 package struct RenewalTimeouts: Hashable, Sendable {
   /// How many there are at most, and how many of the steps between them are one tick.
   private static let most: Int = 12
@@ -24,8 +24,8 @@ package struct RenewalTimeouts: Hashable, Sendable {
 
   package var all: [Duration] { (0..<Self.most).compactMap(timeout(at:)) }
 
-  /// The longest one that does not exceed this time, and its position. Nil if there is none, or if it would cut the lease short by
-  /// more than a step.
+  /// The longest one that does not exceed this time, and its position. Nil if there is none, or if it would cut the
+  /// lease short by more than a step.
   package func longest(within time: Duration) -> (position: Int, timeout: Duration)? {
     guard time < tick * (longestTicks + 1) else { return nil }
     for position in 0..<Self.most {

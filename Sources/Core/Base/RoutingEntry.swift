@@ -1,5 +1,5 @@
-// What a host has for clients besides the addresses of a group: an interface with a MAC address of theirs, routes, rules that say who
-// goes by them, and virtual services.
+// What a host has for clients besides the addresses of a group: an interface with a MAC address of theirs, routes,
+// rules that say who goes by them, and virtual services.
 
 /// A route, a rule, an interface or a virtual service. As text it begins with what it is, as in the commands of ip(8).
 package enum RoutingEntry: Hashable, Codable, Sendable, LosslessStringConvertible {

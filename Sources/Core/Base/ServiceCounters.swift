@@ -15,7 +15,8 @@ package struct ServiceCounters: Hashable, Codable, Sendable {
 package struct ServerCounters: Hashable, Codable, Sendable {
   package let address: IPAddress
   package let port: UInt16
-  /// Connections that are open now: established ones, and others, such as those that are about to end. UDP has only others.
+  /// Connections that are open now: established ones, and others, such as those that are about to end. UDP has only
+  /// others.
   package var active: UInt32
   package var inactive: UInt32
   /// How many clients are to come back to it for a while.
@@ -35,7 +36,8 @@ package struct ServerCounters: Hashable, Codable, Sendable {
   }
 }
 
-/// What went through. A counter begins at 0 when its service or server is added. Where servers answer directly, nothing leaves.
+/// What went through. A counter begins at 0 when its service or server is added. Where servers answer directly, nothing
+/// leaves.
 package struct TrafficCounters: Hashable, Codable, Sendable {
   package var connections: UInt64 = 0
   /// From clients and to them.

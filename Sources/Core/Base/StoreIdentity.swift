@@ -2,7 +2,8 @@
 
 /// Tells one etcd cluster from another.
 package struct StoreIdentity: Hashable, Codable, Sendable, CustomStringConvertible {
-  /// etcd's own cluster id. It is a hash of the peer URLs and the token, so all clusters with default settings have the same.
+  /// etcd's own cluster id. It is a hash of the peer URLs and the token, so all clusters with default settings have the
+  /// same.
   package let cluster: UInt64
   /// A random number that the first node to ask has written there, which tells those apart.
   package let mark: UInt64

@@ -63,7 +63,8 @@ struct Placement: Sendable {
     if let doubt = doubtedAt, doubt <= begun { doubtedAt = nil }
   }
 
-  /// Repairs that do not last are checked later each time: a request may be charged for, and the opponent may be a program.
+  /// Repairs that do not last are checked later each time: a request may be charged for, and the opponent may be a
+  /// program.
   private func laterLooks(_ settings: ProviderSettings, from now: Instant) -> [Instant] {
     let first = Duration.seconds(2).doubled(max(fruitlessRepairs - 1, 0), atMost: .seconds(8192))
     return ([first] + [.seconds(10), settings.timeout].filter { $0 > first }.sorted()).map { now + $0 }

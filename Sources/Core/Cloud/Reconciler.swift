@@ -100,7 +100,8 @@ package struct Reconciler: Sendable {
 
   /// Says what is due. To be called after each input.
   ///
-  /// - Parameter hasLease: Whether the node's lease lives. After a pause of the host it has ended before the election has said so.
+  /// - Parameter hasLease: Whether the node's lease lives. After a pause of the host it has ended before the election
+  ///   has said so.
   /// - Returns: The order, and when to be called again; never when only an input can bring work.
   package mutating func advance(hasLease: Bool, at now: Instant) -> (order: Order?, again: Instant?) {
     if let run {

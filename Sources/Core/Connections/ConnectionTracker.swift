@@ -1,5 +1,5 @@
-// Ends the TCP connections that a move has broken, so that no client waits for an answer that cannot come. It follows the election
-// and has no say in it. Docs/Design/Connections.md explains the whole.
+// Ends the TCP connections that a move has broken, so that no client waits for an answer that cannot come. It follows
+// the election and has no say in it. Docs/Design/Connections.md explains the whole.
 //
 //     holder        lists its connections every second, and replicates the differences      ListExchange
 //     old holder    lists them once more, and aborts them when another host serves          Releases
@@ -141,10 +141,11 @@ package struct ConnectionTracker {
     releases.advance(plan, &exchange, host)
   }
 
-  /// Counts the connections that keep a drain going; nil when the kernel does not say. The peers get them too, so that they do not
-  /// tickle finished ones when the drain ends.
+  /// Counts the connections that keep a drain going; nil when the kernel does not say. The peers get them too, so that
+  /// they do not tickle finished ones when the drain ends.
   ///
-  /// - Parameter master: The addresses of the node that serves the VIPs now. Its own clients cannot reach this host any more.
+  /// - Parameter master: The addresses of the node that serves the VIPs now. Its own clients cannot reach this host any
+  ///   more.
   package mutating func count(_ vips: [IPAddress], master: [IPAddress], _ host: some ConnectionHost) -> Int? {
     // Nothing is forwarded for a link-local VIP, and its list must stay as it is.
     let addresses = Set<IPAddress>(vips.filter { held.contains($0) && !$0.isLinkLocal })

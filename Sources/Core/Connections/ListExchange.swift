@@ -4,7 +4,8 @@ import Base
 
 /// The streams to and from all peers.
 struct ListExchange {
-  /// It lasts as long as both incarnations, also while the peer is silent or not configured: the numbers must never begin anew.
+  /// It lasts as long as both incarnations, also while the peer is silent or not configured: the numbers must never
+  /// begin anew.
   private struct Link {
     let peer: ListPeer
     var sender = ListSender()

@@ -1,5 +1,5 @@
-// Keeps one peer's copy of the list up to date. The next difference is worked out only when the last one has been acknowledged, so
-// a slow peer costs a bounded amount of memory, and skips the states that it was too slow for.
+// Keeps one peer's copy of the list up to date. The next difference is worked out only when the last one has been
+// acknowledged, so a slow peer costs a bounded amount of memory, and skips the states that it was too slow for.
 
 import Base
 

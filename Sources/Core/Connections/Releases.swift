@@ -1,5 +1,5 @@
-// The old holder's part. When a VIP leaves, its connections are listed one last time. They are ended only once another host serves
-// the VIP: should it come back first, they go on as if nothing had happened.
+// The old holder's part. When a VIP leaves, its connections are listed one last time. They are ended only once another
+// host serves the VIP: should it come back first, they go on as if nothing had happened.
 
 import Base
 

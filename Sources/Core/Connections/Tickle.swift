@@ -1,6 +1,7 @@
-// A tickle is a bare ACK from a VIP whose numbers do not fit. The client answers with an ACK that has the right numbers (RFC 9293,
-// section 3.10.7.4), and a host that does not know the connection answers that with a reset that the client accepts. A reset with a
-// guessed number would be ignored (RFC 5961, section 3.2). A connection that lives on the sender takes no harm.
+// A tickle is a bare ACK from a VIP whose numbers do not fit. The client answers with an ACK that has the right numbers
+// (RFC 9293, section 3.10.7.4), and a host that does not know the connection answers that with a reset that the client
+// accepts. A reset with a guessed number would be ignored (RFC 5961, section 3.2). A connection that lives on the
+// sender takes no harm.
 
 import Base
 
@@ -8,8 +9,8 @@ package struct Tickle: Hashable, Sendable {
   package let sequence: UInt32
   package let acknowledgement: UInt32
 
-  /// A stateful filter such as conntrack drops what is ahead of the window, and lets pass what is behind. Of two numbers that are
-  /// half the number space apart, one is behind.
+  /// A stateful filter such as conntrack drops what is ahead of the window, and lets pass what is behind. Of two
+  /// numbers that are half the number space apart, one is behind.
   package static let all: [Tickle] = [0, 1 << 31].flatMap { (sequence: UInt32) in
     [0, 1 << 31].map { Tickle(sequence: sequence, acknowledgement: $0) }
   }

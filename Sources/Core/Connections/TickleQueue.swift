@@ -1,4 +1,5 @@
-// The order of tickles. Every client gets its first tickle before any gets a second, since the first is enough without a filter.
+// The order of tickles. Every client gets its first tickle before any gets a second, since the first is enough without
+// a filter.
 
 import Base
 
@@ -38,8 +39,8 @@ struct TickleQueue {
   /// Traffic may follow some seconds after a cloud has reported the move.
   static let pausesForCloud: [Duration] = pauses + [.seconds(5)]
 
-  /// A client's answer goes to the old holder until the routers have followed. Most have by then, and an earlier tickle would use up
-  /// the one answer that Linux gives in 500 ms.
+  /// A client's answer goes to the old holder until the routers have followed. Most have by then, and an earlier tickle
+  /// would use up the one answer that Linux gives in 500 ms.
   static let delayForRouters: Duration = .milliseconds(100)
 
   /// Routers that do not prefer the new route follow only when the old holder's sessions have timed out.

@@ -1,13 +1,13 @@
-// Keeps a node's claims in the store: says what to ask next, and takes the answers, in any order, late or never. There is no clock and no
-// network in here.
+// Keeps a node's claims in the store: says what to ask next, and takes the answers, in any order, late or never. There
+// is no clock and no network in here.
 //
 //     claims ──►  Claimant  ──► requests ──► store
 //     news   ◄──            ◄── answers  ◄──
 //
 // - A vote is an entry that goes with the node's lease. A grant counts from when the lease was asked for, so it ends
 //   here before it can end there.
-// - Nothing is ever written over an entry that has changed since it was read. So a request that was given up, and is carried out later all
-//   the same, does no harm: it was for an entry as it was then.
+// - Nothing is ever written over an entry that has changed since it was read. So a request that was given up, and is
+//   carried out later all the same, does no harm: it was for an entry as it was then.
 // - After a request with an unknown outcome, everything is read again.
 // - Each agent is registered as that of its node, and no agent claims in the name of another one that lives.
 
@@ -300,7 +300,8 @@ package struct Claimant: Hashable, Sendable {
     batch.records[claim.group] = new
   }
 
-  /// A name from the store, where anybody may have written anything, fit for status and log. That of a node stays as it is.
+  /// A name from the store, where anybody may have written anything, fit for status and log. That of a node stays as it
+  /// is.
   private static func shown(_ node: String) -> String { ReceivedText.shown(node, atMost: 64) }
 
   /// Stands for the revision of a change that is under way.

@@ -1,6 +1,6 @@
-// Which etcd cluster each endpoint belongs to, and which of them a node deals with. It stays with the first that it reached, so a stray
-// endpoint is passed over like one that is down. It moves on only when that cluster is gone, as after a rebuild. Whether the votes of the
-// new one count is for the nodes to settle among themselves.
+// Which etcd cluster each endpoint belongs to, and which of them a node deals with. It stays with the first that it
+// reached, so a stray endpoint is passed over like one that is down. It moves on only when that cluster is gone, as
+// after a rebuild. Whether the votes of the new one count is for the nodes to settle among themselves.
 
 import Base
 

@@ -1,4 +1,5 @@
-// The few calls of etcd's interface that an arbiter needs (version 3; api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto).
+// The few calls of etcd's interface that an arbiter needs (version 3; api/etcdserverpb/rpc.proto and
+// api/mvccpb/kv.proto).
 
 import Base
 import Protocols

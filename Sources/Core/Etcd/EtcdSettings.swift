@@ -9,7 +9,8 @@ package struct EtcdSettings: Codable, Hashable, Sendable {
   package var endpoints: [Endpoint]
   /// How TLS is spoken with all of them; nil for not at all.
   package var tls: TLSSettings?
-  /// How long a vote lives whose holder has fallen silent, 1 s or more. etcd makes it longer than its own elections take.
+  /// How long a vote lives whose holder has fallen silent, 1 s or more. etcd makes it longer than its own elections
+  /// take.
   package var span: Duration = defaultSpan
 
   package init(endpoints: [Endpoint], tls: TLSSettings? = nil) { (self.endpoints, self.tls) = (endpoints, tls) }

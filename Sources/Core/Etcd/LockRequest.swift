@@ -1,5 +1,5 @@
-// What a node and its side of the arbiter say to each other. An arbiter is a store outside of the cluster, such as etcd, that gives each
-// group to one node at a time.
+// What a node and its side of the arbiter say to each other. An arbiter is a store outside of the cluster, such as
+// etcd, that gives each group to one node at a time.
 
 import Base
 
@@ -36,7 +36,8 @@ package enum ArbiterNews: Hashable, Codable, Sendable {
   case store(StoreIdentity, isUnanimous: Bool)
   /// The store has taken so long to answer a request other than a renewal, which a proxy may hold back.
   case latency(Duration)
-  /// All that was granted under this lease counts for so long, from when that was asked for; no longer at all when that is zero.
+  /// All that was granted under this lease counts for so long, from when that was asked for; no longer at all when that
+  /// is zero.
   case lease(UInt64, since: Instant, for: Duration)
   /// The node has the arbiter's vote, and is to be master in this term or a later one.
   case granted(group: String, claim: UInt64, lease: UInt64, term: UInt64)

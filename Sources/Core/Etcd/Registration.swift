@@ -1,5 +1,5 @@
-// Which agent speaks for a node, and which nodes it counts. Two agents of one name would have two votes where there is one. And an agent whose
-// file has other nodes counts majorities that need not meet those of the others.
+// Which agent speaks for a node, and which nodes it counts. Two agents of one name would have two votes where there is
+// one. And an agent whose file has other nodes counts majorities that need not meet those of the others.
 
 /// An agent, as it stands in the store.
 struct Registration: Hashable, Sendable {

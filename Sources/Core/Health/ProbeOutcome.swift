@@ -6,8 +6,8 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
   case passed(Duration)
   /// Nothing listens: the connection was refused.
   case refused
-  /// Nothing listens any more, and the connection that stood has ended: with a goodbye, as of a service that is stopped,
-  /// or without one, as of a service that died. Only where the protocol has a goodbye.
+  /// Nothing listens any more, and the connection that stood has ended: with a goodbye, as of a service that is
+  /// stopped, or without one, as of a service that died. Only where the protocol has a goodbye.
   case gone(saidGoodbye: Bool)
   /// No complete answer within the timeout; how far it got.
   case timeout(Stage)

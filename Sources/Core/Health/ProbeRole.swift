@@ -1,5 +1,5 @@
-// Probes that ask a database which role it has. Such an answer is a decision of the database or its manager, and no symptom that
-// a second attempt would have to confirm. Docs/Design/Primaries.md has the rules.
+// Probes that ask a database which role it has. Such an answer is a decision of the database or its manager, and no
+// symptom that a second attempt would have to confirm. Docs/Design/Primaries.md has the rules.
 
 extension ProbeSpecification.Kind {
   /// The role that the server must have; nil when any will do.

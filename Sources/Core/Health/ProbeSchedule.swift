@@ -2,11 +2,11 @@
 //
 // Each attempt belongs to one line of a grid that is an interval wide, and comes up to a tenth of an interval after
 // its line, by chance: many probes spread, and yet a day has exactly as many intervals as it should, since a late
-// attempt does not move the next line. Chance chooses among the ticks of a clock that all probes share, so that a thousand
-// a second wake their thread a hundred times, not a thousand. While results have not settled - fewer of one kind in a row
-// than `rise` or `fall` ask for - the next attempt follows after `fast-interval` instead; then the probe returns to its
-// grid.
-// Docs/Reference/Probes.md has the keys; the bound below is what follows from all of them together.
+// attempt does not move the next line. Chance chooses among the ticks of a clock that all probes share, so that a
+// thousand a second wake their thread a hundred times, not a thousand. While results have not settled - fewer of one
+// kind in a row than `rise` or `fall` ask for - the next attempt follows after `fast-interval` instead; then the probe
+// returns to its grid. Docs/Reference/Probes.md has the keys; the bound below is what follows from all of them
+// together.
 
 import Base
 
@@ -14,7 +14,8 @@ import Base
 package struct ProbeSchedule: Hashable, Sendable {
   /// How much later than its line an attempt may be, as a share of the interval.
   package static let jitter = 0.1
-  /// The distance of the ticks on which attempts fall, where the jitter leaves room for one: at intervals of 100 ms or more.
+  /// The distance of the ticks on which attempts fall, where the jitter leaves room for one: at intervals of 100 ms or
+  /// more.
   package static let tick = Duration.milliseconds(10)
 
   private let interval: Duration
@@ -74,10 +75,10 @@ package struct ProbeSchedule: Hashable, Sendable {
 
 /// How long it takes at most until a failure of the service is a verdict.
 ///
-/// The service may fail right after it has answered. The next attempt then begins an interval later, and a tenth for the
-/// jitter; `fall` of them must fail, the later ones at the quicker pace, none before the one before has ended; and each
-/// may have to wait for its turn where more probes are configured than may be under way. An attempt that waited may have
-/// left its line behind, so then each has its own jitter.
+/// The service may fail right after it has answered. The next attempt then begins an interval later, and a tenth for
+/// the jitter; `fall` of them must fail, the later ones at the quicker pace, none before the one before has ended; and
+/// each may have to wait for its turn where more probes are configured than may be under way. An attempt that waited
+/// may have left its line behind, so then each has its own jitter.
 package struct DetectionBound: Hashable, Sendable {
   /// The service refuses, closes, or answers wrongly, at once.
   package let error: Duration

@@ -1,4 +1,5 @@
-// The client/server protocol of MySQL and MariaDB, version 10 with the capabilities of 4.1: packets, the login, and results as text.
+// The client/server protocol of MySQL and MariaDB, version 10 with the capabilities of 4.1: packets, the login, and
+// results as text.
 
 /// A packet of either side.
 package struct MySQLPacket: Hashable {
@@ -115,7 +116,8 @@ package struct MySQLGreeting {
   /// Nil when the payload is no greeting.
   package init?(_ payload: [UInt8]) {
     guard payload.first == 10, let versionEnd = payload.firstIndex(of: 0) else { return nil }
-    // Connection id (4), nonce (8), filler, capabilities (2), 16 more bytes, the rest of the nonce (12), a zero, the method.
+    // Connection id (4), nonce (8), filler, capabilities (2), 16 more bytes, the rest of the nonce (12), a zero, the
+    // method.
     let rest: [UInt8] = Array(payload[(versionEnd + 1)...])
     guard rest.count >= 43 else { return nil }
     let capabilities = Int(rest[13]) | Int(rest[14]) << 8

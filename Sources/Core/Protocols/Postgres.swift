@@ -1,5 +1,5 @@
-// A PostgreSQL session up to a simple query, protocol 3.0 (its manual, "Frontend/Backend Protocol", "Message Flow" and "Message
-// Formats").
+// A PostgreSQL session up to a simple query, protocol 3.0 (its manual, "Frontend/Backend Protocol", "Message Flow" and
+// "Message Formats").
 
 /// What a client sends.
 package enum PostgresRequest {

@@ -1,4 +1,5 @@
-// The client's side of SCRAM-SHA-256 (RFC 5802 and 7677), without channel binding. The password is taken as it is, without SASLprep.
+// The client's side of SCRAM-SHA-256 (RFC 5802 and 7677), without channel binding. The password is taken as it is,
+// without SASLprep.
 
 /// One exchange.
 package struct SCRAM {
@@ -51,8 +52,8 @@ package struct SCRAM {
     return withoutProof + Array(",p=".utf8) + cryptography.base64(clientKey.masked(with: signature))
   }
 
-  /// Whether the server's last message proves that it knows the password. A signature is good for one try, so the time that the
-  /// comparison takes gives nothing away.
+  /// Whether the server's last message proves that it knows the password. A signature is good for one try, so the time
+  /// that the comparison takes gives nothing away.
   package func accepts(_ message: [UInt8]) -> Bool {
     Array(message.prefix { $0 != UInt8(ascii: ",") }) == serverFinal
   }

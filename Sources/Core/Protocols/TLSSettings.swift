@@ -2,8 +2,8 @@
 
 /// A probe's side of TLS (RFC 8446).
 package struct TLSSettings: Codable, Hashable, Sendable {
-  /// The name that is asked for (SNI, RFC 6066, section 3) and that the certificate must be for; nil to ask for none and
-  /// to expect a certificate for the address that is connected to.
+  /// The name that is asked for (SNI, RFC 6066, section 3) and that the certificate must be for; nil to ask for none
+  /// and to expect a certificate for the address that is connected to.
   package var serverName: String?
   /// Whether the certificate must be in its time, for that name and from an authority that is trusted.
   package var verifies: Bool

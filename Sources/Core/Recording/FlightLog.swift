@@ -1,5 +1,5 @@
-// What happened to a node, one turn behind the other: what went in, when, and which random numbers it drew. That is all that its
-// decisions depend on.
+// What happened to a node, one turn behind the other: what went in, when, and which random numbers it drew. That is all
+// that its decisions depend on.
 //
 // A turn is written before the node takes it, so that one which kills the agent is the last in the log.
 

@@ -1,5 +1,5 @@
-// The last minutes of a node in one file: how it stood, what happened from then on, and how it stood in the end, if it got there.
-// Fed with that, the same code comes to the same decisions.
+// The last minutes of a node in one file: how it stood, what happened from then on, and how it stood in the end, if it
+// got there. Fed with that, the same code comes to the same decisions.
 
 import Base
 import Election

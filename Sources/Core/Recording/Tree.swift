@@ -1,5 +1,5 @@
-// A value taken apart, and the bytes for it. Names of fields are written once and referred to by number from then on, so that
-// a thousand groups do not cost a thousand times their names.
+// A value taken apart, and the bytes for it. Names of fields are written once and referred to by number from then on,
+// so that a thousand groups do not cost a thousand times their names.
 
 /// What a value is made of.
 enum Tree {

@@ -12,10 +12,10 @@ package struct AddressLifetime: Hashable, Codable, Sendable {
   /// Up to so many addresses have the short lifetime behind a gate too.
   private static let fewAddresses: Int = 100
 
-  /// When agent and guardian are both gone, and there is no gate or a firewall reload has removed it, nothing else ends an
-  /// answer. So the lifetime is as short as it can be. But each refresh costs the kernel 20 µs an address and every listener
-  /// an event, so many addresses rely on their gate. More than a thousand live longer still: the kernel looks through all of
-  /// them to refresh one.
+  /// When agent and guardian are both gone, and there is no gate or a firewall reload has removed it, nothing else ends
+  /// an answer. So the lifetime is as short as it can be. But each refresh costs the kernel 20 µs an address and every
+  /// listener an event, so many addresses rely on their gate. More than a thousand live longer still: the kernel looks
+  /// through all of them to refresh one.
   ///
   /// - Parameters:
   ///   - interval: Between two heartbeats, with which the refresh is made. One of them may fail.

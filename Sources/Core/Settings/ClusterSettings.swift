@@ -13,8 +13,8 @@ package struct NodeSettings: Hashable, Codable, Sendable {
   package var name: String
   /// Where its heartbeats come from and go to. The n-th addresses of two nodes make their n-th path.
   package var addresses: [IPAddress]
-  /// The addresses that the host itself has in their place, where something in between translates them; none where it has
-  /// those of `addresses`.
+  /// The addresses that the host itself has in their place, where something in between translates them; none where it
+  /// has those of `addresses`.
   package var bind: [IPAddress]
   /// What the host calls interfaces that the groups name otherwise, by the groups' names.
   package var interfaces: [String: String] = [:]
@@ -40,7 +40,8 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   package var cluster: String
   /// The time between two heartbeats, 5 ms to 60 s.
   package var interval: Duration
-  /// How long this node may be silent before its groups move; nil where that follows from the interval. Each node has its own.
+  /// How long this node may be silent before its groups move; nil where that follows from the interval. Each node has
+  /// its own.
   package var timeout: Duration?
   /// The UDP port of heartbeats.
   package var port: UInt16
@@ -88,7 +89,8 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   /// The default UDP port.
   package static let defaultPort: UInt16 = 7112
 
-  /// This node's lease and detection time. With a timeout, heartbeats are sent more often than `timing.interval` announces.
+  /// This node's lease and detection time. With a timeout, heartbeats are sent more often than `timing.interval`
+  /// announces.
   package var timing: Timing { Timing(interval: interval, timeout: timeout) }
 
   /// Whether other settings have the same addresses in the same groups.

@@ -27,8 +27,8 @@ extension ClusterSettings {
     return String(repeating: "0", count: 16 - digits.count) + digits
   }
 
-  /// What must be equal of a group. Priorities go by the nodes' names. A heartbeat lists verdicts by position, so the order
-  /// of probes counts.
+  /// What must be equal of a group. Priorities go by the nodes' names. A heartbeat lists verdicts by position, so the
+  /// order of probes counts.
   private func fields(of group: GroupSettings) -> Fields {
     Fields(
       group.name,

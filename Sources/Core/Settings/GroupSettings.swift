@@ -81,7 +81,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var onConflict: ConflictRule = .keep
   /// How the neighbours are told where the addresses are.
   package var announcement = AnnouncementSettings()
-  /// Whether hosts are real servers of a balancer that lets them answer directly: they have the addresses on `lo` as well.
+  /// Whether hosts are real servers of a balancer that lets them answer directly: they have the addresses on `lo` as
+  /// well.
   package var isDirectReturn = false
   /// Whether TCP connections are to be reset when the addresses have moved.
   package var resetsConnections: Bool = true
@@ -122,7 +123,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isRouted: Bool { bgp != nil || isAnycast }
   /// Whether only the host of a database's primary may have the addresses.
   package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
-  /// Whether a cloud delivers the addresses, by its API or its load balancer. ARP and pings say nothing about their holder then.
+  /// Whether a cloud delivers the addresses, by its API or its load balancer. ARP and pings say nothing about their
+  /// holder then.
   package var isInCloud: Bool { provider != nil || healthPort != nil }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }

@@ -1,5 +1,5 @@
-// One file serves all hosts, and hosts may call their interfaces otherwise. The groups' names are those of the file; each node
-// says what its host calls them.
+// One file serves all hosts, and hosts may call their interfaces otherwise. The groups' names are those of the file;
+// each node says what its host calls them.
 
 import Base
 import Health

@@ -1,5 +1,6 @@
-// Many groups move a few at a time. A master must renew its lease, and read its voters' answers, within a part of an interval. Behind the
-// work for thousands of groups that would come too late: it would lose them all, and all would move again, for ever.
+// Many groups move a few at a time. A master must renew its lease, and read its voters' answers, within a part of an
+// interval. Behind the work for thousands of groups that would come too late: it would lose them all, and all would
+// move again, for ever.
 
 import Base
 

@@ -1,5 +1,5 @@
-// Whom a node asks: the service on its own host, with `peers` that of the other nodes over the network, and each server to which
-// the group's virtual services may send clients.
+// Whom a node asks: the service on its own host, with `peers` that of the other nodes over the network, and each server
+// to which the group's virtual services may send clients.
 
 import Balancing
 import Base

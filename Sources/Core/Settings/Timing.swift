@@ -16,8 +16,8 @@ package struct Timing: Hashable, Codable, Sendable {
     self.interval = interval
   }
 
-  /// The timing whose lease lasts for a timeout. Every release derives a peer's lease from the announced interval, so a timeout
-  /// travels as a longer one, in whole microseconds.
+  /// The timing whose lease lasts for a timeout. Every release derives a peer's lease from the announced interval, so a
+  /// timeout travels as a longer one, in whole microseconds.
   package init(interval: Duration, timeout: Duration?) {
     let announced: Duration? = timeout.map { .microseconds(($0.nanoseconds * 4 / 7 + 999) / 1000) }
     self.interval = max(interval, announced ?? interval)
@@ -41,8 +41,8 @@ package struct Timing: Hashable, Codable, Sendable {
   /// own as is reckoned with. Below `leaseRunsOut`, or two hosts could answer at once.
   package var latestAnswer: Duration { gateTime.scaled(by: 1 / (1 - Self.drift)) }
 
-  /// How late a heartbeat may be before the gate has closed in spite of it, on a kernel with this tick. At or below zero
-  /// a gate cannot be kept open.
+  /// How late a heartbeat may be before the gate has closed in spite of it, on a kernel with this tick. At or below
+  /// zero a gate cannot be kept open.
   ///
   /// - Parameter pace: The time between two heartbeats, where a timeout makes the announced interval longer.
   package func gateMargin(tick: Duration, pace: Duration? = nil) -> Duration {
@@ -85,24 +85,26 @@ package struct Timing: Hashable, Codable, Sendable {
   }
 
   /// What one rank waits for each better rank: longer than all that a live, better one may wait for before it is seen
-  /// taking over. That is its own verdict, though it may have heard one more heartbeat of the old master; or, if it has just
-  /// started, a detection time of listening by its own clock; or a successor that the old master has named. So it is
-  /// longer than those by the drift and the time that news may take.
+  /// taking over. That is its own verdict, though it may have heard one more heartbeat of the old master; or, if it has
+  /// just started, a detection time of listening by its own clock; or a successor that the old master has named. So it
+  /// is longer than those by the drift and the time that news may take.
   package var rankDelay: Duration {
     max(detectionTime(), Self.handoverTimeout).scaled(by: 1 + Self.drift) + Self.candidacy
   }
 
-  /// How long a node that has just become able to take over, or changed its rank, waits before it does: the others may have
-  /// changed in the same moment, and each must have heard of the other, even if the first heartbeat is lost.
+  /// How long a node that has just become able to take over, or changed its rank, waits before it does: the others may
+  /// have changed in the same moment, and each must have heard of the other, even if the first heartbeat is lost.
   package static let candidacy: Duration = .milliseconds(25)
 
   /// An agent that was later than this reads queued heartbeats for this long before it takes a group over.
   package static let catchUp: Duration = .milliseconds(5)
 
-  /// How long a new master is waited for whose predecessor has said that it is one: a heartbeat of a slow agent or two lost ones.
+  /// How long a new master is waited for whose predecessor has said that it is one: a heartbeat of a slow agent or two
+  /// lost ones.
   package static let handoverTimeout: Duration = candidacy * 4
 
-  /// How long a kernel may take to change addresses before another node is better. All that was asked of it before comes first.
+  /// How long a kernel may take to change addresses before another node is better. All that was asked of it before
+  /// comes first.
   package func kernelTimeout(forAddresses count: Int) -> Duration {
     max(detectionTime(), Self.phaseDeadline) + .milliseconds(5) * count
   }

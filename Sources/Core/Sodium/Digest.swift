@@ -1,5 +1,5 @@
-// Nothing in this target calls `sodium_init`. That chooses among implementations, of which the portable ones do, and opens the
-// source of randomness, which a pure target must not.
+// Nothing in this target calls `sodium_init`. That chooses among implementations, of which the portable ones do, and
+// opens the source of randomness, which a pure target must not.
 
 import CSodium
 

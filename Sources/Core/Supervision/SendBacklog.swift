@@ -17,7 +17,8 @@ package struct SendBacklog: Hashable, Sendable {
   /// - Parameters:
   ///   - isDrained: Whether everything that was sent has been read.
   ///   - addresses: How many the other end may be removing just now, for a millisecond each.
-  /// - Returns: Whether the timeout has passed, so that the other end is to be replaced. It is asked for once each time.
+  /// - Returns: Whether the timeout has passed, so that the other end is to be replaced. It is asked for once each
+  ///   time.
   package mutating func isLost(isDrained: Bool, addresses: Int = 0, at now: Instant) -> Bool {
     guard !isDrained else {
       unreadSince = nil

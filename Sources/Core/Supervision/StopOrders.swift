@@ -1,5 +1,5 @@
-// A second order to stop ends a drain. But Ctrl-C and `systemctl kill` signal agent and guardian alike, and the guardian passes its
-// signal on, so that one order arrives twice.
+// A second order to stop ends a drain. But Ctrl-C and `systemctl kill` signal agent and guardian alike, and the
+// guardian passes its signal on, so that one order arrives twice.
 
 import Base
 

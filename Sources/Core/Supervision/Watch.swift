@@ -192,8 +192,8 @@ package struct Watch: Hashable, Sendable {
     }
   }
 
-  /// The pulse after a beat: good until the agent said, or for its time once more when the beat lay there while the guardian was
-  /// away, since those that followed it may have found no room.
+  /// The pulse after a beat: good until the agent said, or for its time once more when the beat lay there while the
+  /// guardian was away, since those that followed it may have found no room.
   private func beating(_ due: Instant, _ now: Instant, _ incarnation: Incarnation) -> Pulse {
     guard case .beating(_, let last, let isProlonged) = incarnation.pulse else {
       return .beating(at: now, due: due, isProlonged: false)

@@ -1,5 +1,5 @@
-// The number of a virtual router is one of 255 that everybody on a link chooses from, and most choose 51. Only the addresses tell
-// whether an advertisement with this number is about the same virtual router.
+// The number of a virtual router is one of 255 that everybody on a link chooses from, and most choose 51. Only the
+// addresses tell whether an advertisement with this number is about the same virtual router.
 
 import Base
 
@@ -7,7 +7,8 @@ import Base
 package enum AddressComparison: Hashable, Sendable {
   /// The same ones, in any order.
   case same
-  /// Some are shared, as while the routers' files are changed one after the other. Both would answer for these, so it counts.
+  /// Some are shared, as while the routers' files are changed one after the other. Both would answer for these, so it
+  /// counts.
   case overlapping
   /// None is shared: it belongs to another virtual router.
   case disjoint

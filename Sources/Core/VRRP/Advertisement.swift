@@ -15,7 +15,8 @@ package struct Advertisement: Hashable, Codable, Sendable {
   package var router: UInt8
   /// 1 to 254; 255 for the owner of the addresses, 0 for a master that stops.
   package var priority: UInt8
-  /// How often the master says so. In version 2 whole seconds up to 255, in version 3 hundredths of a second up to 40.95 s.
+  /// How often the master says so. In version 2 whole seconds up to 255, in version 3 hundredths of a second up to
+  /// 40.95 s.
   package var interval: Duration
   /// The virtual addresses, all of one family.
   package var addresses: [IPAddress]

@@ -1,6 +1,7 @@
-// The checksum of VRRP over IPv4 was read in several ways. RFC 3768 covers the message alone. RFC 5798 speaks of a pseudo-header,
-// which keepalived and FRR add, and Cisco, Juniper and Arista do not; RFC 9568 (section 5.2.8) decides for the latter. Some send
-// to one host and reckon with the group's address. So a receiver takes each of them, and a sender can be told which.
+// The checksum of VRRP over IPv4 was read in several ways. RFC 3768 covers the message alone. RFC 5798 speaks of a
+// pseudo-header, which keepalived and FRR add, and Cisco, Juniper and Arista do not; RFC 9568 (section 5.2.8) decides
+// for the latter. Some send to one host and reckon with the group's address. So a receiver takes each of them, and a
+// sender can be told which.
 
 import Base
 

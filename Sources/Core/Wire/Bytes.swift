@@ -1,7 +1,7 @@
 // Reading and writing of integers in network order and of blocks, without a chance to run off the end.
 //
-// A block is a type, the length of its value, and the value. So a reader can step over a block that it does not know, and
-// over what a later version has put behind a value.
+// A block is a type, the length of its value, and the value. So a reader can step over a block that it does not know,
+// and over what a later version has put behind a value.
 
 /// Reads big-endian integers and blocks from the front of a buffer.
 struct ByteReader {

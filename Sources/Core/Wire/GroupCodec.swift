@@ -5,7 +5,8 @@ import Election
 
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
 enum BlockType: UInt8, CaseIterable {
-  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` and `host` are in a group.
+  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` and `host` are
+  /// in a group.
   case group = 1
   /// The phase of a handover.
   case handover = 2

@@ -1,9 +1,9 @@
-// Heartbeats as bytes: a header, blocks, and a MAC. Docs/Reference/WireFormat.md has the layout; this target is its only
-// implementation.
+// Heartbeats as bytes: a header, blocks, and a MAC. Docs/Reference/WireFormat.md has the layout; this target is its
+// only implementation.
 //
-// Before the MAC holds, a datagram can only be refused: by its length, by the fields of its header that have fixed places, and
-// by one hash. Blocks that this version does not know are skipped, and so is what stands behind the known part of a value:
-// a newer version may say more while old and new run side by side.
+// Before the MAC holds, a datagram can only be refused: by its length, by the fields of its header that have fixed
+// places, and by one hash. Blocks that this version does not know are skipped, and so is what stands behind the known
+// part of a value: a newer version may say more while old and new run side by side.
 
 import Base
 import Election

@@ -1,12 +1,13 @@
-// Which key signs. A rotation that has missed a host must not cut that host off: both sides would become master. So a node signs
-// with the first key of its file that its peers have. Docs/Reference/WireFormat.md has the rules.
+// Which key signs. A rotation that has missed a host must not cut that host off: both sides would become master. So a
+// node signs with the first key of its file that its peers have. Docs/Reference/WireFormat.md has the rules.
 
 import Base
 import Election
 
 /// Chooses the signing key for each peer. Pure.
 package struct KeyChoice: Sendable {
-  /// What a peer's datagrams have shown, admitted or not. They may be recordings or forgeries, so this never counts for a live peer.
+  /// What a peer's datagrams have shown, admitted or not. They may be recordings or forgeries, so this never counts for
+  /// a live peer.
   private struct Hint: Sendable {
     /// Of the last authentic heartbeat.
     var host: HostRecord?

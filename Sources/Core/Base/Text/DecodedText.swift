@@ -18,7 +18,8 @@ package struct DecodedText: Hashable, Sendable {
   /// either: only the reader knows whether it stands in a place that matters.
   package let utf8: [UInt8]
 
-  /// Decodes a file. Without a byte order mark, its first character must be ASCII for UTF-16 or UTF-32 to be recognised.
+  /// Decodes a file. Without a byte order mark, its first character must be ASCII for UTF-16 or UTF-32 to be
+  /// recognised.
   package init(_ bytes: [UInt8]) {
     encoding = Encoding.allCases.first { $0.begins(bytes) } ?? .utf8
     utf8 = Self.normalized(encoding.transcoded(bytes))

@@ -1,4 +1,5 @@
-// Numbers as other locales and spreadsheets write them. Each has two readings, so it is refused by name and not guessed.
+// Numbers as other locales and spreadsheets write them. Each has two readings, so it is refused by name and not
+// guessed.
 
 /// Explains why a number or an address could not be read.
 package enum NumberSlips {

@@ -1,6 +1,7 @@
 // Columns of text, as wide as they need to be.
 
-/// Rows under a header. Where the width is limited the last column is cut, and left out if too little of it would remain.
+/// Rows under a header. Where the width is limited the last column is cut, and left out if too little of it would
+/// remain.
 package struct TextTable {
   private var rows: [[String]]
   private let rightAligned: Set<Int>

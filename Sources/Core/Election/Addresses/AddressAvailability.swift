@@ -69,7 +69,8 @@ struct AddressAvailability: Hashable, Codable, Sendable {
 
   /// Why this host can serve nothing of the group; nil when it can serve some of it.
   func shortage(_ settings: GroupSettings, _ context: Context) -> Ineligibility? {
-    // Without carrier on the interface of its advertisements a VRRP group gives up the addresses on other interfaces too.
+    // Without carrier on the interface of its advertisements a VRRP group gives up the addresses on other interfaces
+    // too.
     if !down.isEmpty, let interface = settings.vrrpInterface, down.contains(interface),
       !settings.untracked.contains(where: { $0.interface == interface })
     {

@@ -9,7 +9,8 @@ package enum AddressFault: Hashable, Codable, Sendable {
   /// The interface is a port of this bridge or bond, which receives its traffic.
   case port(of: String)
 
-  /// Whether the host cannot hold the address at all. On a port, IPv4 usually still answers, which is better than no master.
+  /// Whether the host cannot hold the address at all. On a port, IPv4 usually still answers, which is better than no
+  /// master.
   var isFatal: Bool {
     if case .port = self { false } else { true }
   }

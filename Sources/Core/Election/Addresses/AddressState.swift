@@ -1,4 +1,5 @@
-// What a group knows of its VIPs on this host, in whatever state it is: which of them the host can serve, and why it leaves them alone.
+// What a group knows of its VIPs on this host, in whatever state it is: which of them the host can serve, and why it
+// leaves them alone.
 
 import Base
 import Settings

@@ -1,5 +1,5 @@
-// A node that leaves a group to another host goes on asking for the address. Hosts are told from nodes by their MAC addresses, and
-// that of a node which has not been heard may be unknown: so the owner may turn out to be the master.
+// A node that leaves a group to another host goes on asking for the address. Hosts are told from nodes by their MAC
+// addresses, and that of a node which has not been heard may be unknown: so the owner may turn out to be the master.
 
 import Base
 import Settings
@@ -11,7 +11,8 @@ struct ForeignOwner: Hashable, Codable, Sendable {
   /// The nodes that had not been heard then. A node that had been heard is not suspected: two nodes would pass the
   /// group back and forth beside a real owner.
   private let unheard: Set<String>
-  /// When it is asked next, and how many questions are unanswered. They are counted, since an agent that was away has asked nothing.
+  /// When it is asked next, and how many questions are unanswered. They are counted, since an agent that was away has
+  /// asked nothing.
   private var askAt: Instant
   private var unanswered: Int = 0
 

@@ -33,8 +33,8 @@ struct Repairs: Hashable, Codable, Sendable {
     refusals = 0
   }
 
-  /// Notes that an address is gone, and returns the delay before it is put back: none the first time, and a growing one if another
-  /// program keeps deleting it.
+  /// Notes that an address is gone, and returns the delay before it is put back: none the first time, and a growing one
+  /// if another program keeps deleting it.
   mutating func pause(after loss: VirtualAddress, at now: Instant) -> Duration {
     guard let former = fights[loss], now - former.repairedAt < Self.peace else {
       fights[loss] = Fight(repairedAt: now)

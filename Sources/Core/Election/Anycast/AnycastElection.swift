@@ -101,8 +101,8 @@ struct AnycastElection: Hashable, Codable, Sendable {
       ? .linger(cause) : .release(cause)
   }
 
-  /// Whether no other member would serve what this one does. Of several in maintenance, the greatest address stays. A group's only
-  /// member shares its VIPs with other clusters, of which nothing is known.
+  /// Whether no other member would serve what this one does. Of several in maintenance, the greatest address stays. A
+  /// group's only member shares its VIPs with other clusters, of which nothing is known.
   private static func isLast(lacking: Int, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
     !peers.members(of: settings, context).isEmpty
       && !peers.masters(context).contains { node in

@@ -1,4 +1,5 @@
-// The changes of state that `AnycastElection` calls for. A node that serves is a master, so hooks, lease and repairs work as in any group.
+// The changes of state that `AnycastElection` calls for. A node that serves is a master, so hooks, lease and repairs
+// work as in any group.
 
 import Base
 

@@ -1,5 +1,5 @@
-// Another node's assignment in the words of this one: a group that has another name there, and the same addresses, is the same
-// group.
+// Another node's assignment in the words of this one: a group that has another name there, and the same addresses, is
+// the same group.
 
 import Base
 import Settings

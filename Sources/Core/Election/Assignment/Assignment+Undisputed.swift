@@ -1,11 +1,12 @@
-// A reload of thousands of groups changes a few. To follow each address of the others through all configurations would take longer
-// than a lease lasts, and leave it where it is.
+// A reload of thousands of groups changes a few. To follow each address of the others through all configurations would
+// take longer than a lease lasts, and leave it where it is.
 
 import Base
 import Settings
 
 extension Assignment {
-  /// The assignment of all addresses, as `resolve` has it. Only that of the groups which differ somewhere is worked out.
+  /// The assignment of all addresses, as `resolve` has it. Only that of the groups which differ somewhere is worked
+  /// out.
   ///
   /// The parameters are those of `init`.
   static func resolveDisputed(

@@ -1,5 +1,5 @@
-// In which group each address is while the nodes' configurations disagree, as during a rolling reload: a group has been renamed on
-// one host, or an address has been moved to another group.
+// In which group each address is while the nodes' configurations disagree, as during a rolling reload: a group has been
+// renamed on one host, or an address has been moved to another group.
 //
 // 1. A served address stays in the group that serves it, so no node takes it under another name.
 // 2. An unserved address belongs where the node with the greatest address has it.
@@ -134,7 +134,8 @@ struct Assignment {
 }
 
 extension ClusterSettings {
-  /// For each group, the former one that it continues: that of the same name, or else the one that had most of its addresses.
+  /// For each group, the former one that it continues: that of the same name, or else the one that had most of its
+  /// addresses.
   func origins(in former: [GroupSettings]) -> [Int?] {
     let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)
     let same = groups.map { names[$0.name] }

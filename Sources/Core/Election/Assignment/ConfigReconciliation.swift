@@ -47,7 +47,8 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
     record.addresses.isEmpty || record.leaving.isEmpty && reports[record.id]?.addresses == record.addresses
   }
 
-  /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another name.
+  /// The group that a peer's record is about: the one of its name, or one that has the same addresses under another
+  /// name.
   func index(of record: GroupRecord, from peer: WireID, in groups: [WireID: Int]) -> Int? {
     if let index = groups[record.id] { return isFormerName(record, of: peer) ? nil : index }
     // Groups without addresses are not the same for that.

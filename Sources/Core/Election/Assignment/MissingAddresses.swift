@@ -1,5 +1,5 @@
-// A node serves only the VIPs that its own configuration names, so a move to a node with another file may lose some. Nodes whose
-// configurations differ report their addresses, and the comparison is made here.
+// A node serves only the VIPs that its own configuration names, so a move to a node with another file may lose some.
+// Nodes whose configurations differ report their addresses, and the comparison is made here.
 
 import Base
 

@@ -1,5 +1,5 @@
-// What a node does about configurations that disagree: it tells the others which addresses it has in which groups, hears the same
-// of them, and keeps its groups as all of them can agree on (`Assignment`).
+// What a node does about configurations that disagree: it tells the others which addresses it has in which groups,
+// hears the same of them, and keeps its groups as all of them can agree on (`Assignment`).
 
 import Base
 
@@ -51,8 +51,9 @@ extension Node {
     if isNews { reconciliation.reviewSoon(at: now) }
   }
 
-  /// Whether the groups must be up to date before a record is taken. A successor would take along an address that has just gone to
-  /// another group, and a master's report would be lost on a group that is about to have the same addresses.
+  /// Whether the groups must be up to date before a record is taken. A successor would take along an address that has
+  /// just gone to another group, and a master's report would be lost on a group that is about to have the same
+  /// addresses.
   func isUrgent(_ record: GroupRecord, from session: PeerSession) -> Bool {
     record.handover == .release && record.handoverPeer == settingsIndex.members.ids[settings.here]
       || record.state == .master && reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) == nil
@@ -81,13 +82,14 @@ extension Node {
     return isSettled && peer.forget(allBut: settingsIndex.groups) || isAny
   }
 
-  /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have their
-  /// addresses again.
+  /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have
+  /// their addresses again.
   mutating func forgetAssignment(of session: PeerSession, _ turn: inout Turn) {
     if reconciliation.peers.removeValue(forKey: session.id) != nil { review(&turn) }
   }
 
-  /// Takes for granted that a peer which read the same configuration until now still does, as long as it has not said otherwise.
+  /// Takes for granted that a peer which read the same configuration until now still does, as long as it has not said
+  /// otherwise.
   mutating func assumeAssignments(at now: Instant) {
     for session in sessions where session.isAlive && reconciliation.peers[session.id] == nil {
       guard session.report?.fingerprint == settingsIndex.fingerprint else { continue }

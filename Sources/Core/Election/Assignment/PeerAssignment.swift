@@ -1,5 +1,6 @@
-// Which addresses another node has in which groups. Nodes tell each other only while their configurations differ: a group may
-// have another name there, or an address may be in another group. Docs/Design/Election.md#configuration-mismatch says what follows.
+// Which addresses another node has in which groups. Nodes tell each other only while their configurations differ: a
+// group may have another name there, or an address may be in another group.
+// Docs/Design/Election.md#configuration-mismatch says what follows.
 
 import Base
 import Settings
@@ -16,8 +17,8 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   }
 
   private(set) var entries: [WireID: Entry] = [:]
-  /// How many groups have these addresses, and a time that no report is older than. So a datagram about a few groups need not
-  /// look at thousands.
+  /// How many groups have these addresses, and a time that no report is older than. So a datagram about a few groups
+  /// need not look at thousands.
   private var uses: [AddressSpans: Int] = [:]
   private var oldestReport: Instant?
 
@@ -60,8 +61,8 @@ struct PeerAssignment: Hashable, Codable, Sendable {
 
   /// Takes a report on a group; whether it says anything new of addresses.
   ///
-  /// - Parameter isSame: Whether the node reads the same configuration as this one. Then it says nothing of addresses once
-  ///   they are where that has them.
+  /// - Parameter isSame: Whether the node reads the same configuration as this one. Then it says nothing of addresses
+  ///   once they are where that has them.
   mutating func take(_ record: GroupRecord, isSame: Bool, at now: Instant) -> Bool {
     // A mere voter names addresses to say what it votes on, and has no say in where they are.
     guard !record.addresses.isEmpty, record.priority > 0 else {

@@ -1,5 +1,5 @@
-// After a planned move the old master keeps the VIPs for its open connections, under its lease, and answers for nothing else.
-// Docs/Design/Election.md, "Drain".
+// After a planned move the old master keeps the VIPs for its open connections, under its lease, and answers for nothing
+// else. Docs/Design/Election.md, "Drain".
 
 import Base
 import Settings
@@ -49,8 +49,8 @@ struct Drain: Hashable, Codable, Sendable {
   /// Records that a master forwards to this node.
   mutating func noteMaster(at now: Instant) { settledAt = settledAt ?? now + Self.settlingTime }
 
-  /// When a routed group withdraws its routes: the successor's have spread by then, and routers that do not prefer those have the rest of
-  /// the drain to follow. Nil until the successor is master.
+  /// When a routed group withdraws its routes: the successor's have spread by then, and routers that do not prefer
+  /// those have the rest of the drain to follow. Nil until the successor is master.
   var routesEnd: Instant? {
     settledAt.map { settled in
       let start: Instant = settled - Self.settlingTime

@@ -4,7 +4,8 @@ import Base
 
 /// What a node reports that drains a group, or offers it and wants to.
 package struct DrainRecord: Hashable, Codable, Sendable {
-  /// Where the sender takes frames for one of its interfaces. Hosts may name interfaces differently, so a VIP stands for it.
+  /// Where the sender takes frames for one of its interfaces. Hosts may name interfaces differently, so a VIP stands
+  /// for it.
   package struct Link: Hashable, Codable, Sendable {
     package let address: IPAddress
     package let mac: HardwareAddress
@@ -50,7 +51,8 @@ package struct DrainLoss: Hashable, Codable, Sendable {
 struct RecentDrainLoss: Hashable, Codable, Sendable {
   private let loss: DrainLoss
   private let until: Instant
-  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the heartbeats.
+  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the
+  /// heartbeats.
   private let concernsPeers: Bool
 
   private static let lifetime: Duration = .seconds(5)

@@ -1,5 +1,5 @@
-// The successor's half of a drain. Forwarding is prepared once, before the node says that it is ready, since only from then on does the
-// kernel know which connections are this host's. Afterwards the chain can only shrink.
+// The successor's half of a drain. Forwarding is prepared once, before the node says that it is ready, since only from
+// then on does the kernel know which connections are this host's. Afterwards the chain can only shrink.
 
 import Base
 
@@ -79,7 +79,8 @@ struct Forwarder: Hashable, Codable, Sendable {
   ///
   /// - Parameters:
   ///   - term: That of this node's drain, if it must leave newer drains to others.
-  ///   - head: The master of a group that this node drains. If it is a hop, it has taken the group back and has older connections.
+  ///   - head: The master of a group that this node drains. If it is a hop, it has taken the group back and has older
+  ///     connections.
   func neededChain(before term: UInt64?, head: Int?, _ peers: PeerTable, _ context: Context) -> [Forwarding.Hop] {
     chain.compactMap { hop -> (hop: Forwarding.Hop, term: UInt64)? in
       guard let node = context.names.firstIndex(of: hop.node), let record = peers.report(of: node, context) else {

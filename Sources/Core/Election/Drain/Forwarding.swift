@@ -4,8 +4,9 @@ import Base
 
 /// Where TCP packets for a group's VIPs go that belong to no connection of this host.
 ///
-/// A frame that comes from a hop goes to the hop after that one, or is delivered here if there is none. Any other frame goes to the
-/// first hop. So a frame never returns to where it came from, and no node is missed while the group moves back to one of them.
+/// A frame that comes from a hop goes to the hop after that one, or is delivered here if there is none. Any other frame
+/// goes to the first hop. So a frame never returns to where it came from, and no node is missed while the group moves
+/// back to one of them.
 package struct Forwarding: Hashable, Codable, Sendable {
   /// A node that has connections of the group.
   package struct Hop: Hashable, Codable, Sendable {
@@ -19,8 +20,8 @@ package struct Forwarding: Hashable, Codable, Sendable {
   package let addresses: [VirtualAddress]
   /// Never empty.
   package let chain: [Hop]
-  /// Whether this prepares a promotion: the hops must answer on the link, and the set of this host's connections is made anew from those
-  /// that it has now. Otherwise only the chain changes.
+  /// Whether this prepares a promotion: the hops must answer on the link, and the set of this host's connections is
+  /// made anew from those that it has now. Otherwise only the chain changes.
   package let isFresh: Bool
 
   package init(addresses: [VirtualAddress], chain: [Hop], isFresh: Bool) {

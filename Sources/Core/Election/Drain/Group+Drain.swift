@@ -1,5 +1,5 @@
-// The changes of state that a drain takes part in: it begins with a handover, and ends by itself or with a promotion. `Drain` and
-// `Forwarder` have the data, and the rules that concern only them.
+// The changes of state that a drain takes part in: it begins with a handover, and ends by itself or with a promotion.
+// `Drain` and `Forwarder` have the data, and the rules that concern only them.
 
 import Base
 import Settings
@@ -14,7 +14,8 @@ extension Group {
     return drain.kept.filter { addresses.availability.gaps[$0] == nil }
   }
 
-  /// What would forbid this node to hold the group if it were neither stopping, in maintenance nor waiting for the operator.
+  /// What would forbid this node to hold the group if it were neither stopping, in maintenance nor waiting for the
+  /// operator.
   func unfitness(_ context: Context) -> Ineligibility? {
     var plain: Context = context
     (plain.isLeaving, plain.isInMaintenance) = (false, false)
@@ -68,7 +69,8 @@ extension Group {
     return plannedDrain(for: handover.cause, context)?.record(at: context.now)
   }
 
-  /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
+  /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the
+  /// addresses.
   mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
     let planned: Drain? = plannedDrain(for: cause, context)
@@ -208,8 +210,8 @@ extension Group {
 
   // MARK: Forwarding
 
-  /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6 address, the switch
-  /// follows it, and SYNs that the old master would have taken arrive here.
+  /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6
+  /// address, the switch follows it, and SYNs that the old master would have taken arrive here.
   var opensGateEarly: Bool {
     guard case .acquiring = phase else { return false }
     return settings.virtualMAC != nil && !forwarder.chain.isEmpty
@@ -239,7 +241,8 @@ extension Group {
     guard !forwarder.chain.isEmpty else { return }
     outbox.journal(.forwardingFailed(group: settings.name, cause: cause))
     forwarder.noteFault(cause)
-    // This host would reset the connections of older drains. Once it has left the chain, the master reaches those itself.
+    // This host would reset the connections of older drains. Once it has left the chain, the master reaches those
+    // itself.
     if forwardsForOlderDrain(context), peers.offerer(context) == nil {
       endDrain(.aborted("forwarding to an earlier master failed"), at: context.now, &outbox)
     }
@@ -252,7 +255,8 @@ extension Group {
 
   private mutating func reviewForwarding(_ context: Context, _ outbox: inout Outbox) {
     guard !forwarder.isIdle else { return }
-    // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
+    // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the
+    // group back.
     let isOffered: Bool =
       publicState == .backup && peers.offerer(context) != nil && (handover?.phase != .refuse || isDraining)
     if !isOffered { forwarder.endOffer() }

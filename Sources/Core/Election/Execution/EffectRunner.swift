@@ -34,14 +34,15 @@ package struct EffectRunner: Sendable {
 
   /// Says what becomes of the next effect; nil when all are run.
   ///
-  /// - Parameter now: The time by the node's clock. An agent that was held up sends nothing that was decided under a lease
-  ///   that has run out since: a backup may hold the addresses by now.
+  /// - Parameter now: The time by the node's clock. An agent that was held up sends nothing that was decided under a
+  ///   lease that has run out since: a backup may hold the addresses by now.
   package mutating func next(at now: Instant) -> Step? {
     guard let effect = rest.popFirst() else { return nil }
     switch effect {
     case .limit(let until): limit = until
     case .send, .advertise: if let limit, now >= limit { noteLoss(.expired) }
-    // The guardian has not heard of the renewal in time. It has closed the gate, and told the peers that this agent is gone.
+    // The guardian has not heard of the renewal in time. It has closed the gate, and told the peers that this agent is
+    // gone.
     case .beat: if let limit, now >= limit + Timing.kernelTick { noteLoss(.expired) }
     default: break
     }

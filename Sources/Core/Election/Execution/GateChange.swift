@@ -1,6 +1,6 @@
-// One change of the lease gate, step by step. The kernel counts what is left of a lease from when it comes to that, not from
-// when it was asked, and another transaction may hold it up; a lease would live for as much longer as it waited. So a kernel
-// that took its time is asked again, with that time reckoned in.
+// One change of the lease gate, step by step. The kernel counts what is left of a lease from when it comes to that, not
+// from when it was asked, and another transaction may hold it up; a lease would live for as much longer as it waited.
+// So a kernel that took its time is asked again, with that time reckoned in.
 
 import Base
 import Settings

@@ -20,8 +20,8 @@ package struct CoolDown: Hashable, Codable, Sendable {
   package private(set) var refusal: Refusal?
   private var inARow = 0
 
-  /// The pause after a first refusal where no other node could hold the group, and the longest one there: each attempt is in the log,
-  /// and runs hooks.
+  /// The pause after a first refusal where no other node could hold the group, and the longest one there: each attempt
+  /// is in the log, and runs hooks.
   static let shortest: Duration = .milliseconds(250)
   package static let longestAlone: Duration = .seconds(30)
   /// The pause after a first refusal, and the longest one.

@@ -136,8 +136,8 @@ extension Group {
     outbox.effects.append(.addAddresses(group: id, operation: operation, some))
   }
 
-  /// The kernel has answered the request to add what was missing. After a refusal it is asked again, and what is here is
-  /// served; when nothing is, another node gets the group.
+  /// The kernel has answered the request to add what was missing. After a refusal it is asked again, and what is here
+  /// is served; when nothing is, another node gets the group.
   private mutating func repaired(
     _ some: [VirtualAddress],
     failure: String?,
@@ -161,8 +161,9 @@ extension Group {
 
   // MARK: Releasing
 
-  /// Has the addresses removed; what follows then is kept with the operation. A master that hands over serves until they
-  /// are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel says.
+  /// Has the addresses removed; what follows then is kept with the operation. A master that hands over serves until
+  /// they are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel
+  /// says.
   mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
     drain = nil
     announcer.withdraw(settings.virtualAddresses, settings, &outbox)
@@ -245,8 +246,8 @@ extension Group {
 
   // MARK: A kernel that does not answer
   //
-  // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports to be master all
-  // the same: the peers must not wait with it.
+  // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports
+  // to be master all the same: the peers must not wait with it.
 
   /// Lets another node serve when the kernel has kept this one waiting for too long. A late addition is undone at once,
   /// since the removal is queued right behind it. Whether this node has let go.
@@ -272,7 +273,8 @@ extension Group {
     return true
   }
 
-  /// Whether this host may answer as long as the kernel has not removed the addresses: without a gate, once they were here.
+  /// Whether this host may answer as long as the kernel has not removed the addresses: without a gate, once they were
+  /// here.
   private func mayAnswerBehindTheKernel(_ context: Context) -> Bool { !context.isGated && hooks.notified == .master }
 
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.

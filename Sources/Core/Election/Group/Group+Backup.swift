@@ -2,7 +2,8 @@
 //
 // The highest-ranked live node takes over at once. Each lower rank waits a little longer, so that a better one can be
 // seen doing it first. There is no skew: rank, not chance, decides. A returning node that outranks the master asks for
-// the group and never grabs it. Docs/Design/Election.md#takeover says why no two take over at once where nothing is lost.
+// the group and never grabs it. Docs/Design/Election.md#takeover says why no two take over at once where nothing is
+// lost.
 
 import Base
 import Settings
@@ -133,9 +134,9 @@ extension Group {
     max(.seconds(10), (context.timing.rankDelay * 2 + settings.hookTimeout) * peers.count)
   }
 
-  /// When a node that has just become able to take over, or changed its rank, may take over: not before the others had the time to hear
-  /// of that, and it of what they did when they had not; and after a link returned or a new configuration brought a node, not
-  /// before a master that could not be heard until then had the time to be heard.
+  /// When a node that has just become able to take over, or changed its rank, may take over: not before the others had
+  /// the time to hear of that, and it of what they did when they had not; and after a link returned or a new
+  /// configuration brought a node, not before a master that could not be heard until then had the time to be heard.
   private func candidacyEnds(_ context: Context) -> Instant {
     let others = peers.members(of: settings, context)
     let unheard = others.filter { !context.peers[$0].isAlive }
@@ -151,8 +152,8 @@ extension Group {
     return end
   }
 
-  /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the report
-  /// of the one may arrive before that of the other.
+  /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the
+  /// report of the one may arrive before that of the other.
   private func handoverTimeout(_ context: Context) -> Duration {
     guard let former = handovers.lastMaster, !settings.followsPrimary else { return .zero }
     let timeout = Timing.handoverTimeout + context.roundTrip * 2
@@ -195,7 +196,8 @@ extension Group {
     return peers[former].record == nil ? .noMaster : .masterReleased(node: name)
   }
 
-  /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is not able.
+  /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is
+  /// not able.
   func provenAt(_ context: Context) -> Instant? {
     promotion.candidacy.map { max($0.since, since) + max(settings.preemptDelay, context.dampingTime) }
   }

@@ -61,7 +61,8 @@ extension Group {
     }
   }
 
-  /// Leaves the group alone when another host has answered for it while no node of the cluster holds it. Whether that is so.
+  /// Leaves the group alone when another host has answered for it while no node of the cluster holds it. Whether that
+  /// is so.
   mutating func leaveToOwner(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let claim = addresses.takeEarlyConflict() else { return false }
     report(claim, context, &outbox)

@@ -49,8 +49,9 @@ extension Group {
     alarms.set(.turn, at: context.now + .milliseconds(1))
   }
 
-  /// The first invariant that does not hold once all conclusions are drawn; nil when all do. A violation is logged and fails the
-  /// simulation. It is no trap: an agent that goes on still has its lease to keep it from answering beside another master.
+  /// The first invariant that does not hold once all conclusions are drawn; nil when all do. A violation is logged and
+  /// fails the simulation. It is no trap: an agent that goes on still has its lease to keep it from answering beside
+  /// another master.
   func violation(_ context: Context) -> String? {
     if isMaster, isClaiming { return "a master asks for permits" }
     if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
@@ -223,7 +224,8 @@ extension Group {
     election = .native(native)
   }
 
-  /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its routes meanwhile.
+  /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its
+  /// routes meanwhile.
   private mutating func reviewRoutes(_ context: Context, _ outbox: inout Outbox) {
     guard settings.bgp != nil else { return announcer = Announcer() }
     if election.isWithdrawing {

@@ -1,5 +1,5 @@
-// Both sides of a handover, as `Handover` draws them: the master offers the group, and takes it back should the successor fail; the
-// successor answers offers, and accepts what is released to it.
+// Both sides of a handover, as `Handover` draws them: the master offers the group, and takes it back should the
+// successor fail; the successor answers offers, and accepts what is released to it.
 
 import Base
 

@@ -1,9 +1,9 @@
 // When a group runs its hooks.
 //
-// `master` and `before-promote` may move something outside of the cluster to their host, such as a cloud's address. Where one of them
-// has run on a host that did not keep the group, the master runs its `master` hook again, and so has the last word. Nodes report when
-// such a hook last ended. For a node that cannot, since it has died, is of an older version or speaks only VRRP, the master goes by what
-// it has seen.
+// `master` and `before-promote` may move something outside of the cluster to their host, such as a cloud's address.
+// Where one of them has run on a host that did not keep the group, the master runs its `master` hook again, and so has
+// the last word. Nodes report when such a hook last ended. For a node that cannot, since it has died, is of an older
+// version or speaks only VRRP, the master goes by what it has seen.
 
 import Base
 
@@ -66,8 +66,8 @@ extension Group {
     hooks.cancel(allBut: [promotion.permits.awaitedHook, release], of: id, &outbox)
   }
 
-  /// Ends a planned move. The `master` hook hears that the group stays, where another hook may have prepared for its going, here or
-  /// on the successor.
+  /// Ends a planned move. The `master` hook hears that the group stays, where another hook may have prepared for its
+  /// going, here or on the successor.
   mutating func abandonMove() {
     if releaseHook != nil || handover?.phase == .offer && settings.hooks[.beforePromote] != nil { repeatMasterHook() }
     handovers.current = nil

@@ -1,5 +1,5 @@
-// The facts that a group concludes from, and how they come in: links, faults of the host, and what the other nodes say. Nothing is
-// concluded here.
+// The facts that a group concludes from, and how they come in: links, faults of the host, and what the other nodes say.
+// Nothing is concluded here.
 
 import Base
 import Etcd

@@ -13,8 +13,8 @@ extension Group {
     return !isClaiming || rank > ownRank(context)
   }
 
-  /// Becomes master once all permits are there: the kernel gets the addresses, and the peers hear of it at once. Whether it
-  /// did.
+  /// Becomes master once all permits are there: the kernel gets the addresses, and the peers hear of it at once.
+  /// Whether it did.
   ///
   /// - Parameters:
   ///   - start: When the predecessors by handover became master; nil without a handover.
@@ -62,8 +62,8 @@ extension Group {
     }
   }
 
-  /// A node that answers a pre-vote and is not master then will not become one before the pre-vote is settled. Of a node that
-  /// does not hear this one any report must do.
+  /// A node that answers a pre-vote and is not master then will not become one before the pre-vote is settled. Of a
+  /// node that does not hear this one any report must do.
   private mutating func obtainPreVote(of better: Set<Int>, _ context: Context, _ outbox: inout Outbox) -> Bool {
     guard !better.isEmpty else { return true }
     let start: Instant = promotion.permits.askPeers(since: context.now, &outbox)
@@ -107,7 +107,8 @@ extension Group {
   /// Whether enough voters are heard for this node to be master. Asking without them would only keep votes from others.
   func hearsMajority(_ context: Context) -> Bool { !needsMajority || context.quorum?.hearsMajority(context) ?? true }
 
-  /// Whether this node could be master now, as far as that is for others to say: voters, and the arbiter where it is needed.
+  /// Whether this node could be master now, as far as that is for others to say: voters, and the arbiter where it is
+  /// needed.
   func isElectable(_ context: Context) -> Bool {
     hearsMajority(context) && !(needsMajority && context.quorum?.lacksArbiter(context) ?? false)
   }
@@ -147,7 +148,8 @@ extension Group {
     castVote(context, &outbox)
     // A distant voter's vote is old when it arrives. The answers that renew it must be on their way by then.
     if quorum.voteTiming.isDistant { peers.request.send(context, &alarms, &outbox) }
-    // The node that has this one's vote may have given its own to this one. A node that has just started has none to give yet.
+    // The node that has this one's vote may have given its own to this one. A node that has just started has none to
+    // give yet.
     if let holder = voting.promisedTo, holder != context.here {
       withdraw(requestOf: start, context, &outbox)
       return false
@@ -161,8 +163,8 @@ extension Group {
     return false
   }
 
-  /// Gives the votes back after a detection time without a majority, since they may be split. Each node withdraws for a time of its
-  /// own length, and the first one to return gets them all.
+  /// Gives the votes back after a detection time without a majority, since they may be split. Each node withdraws for a
+  /// time of its own length, and the first one to return gets them all.
   private mutating func withdraw(requestOf start: Instant, _ context: Context, _ outbox: inout Outbox) {
     let detection: Duration = context.timing.detectionTime()
     if handover?.phase == .ready || alarms.wait(for: .vote, until: start + detection, context) { return }

@@ -26,8 +26,8 @@ extension Group {
   /// A master that stays sees to it that terms and neighbours agree. Whether it has something to announce.
   mutating func considerRivals(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let former = terms.current
-    // The winner's term must stand above every term that anybody held, even if that was only heard of while this node was
-    // adding the addresses.
+    // The winner's term must stand above every term that anybody held, even if that was only heard of while this node
+    // was adding the addresses.
     if terms.ofMasters >= terms.current { raiseTerm(above: terms.ofMasters, context, &outbox) }
     // A peer remembers a term that this node does not, such as one from before its memory was lost. But a term from
     // another master that lives, and is cut off from this one alone, is left to that one: the two would outbid each
@@ -65,7 +65,8 @@ extension Group {
     if let prevails = primary.prevails(over: rival, peers, context) {
       return prevails ? nil : .yieldedToPrimary(node: name)
     }
-    // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each other, ranks decide.
+    // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each
+    // other, ranks decide.
     let isDisplaced: Bool = peers[rival].record?.displaced?.node == context.ids[context.here]
     if isDisplaced != (rideThrough.standIn.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
@@ -100,7 +101,8 @@ extension Group {
     return start + context.timing.detectionTime() < mastership.since
   }
 
-  /// Since when this master has served, if it lets that decide, and it is not decided yet with the node that it speaks to.
+  /// Since when this master has served, if it lets that decide, and it is not decided yet with the node that it speaks
+  /// to.
   func serviceBegan(towards node: Int?, _ context: Context) -> Instant? {
     guard settings.keepsMaster, case .master(let mastership) = state else { return nil }
     if let node, context.peers[node].isAlive, peers[node].record?.state == .master, !isPreferred(node, context),

@@ -3,8 +3,8 @@
 // The machine works by facts: inputs only change facts (what peers say, probes, links, completions), and `evaluate`
 // looks at all of them and draws the conclusions, again and again until none is left. So it does not matter in which
 // order facts arrive, a timer that fires early or twice concludes nothing, and each rule stands in one place.
-// The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which concern
-// several. Docs/Design/Election.md describes the rules.
+// The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which
+// concern several. Docs/Design/Election.md describes the rules.
 
 import Base
 import Health
@@ -35,7 +35,8 @@ package struct Group: Hashable, Codable, Sendable {
   var announcer = Announcer()
   var sessionGrace: SessionGrace = .shared
   var manualMoves = ManualMoves()
-  /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
+  /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for
+  /// that.
   var servesUntil: Instant?
   package internal(set) var alarms = Alarms()
   private var operations: UInt64 = 0
@@ -155,7 +156,8 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// How many of the addresses that this host could serve it has no BGP session for.
   ///
-  /// A successor does not count a silent session: when the router fails, the master's hold time only happens to end first.
+  /// A successor does not count a silent session: when the router fails, the master's hold time only happens to end
+  /// first.
   func unrouted(_ context: Context) -> Int {
     guard settings.bgp != nil, settings.priorities[context.here] != nil else { return 0 }
     let silent: Set<IPAddress.Family> = isMaster || settings.isAnycast ? [] : context.silentFamilies

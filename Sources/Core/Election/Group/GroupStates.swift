@@ -11,8 +11,8 @@ package struct Backup: Hashable, Codable, Sendable {
   let hasYielded: Bool
   /// Since when so many voters have been heard that this node could be master; nil before anybody has looked.
   var electableSince: Instant?
-  /// Until when others are waited for at most while there is no master. It is never brought forward: a shorter interval would
-  /// end the waiting of two nodes at once.
+  /// Until when others are waited for at most while there is no master. It is never brought forward: a shorter interval
+  /// would end the waiting of two nodes at once.
   var timeoutEnds: Instant?
   /// The better nodes that are waited for while there is no master.
   var contest = Contest()

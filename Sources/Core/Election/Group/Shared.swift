@@ -1,5 +1,5 @@
-// To copy a value is to count a reference to each of its strings and lists. That is felt when a value has twenty of them, and there are
-// thousands of such values.
+// To copy a value is to count a reference to each of its strings and lists. That is felt when a value has twenty of
+// them, and there are thousands of such values.
 
 /// A large value that is replaced as a whole, of which all copies share one.
 @propertyWrapper
@@ -29,6 +29,7 @@ package struct Shared<Value: Hashable & Codable & Sendable>: Hashable, Codable, 
 }
 
 extension Array {
-  /// Asks an element as if it were changed. Else it would be copied first, which for a group costs more than most questions.
+  /// Asks an element as if it were changed. Else it would be copied first, which for a group costs more than most
+  /// questions.
   mutating func ask<Answer>(_ index: Int, _ question: (inout Element) -> Answer) -> Answer { question(&self[index]) }
 }

@@ -1,5 +1,5 @@
-// The terms of one group: numbers that grow with every change of its master, so that of two statements the later one can
-// be told, and two masters from each other.
+// The terms of one group: numbers that grow with every change of its master, so that of two statements the later one
+// can be told, and two masters from each other.
 //
 // A term is taken from what all are known to have said, and never falls: it outlives the agent in a file.
 
@@ -18,8 +18,8 @@ package struct Terms: Hashable, Codable, Sendable {
   /// - Parameter kept: The highest term that an earlier incarnation knew. It may have been master with it.
   package init(kept: UInt64) { (current, ofMasters) = (kept, kept) }
 
-  /// The term after another. It takes a damaged state file to come to the last one, after which there is none: then terms
-  /// tell masters apart no more, and all else goes on.
+  /// The term after another. It takes a damaged state file to come to the last one, after which there is none: then
+  /// terms tell masters apart no more, and all else goes on.
   static func after(_ former: UInt64) -> UInt64 { former == .max ? former : former + 1 }
 
   /// The term that the next master takes, as far as is known here.
@@ -41,8 +41,8 @@ package struct Terms: Hashable, Codable, Sendable {
     if isMaster { ofMasters = max(ofMasters, term) }
   }
 
-  /// Takes over the highest term heard, so that the next one is greater. Whether there was a greater one. Not for a master,
-  /// whose own term stands as long as it is master; what it hears meanwhile counts afterwards.
+  /// Takes over the highest term heard, so that the next one is greater. Whether there was a greater one. Not for a
+  /// master, whose own term stands as long as it is master; what it hears meanwhile counts afterwards.
   package mutating func catchUp() -> Bool {
     guard heard > current else { return false }
     current = heard

@@ -1,6 +1,7 @@
 // The handover that a group takes part in, what still matters of earlier ones, and the operator who waits for one.
 //
-// It stands beside the kind of election: a VRRP group, too, refuses the offers of a peer whose file names another protocol.
+// It stands beside the kind of election: a VRRP group, too, refuses the offers of a peer whose file names another
+// protocol.
 
 import Base
 

@@ -22,8 +22,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var awaitsOperator: Bool = false
   /// Whether the receiver, which is not master, was the last one. Only said to a node that needs the operator.
   package var namesLastMaster: Bool = false
-  /// Whether the sender claims the group: it is about to become master, once a program of its own has been asked whether it
-  /// may, or the better nodes have answered that they let it.
+  /// Whether the sender claims the group: it is about to become master, once a program of its own has been asked
+  /// whether it may, or the better nodes have answered that they let it.
   package var isClaiming: Bool
   /// Whether the receiver has been heard to claim the group, and not to claim it no longer.
   package var hearsClaim: Bool
@@ -64,8 +64,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var reason: UInt8
   /// What the sender finds when it asks the receiver's service; nil where it does not ask, or has found nothing yet.
   package var findings: Findings?
-  /// The group's addresses, and those of them that the sender's configuration has in another group; nothing as long as sender
-  /// and receiver have the same configuration.
+  /// The group's addresses, and those of them that the sender's configuration has in another group; nothing as long as
+  /// sender and receiver have the same configuration.
   package var addresses = AddressSpans()
   package var leaving = AddressSpans()
   /// A hash of the exact addresses, where there are too many spans for `addresses` to tell them.
@@ -135,7 +135,8 @@ package struct Displacement: Hashable, Codable, Sendable {
 package struct Findings: Hashable, Codable, Sendable {
   /// Four bits for each probe, like `GroupRecord.verdicts`; not 0.
   package let verdicts: UInt64
-  /// Which probes these are: `GroupSettings.probeList` of the sender. A receiver with another list reads nothing from it.
+  /// Which probes these are: `GroupSettings.probeList` of the sender. A receiver with another list reads nothing from
+  /// it.
   package let list: WireID
 
   /// Findings; nil when nothing was found.

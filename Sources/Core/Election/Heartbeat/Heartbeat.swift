@@ -1,5 +1,6 @@
-// What nodes report to each other. A regular heartbeat goes to one peer over one path and says all that the sender has to say, so
-// that losing any of them costs nothing but time: the next says it all again. Docs/Reference/WireFormat.md has the bytes.
+// What nodes report to each other. A regular heartbeat goes to one peer over one path and says all that the sender has
+// to say, so that losing any of them costs nothing but time: the next says it all again. Docs/Reference/WireFormat.md
+// has the bytes.
 
 import Base
 

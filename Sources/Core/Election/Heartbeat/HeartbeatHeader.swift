@@ -1,5 +1,5 @@
-// What the header of a datagram says before its MAC has been verified. Anybody may have written that, so it can speak against
-// the datagram and never for it: most of what is worthless is refused by a few comparisons, and costs no MAC.
+// What the header of a datagram says before its MAC has been verified. Anybody may have written that, so it can speak
+// against the datagram and never for it: most of what is worthless is refused by a few comparisons, and costs no MAC.
 
 import Base
 

@@ -4,11 +4,11 @@
 import Base
 
 extension Heartbeat {
-  /// The longest datagram. Every link that carries IPv6 carries packets of 1280 bytes (RFC 8200, section 5), of which the
-  /// headers of IPv6 and UDP take 48.
+  /// The longest datagram. Every link that carries IPv6 carries packets of 1280 bytes (RFC 8200, section 5), of which
+  /// the headers of IPv6 and UDP take 48.
   package static let longest = 1280 - 48
-  /// The longest datagram that every path carries. Every IPv4 host takes packets of 576 bytes (RFC 791, section 3.1), of which the
-  /// headers of IPv4 and UDP take 28.
+  /// The longest datagram that every path carries. Every IPv4 host takes packets of 576 bytes (RFC 791, section 3.1),
+  /// of which the headers of IPv4 and UDP take 28.
   package static let safeSize = 576 - 28
   /// The bytes of a heartbeat without records: the header and the MAC.
   package static let emptySize = 100 + 32
@@ -22,8 +22,8 @@ extension Heartbeat {
       + outages.reduce(0) { $0 + $1.encodedSize }
   }
 
-  /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of nothing. A record
-  /// that is too long by itself goes alone.
+  /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of
+  /// nothing. A record that is too long by itself goes alone.
   package static func parts(of records: [GroupRecord], upTo limit: Int = longest) -> [ArraySlice<GroupRecord>] {
     var parts: [ArraySlice<GroupRecord>] = []
     var start = 0

@@ -1,4 +1,5 @@
-// The node that sees an outage end tells the others, so that all journals have the same figures. The election reads none of this.
+// The node that sees an outage end tells the others, so that all journals have the same figures. The election reads
+// none of this.
 
 import Base
 

@@ -11,8 +11,8 @@ package struct Damping: Hashable, Codable, Sendable {
   package private(set) var losses = 0
   private var latest: Instant?
 
-  /// How long the node has to be in time, on end, before it asks for a group: the first loss costs nothing, and each further
-  /// one of a row doubles it.
+  /// How long the node has to be in time, on end, before it asks for a group: the first loss costs nothing, and each
+  /// further one of a row doubles it.
   package var time: Duration {
     guard losses > 1 else { return .zero }
     return Self.first.doubled(losses - 2, atMost: Self.longest)

@@ -1,10 +1,10 @@
-// A virtual address is a lease, not a setting: this node may answer for what it holds only while it keeps saying so, and
-// the kernel enforces it (Docs/Design/Fencing.md).
+// A virtual address is a lease, not a setting: this node may answer for what it holds only while it keeps saying so,
+// and the kernel enforces it (Docs/Design/Fencing.md).
 //
-// The node lease is one for all groups. It begins when the node takes its first group and is renewed with each heartbeat,
-// as soon as that has been sent. Its end is counted from the moment at which the node decided, never from the one at
-// which the kernel got to hear of it: whatever comes in between only makes it shorter. Groups that need a majority
-// are under a quorum lease as well (Node+Majority.swift).
+// The node lease is one for all groups. It begins when the node takes its first group and is renewed with each
+// heartbeat, as soon as that has been sent. Its end is counted from the moment at which the node decided, never from
+// the one at which the kernel got to hear of it: whatever comes in between only makes it shorter. Groups that need a
+// majority are under a quorum lease as well (Node+Majority.swift).
 
 import Base
 import Settings
@@ -51,8 +51,8 @@ package struct Lease: Hashable, Codable, Sendable {
     return refreshed != nil || now - last >= interval
   }
 
-  /// The addresses whose turn it is, by their positions among all that are held. A few with each heartbeat, since thousands at
-  /// once would hold up what else the kernel is asked for.
+  /// The addresses whose turn it is, by their positions among all that are held. A few with each heartbeat, since
+  /// thousands at once would hold up what else the kernel is asked for.
   mutating func takeRefresh(of count: Int, atOnce most: Int, at now: Instant) -> Range<Int> {
     if refreshed == nil { refreshedAt = now }
     // Some may have been let go since the last time.
@@ -72,6 +72,7 @@ package enum LeaseLoss: Hashable, Codable, Sendable {
   /// The kernel refused, for this cause.
   case refused(String)
 
-  /// This loss, met while changing a lease of that kind. Should the node lease be over as well, its own renewal says so.
+  /// This loss, met while changing a lease of that kind. Should the node lease be over as well, its own renewal says
+  /// so.
   package func of(_ kind: LeaseKind) -> LeaseLoss { self == .expired && kind == .quorum ? .quorumExpired : self }
 }

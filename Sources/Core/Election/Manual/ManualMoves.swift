@@ -1,5 +1,5 @@
-// Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer, of whatever
-// version, waits for it or offers it the group. Docs/Design/Election.md, "Manual moves".
+// Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer,
+// of whatever version, waits for it or offers it the group. Docs/Design/Election.md, "Manual moves".
 
 import Base
 import Settings
@@ -40,7 +40,8 @@ struct ManualMoves: Hashable, Codable, Sendable {
       }
   }
 
-  /// Whether the operator asks, here or on a peer, that this node take the group, or a successor returns it after a hiccup.
+  /// Whether the operator asks, here or on a peer, that this node take the group, or a successor returns it after a
+  /// hiccup.
   static func isAsked(_ handovers: Handovers, _ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     if handovers.request?.target == context.here || handovers.current?.phase == .ready { return true }
     return peers.indices.contains { node in

@@ -1,5 +1,5 @@
-// A move that would have happened by now if it did not need the operator. Every node finds it from the same reports, so a witness can
-// raise the alert too.
+// A move that would have happened by now if it did not need the operator. Every node finds it from the same reports, so
+// a witness can raise the alert too.
 
 import Base
 import Settings

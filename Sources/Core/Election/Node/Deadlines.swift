@@ -1,5 +1,5 @@
-// The earliest of many moments, each of which may change at any time. They play a tournament: the winner of each match is
-// the earlier one, and a moment that changes has only the matches on its own way to the top played again.
+// The earliest of many moments, each of which may change at any time. They play a tournament: the winner of each match
+// is the earlier one, and a moment that changes has only the matches on its own way to the top played again.
 
 import Base
 

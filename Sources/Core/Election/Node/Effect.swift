@@ -16,23 +16,26 @@ package enum Effect: Hashable, Sendable {
   case limit(until: Instant)
   /// The kernel may add, refresh and announce addresses until then; not at all when that is nil.
   case allowAddresses(until: Instant?)
-  /// Tell the guardian that the agent lives, with all obituaries: it counts as hung if it does not say so again until then.
+  /// Tell the guardian that the agent lives, with all obituaries: it counts as hung if it does not say so again until
+  /// then.
   case beat(until: Instant, isHolding: Bool)
-  /// Begin a lease that ends then; from now on only renewals keep it alive. A node lease begins with nothing open, a quorum lease
-  /// with what is open already. A failure of this or any of the next two is answered by `Input.leaseLost` at once, before any
-  /// other input.
+  /// Begin a lease that ends then; from now on only renewals keep it alive. A node lease begins with nothing open, a
+  /// quorum lease with what is open already. A failure of this or any of the next two is answered by `Input.leaseLost`
+  /// at once, before any other input.
   case beginLease(LeaseKind, until: Instant)
   /// Let a lease live until then, if it still does.
   case renewLease(LeaseKind, until: Instant)
   /// Open the gate for these addresses, up to the end of the lease.
   case openGate([VirtualAddress], until: Instant)
-  /// Let only TCP and its ICMP errors through the open gate for these addresses, up to the end of the lease. Fails like `openGate`.
+  /// Let only TCP and its ICMP errors through the open gate for these addresses, up to the end of the lease. Fails like
+  /// `openGate`.
   case drainGate([VirtualAddress], until: Instant)
   /// Close the gate for these addresses. Without effect where it is closed; failing it only leaves work to the kernel.
   case closeGate([VirtualAddress])
   /// Let the kernel keep these addresses for another lifetime.
   case refreshAddresses([VirtualAddress])
-  /// Keep this for the guardian, in place of the one before for the same peer and path: to be sent should the agent die.
+  /// Keep this for the guardian, in place of the one before for the same peer and path: to be sent should the agent
+  /// die.
   case obituary(Heartbeat, to: Int)
   /// Put these addresses onto this host; answered by `Input.addressesChanged` with the same operation.
   case addAddresses(group: WireID, operation: UInt64, [VirtualAddress])
@@ -43,31 +46,36 @@ package enum Effect: Hashable, Sendable {
   case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
   case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
-  /// Forward like this, in place of what was asked for before; answered by `Input.forwardingChanged` with the same operation.
+  /// Forward like this, in place of what was asked for before; answered by `Input.forwardingChanged` with the same
+  /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
   /// Forward nothing of this group any more, whatever is still under way.
   case stopForwarding(group: WireID)
-  /// Send neither resets nor tickles to clients whose connections to these addresses live on another host, for this long at most; nil
-  /// ends that. It is in force before a later `addAddresses` is.
+  /// Send neither resets nor tickles to clients whose connections to these addresses live on another host, for this
+  /// long at most; nil ends that. It is in force before a later `addAddresses` is.
   case holdClients([VirtualAddress], for: Duration?)
   /// Refuse new TCP connections to these addresses, which are not here, for this long at most; nil ends that.
   case refuseClients([VirtualAddress], for: Duration?)
   /// Whether to keep this host's sockets of a group although another node serves it.
   case keepSockets(group: String, Bool)
-  /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by `Input.arbiter`.
+  /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by
+  /// `Input.arbiter`.
   case claimVotes([LockRequest])
-  /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
+  /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is
+  /// urgent.
   case announce(group: WireID, [VirtualAddress], isFirst: Bool)
-  /// Announce these addresses by BGP, each in place of its former route. A higher term is preferred; without one, all nodes are equal.
+  /// Announce these addresses by BGP, each in place of its former route. A higher term is preferred; without one, all
+  /// nodes are equal.
   case announceRoutes(group: WireID, [VirtualAddress], term: UInt64?)
   /// Withdraw the BGP routes of these addresses. Without effect where there is none.
   case withdrawRoutes([VirtualAddress])
   /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.
   case askForOwners(group: WireID, [VirtualAddress])
-  /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves them.
-  /// An echo request that went to the same MAC address at `echoSince` or later may stand for a new one.
+  /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves
+  /// them. An echo request that went to the same MAC address at `echoSince` or later may stand for a new one.
   case pingVIPs(group: WireID, [VirtualAddress], askedAt: Instant, echoSince: Instant)
-  /// Run these probes of this host's service now, or right after an attempt that is under way; answered by `Input.probe`.
+  /// Run these probes of this host's service now, or right after an attempt that is under way; answered by
+  /// `Input.probe`.
   case probeAfresh(group: WireID, [String])
   /// Run the hook that is notified of this.
   case notifyHook(group: WireID, Transition)

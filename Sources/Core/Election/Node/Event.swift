@@ -11,8 +11,8 @@ package enum Event: Hashable, Sendable {
   case handoverFailed(group: String, to: String, cause: String)
   /// The group was handed over, and its open connections may finish here for so long.
   case drainBegan(group: String, to: String, limit: Duration)
-  /// The drain is over. So many connections had finished at the last count, and so many were left, which are reset unless the group
-  /// was taken back.
+  /// The drain is over. So many connections had finished at the last count, and so many were left, which are reset
+  /// unless the group was taken back.
   case drainEnded(group: String, DrainEnd, finished: Int, left: Int, after: Duration)
   /// A group with `drain` is handed over without one, so its connections are reset.
   case drainSkipped(group: String, cause: String)
@@ -32,12 +32,13 @@ package enum Event: Hashable, Sendable {
   case vacant(group: String, for: Duration)
   /// Two nodes are master: this one and another.
   case rivalSeen(group: String, node: String)
-  /// A node that is not heard answers pings of the VIPs, so they are not taken over. Several are named where it may be any of them.
+  /// A node that is not heard answers pings of the VIPs, so they are not taken over. Several are named where it may be
+  /// any of them.
   case heartbeatsBlocked(group: String, node: String)
   /// It has stopped answering them.
   case vipUnanswered(group: String, node: String, for: Duration)
-  /// A peer named a term that no changes of masters can have led to; it is ignored. Noted once for each incarnation of the
-  /// peer.
+  /// A peer named a term that no changes of masters can have led to; it is ignored. Noted once for each incarnation of
+  /// the peer.
   case termRefused(group: String, node: String, term: UInt64)
   /// An address of the group had been removed by another program and is put back.
   case addressRepaired(group: String, VirtualAddress)
@@ -73,8 +74,8 @@ package enum Event: Hashable, Sendable {
   /// This host stood still, and its clock with it, as a peer's clock shows.
   case stoodStill(Duration, seenBy: String)
   case leaseLost(LeaseLoss)
-  /// The lease was lost by lateness so many times in a row that the node asks for nothing back before it has been in time for
-  /// this long.
+  /// The lease was lost by lateness so many times in a row that the node asks for nothing back before it has been in
+  /// time for this long.
   case damped(losses: Int, for: Duration)
   /// Another node's configuration has addresses of a group in a group of another name.
   case configurationsDisagree(Disagreement, node: String)

@@ -1,5 +1,5 @@
-// What a node asks of all its groups in every turn, whether it concerns one of them or a thousand. The answers are kept up to
-// date with each group that changes, so that what happens to one costs the same however many others there are.
+// What a node asks of all its groups in every turn, whether it concerns one of them or a thousand. The answers are kept
+// up to date with each group that changes, so that what happens to one costs the same however many others there are.
 
 import Base
 

@@ -20,8 +20,8 @@ struct HeartbeatSchedule: Hashable, Codable, Sendable {
 
   init(keptInterval: Duration?) { intervals = Intervals(kept: keptInterval) }
 
-  /// A report on groups is about to be sent. One after a change names a later time than one before it, even in the same turn: that is
-  /// all that tells a peer which is which, when they come by different paths.
+  /// A report on groups is about to be sent. One after a change names a later time than one before it, even in the same
+  /// turn: that is all that tells a peer which is which, when they come by different paths.
   mutating func report(at now: Instant) {
     reportedAt = max(now, isOutdated ? reportedAt + .nanoseconds(1) : reportedAt)
     isOutdated = false

@@ -1,6 +1,6 @@
-// What the host's network allows this node: whether its own addresses answer, which interfaces have a carrier, and which VIPs it cannot
-// have. Some interfaces lose their carrier for a moment, as when a switch port learns or a cable is moved; `carrier-delay` lets that pass
-// without a failover.
+// What the host's network allows this node: whether its own addresses answer, which interfaces have a carrier, and
+// which VIPs it cannot have. Some interfaces lose their carrier for a moment, as when a switch port learns or a cable
+// is moved; `carrier-delay` lets that pass without a failover.
 
 import Base
 
@@ -17,7 +17,8 @@ struct HostFaults: Hashable, Codable, Sendable {
 struct LocalAddressState: Hashable, Codable, Sendable {
   /// Since when; nil while none of its own addresses answers.
   private(set) var since: Instant?
-  /// The interfaces that have its own addresses, or had them last: a host may take them from one that has lost its carrier.
+  /// The interfaces that have its own addresses, or had them last: a host may take them from one that has lost its
+  /// carrier.
   private(set) var interfaces: Set<String> = []
   /// Whether the node lost its own addresses while other nodes were alive, and when that begins to count.
   private(set) var isCutOff = false
@@ -26,9 +27,11 @@ struct LocalAddressState: Hashable, Codable, Sendable {
   init(at now: Instant) { since = now }
 
   /// - Parameters:
-  ///   - isThere: Whether one of them answers. An IPv6 address that is there does not until the host has asked whether it is unique.
+  ///   - isThere: Whether one of them answers. An IPv6 address that is there does not until the host has asked whether
+  ///     it is unique.
   ///   - interfaces: Which have one, answering or not.
-  ///   - grace: How long the addresses may be away while the host's network is set up anew; nil when no other node is alive.
+  ///   - grace: How long the addresses may be away while the host's network is set up anew; nil when no other node is
+  ///     alive.
   mutating func set(_ isThere: Bool, through interfaces: Set<String>, at now: Instant, grace: Duration?) {
     if isThere {
       (isCutOff, lossCountsAt) = (false, nil)

@@ -1,4 +1,5 @@
-// Everything that can happen to a node. The daemon turns what happens on the host into these; nothing else reaches the state machines.
+// Everything that can happen to a node. The daemon turns what happens on the host into these; nothing else reaches the
+// state machines.
 
 import Base
 import Etcd
@@ -13,25 +14,26 @@ package enum Input: Hashable, Codable, Sendable {
   case timer
   /// A heartbeat arrived whose MAC holds.
   case heartbeat(Heartbeat)
-  /// A router, of the cluster or not, has advertised that it is master of a group by VRRP. It was sent `to` this host from
-  /// where this one would send.
+  /// A router, of the cluster or not, has advertised that it is master of a group by VRRP. It was sent `to` this host
+  /// from where this one would send.
   case advertisement(group: WireID, Advertisement, from: IPAddress, to: IPAddress)
   /// All groups for which this host cannot send or receive advertisements, and why, whenever that has changed.
   case routerFaults([WireID: String])
   /// A probe came to a result: of the service here, or of the one on another node.
   case probe(group: WireID, name: String, of: String? = nil, result: ProbeResult)
   case link(interface: String, isUp: Bool)
-  /// This node can be heard and hear, or cannot: its own addresses answer on this host, or none of them does. They are on
-  /// these interfaces.
+  /// This node can be heard and hear, or cannot: its own addresses answer on this host, or none of them does. They are
+  /// on these interfaces.
   case reach(Bool, through: Set<String>)
   /// All that bars this host from virtual addresses, whenever that has changed or the configuration has.
   case barred([VirtualAddress: AddressFault])
   /// An effect on addresses is done.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
-  /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the configuration has.
+  /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the
+  /// configuration has.
   case hardwareAddresses([String: HardwareAddress])
-  /// The address families that an established BGP session carries, and those of them whose routers have all been silent for two
-  /// keepalive intervals, whenever either has changed.
+  /// The address families that an established BGP session carries, and those of them whose routers have all been silent
+  /// for two keepalive intervals, whenever either has changed.
   case bgpSessions(Set<IPAddress.Family>, silent: Set<IPAddress.Family> = [])
   /// `Effect.forward` is done.
   case forwardingChanged(group: WireID, operation: UInt64, failure: String?)
@@ -63,8 +65,8 @@ package enum Input: Hashable, Codable, Sendable {
   case forcedHandover(request: UInt64, group: WireID, to: String?)
   /// The operator turns maintenance on, up to some time or without end, or off.
   case maintenance(on: Bool, until: Instant?)
-  /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes along, since that
-  /// of thousands of groups takes longer than a lease can wait.
+  /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes
+  /// along, since that of thousands of groups takes longer than a lease can wait.
   case reconfigure(ClusterSettings, fingerprint: UInt64)
   /// All anycast groups whose real servers all have a verdict, whenever that has changed.
   case serversProbed(Set<WireID>)

@@ -1,6 +1,7 @@
-// The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while to
-// be heard of. All of them are announced intervals, which a timeout makes longer than the time between two heartbeats.
-// A node that waits for a peer's lease to expire assumes the longest interval that the peer may have announced.
+// The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while
+// to be heard of. All of them are announced intervals, which a timeout makes longer than the time between two
+// heartbeats. A node that waits for a peer's lease to expire assumes the longest interval that the peer may have
+// announced.
 
 import Base
 import Settings
@@ -31,15 +32,15 @@ struct Intervals: Hashable, Codable, Sendable {
   }
 }
 
-/// A change of the heartbeat interval. Peers judge a node by the interval that they have heard of, and its lease may still
-/// be the longer one, or they may not have heard of the longer one yet. So for a while the node says the longer one and
-/// lives by the shorter one.
+/// A change of the heartbeat interval. Peers judge a node by the interval that they have heard of, and its lease may
+/// still be the longer one, or they may not have heard of the longer one yet. So for a while the node says the longer
+/// one and lives by the shorter one.
 struct IntervalChange: Hashable, Codable, Sendable {
   /// The interval that the node uses and advertises.
   let shortest: Duration
   let longest: Duration
-  /// The end: the lease of the longer one has run out by then, and so many heartbeats that say it do not get lost unless
-  /// there is a partition.
+  /// The end: the lease of the longer one has run out by then, and so many heartbeats that say it do not get lost
+  /// unless there is a partition.
   let until: Instant
 
   init(from former: IntervalChange?, _ old: Duration, to new: Duration, at now: Instant) {

@@ -22,8 +22,8 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   /// How many absences in a row have interrupted a hold-down.
   fileprivate var restarts = 0
 
-  /// So often an absence restarts the hold-down and failure detection. After that they only pause, or an agent that is late again
-  /// and again would never take over.
+  /// So often an absence restarts the hold-down and failure detection. After that they only pause, or an agent that is
+  /// late again and again would never take over.
   private static let mostRestarts: Int = 2
 
   /// Begins or prolongs the hold-down.
@@ -59,8 +59,8 @@ extension Node {
     if lateness > Absence.shortest { health.lastAbsence = Absence(length: lateness, until: turn.now) }
     guard lateness > timing.interval || isOver else { return }
     if health.isNoted {
-      // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But the
-      // lease may have run out only now.
+      // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But
+      // the lease may have run out only now.
       _ = health.holdDown(for: timing.detectionTime(), at: turn.now)
       guard isOver else { return }
     } else {
@@ -75,8 +75,8 @@ extension Node {
     }
   }
 
-  /// Notices that this host itself has stood still, and its clock with it, which only the others' clocks can show. Its kernel did
-  /// not count the lease meanwhile. So whatever it holds is let go before anything is said.
+  /// Notices that this host itself has stood still, and its clock with it, which only the others' clocks can show. Its
+  /// kernel did not count the lease meanwhile. So whatever it holds is let go before anything is said.
   ///
   /// A faulty peer may claim the same. One claim costs a failover at most. A node that has just lost its lease several
   /// times believes none for a while.
@@ -91,7 +91,8 @@ extension Node {
     updateAll(&turn) { $0.stepDown(because: .stoodStill(span), at: $1.now, &$2) }
   }
 
-  /// When the node whose service was probed has been away of late. A stall of this host delays its probes of the peers too.
+  /// When the node whose service was probed has been away of late. A stall of this host delays its probes of the peers
+  /// too.
   func absences(of name: String?, at now: Instant) -> [Absence] {
     let peer: PeerSession? = sessions.first { settingsIndex.members.names[$0.node] == name }
     return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])

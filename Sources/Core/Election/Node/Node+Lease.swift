@@ -26,8 +26,9 @@ extension Node {
     }
   }
 
-  /// Speaks to all, before a lease is begun or something is opened under it, when so little is left of what the last heartbeat
-  /// gave that the kernel, which counts in whole ticks, might end it before the next: only at the shortest intervals.
+  /// Speaks to all, before a lease is begun or something is opened under it, when so little is left of what the last
+  /// heartbeat gave that the kernel, which counts in whole ticks, might end it before the next: only at the shortest
+  /// intervals.
   mutating func lengthenLease(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard let ends = lease.ends, turn.now < ends, ends - turn.now < Timing.kernelTick * 2,
       counters.contains(.needsLease)
@@ -38,8 +39,8 @@ extension Node {
   }
 
   /// Renews the lease, and with it what the kernel knows of it: with a regular heartbeat, counted from the moment at
-  /// which that was written, but only once everybody was sent it. An agent that hangs on the way leaves peers that count
-  /// from the heartbeat before, and so does its kernel then.
+  /// which that was written, but only once everybody was sent it. An agent that hangs on the way leaves peers that
+  /// count from the heartbeat before, and so does its kernel then.
   mutating func renewLease(_ turn: inout Turn) {
     // A group that was just taken begins a lease of its own.
     lease.renew(.node, until: turn.now + Timing(interval: rhythm).heldLease)
@@ -51,8 +52,8 @@ extension Node {
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }
 
-  /// Gives what is held the new lifetime at once, when new settings have made refreshes too rare for the former one. That comes
-  /// before any new addresses, which may keep the kernel busy for seconds.
+  /// Gives what is held the new lifetime at once, when new settings have made refreshes too rare for the former one.
+  /// That comes before any new addresses, which may keep the kernel busy for seconds.
   func refreshAddresses(given former: AddressLifetime, _ turn: inout Turn) {
     guard lease.isRunning, former.isTooShort(forPaceOf: addressLifetime) else { return }
     let addresses: [VirtualAddress] = (held + draining).flatMap { $0.addresses }
@@ -104,9 +105,9 @@ extension Node {
     }
   }
 
-  /// The obituaries for every path on which something is about to be said of groups. An agent that dies in the middle of that
-  /// leaves one that no peer takes for outdated. That it is newer than what was sent does no harm, since it speaks of the
-  /// guardian's deed and not of the agent's.
+  /// The obituaries for every path on which something is about to be said of groups. An agent that dies in the middle
+  /// of that leaves one that no peer takes for outdated. That it is newer than what was sent does no harm, since it
+  /// speaks of the guardian's deed and not of the agent's.
   private func obituaries(for turn: Turn) -> [Effect] {
     guard !hasLeft else { return [] }
     var spoken: Set<Route> = []

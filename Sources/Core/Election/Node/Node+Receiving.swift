@@ -3,8 +3,8 @@
 import Base
 
 extension Node {
-  /// Refuses a datagram by its header alone where it can change nothing, whatever else it says; to be asked before its MAC is
-  /// verified. Whether it is refused.
+  /// Refuses a datagram by its header alone where it can change nothing, whatever else it says; to be asked before its
+  /// MAC is verified. Whether it is refused.
   package mutating func refuse(_ header: HeartbeatHeader, at now: Instant) -> Bool {
     guard let index = session(of: header) else {
       rejected.misaddressed += 1

@@ -85,7 +85,8 @@ extension Node {
     counters = GroupCounters(&groups, on: settings.here)
   }
 
-  /// Puts in each place the group that goes on there, or a new one. Those at the front that keep their places are not copied.
+  /// Puts in each place the group that goes on there, or a new one. Those at the front that keep their places are not
+  /// copied.
   private mutating func arrangeGroups(by origins: [Int?], at now: Instant) {
     let kept = origins.indices.first { origins[$0] != $0 } ?? origins.count
     let others = origins.indices[kept...].map { index in

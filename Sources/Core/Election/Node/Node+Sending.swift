@@ -18,7 +18,8 @@ extension Node {
   /// The least time between two heartbeats. Thousands of groups take a while to send and to read.
   var speakingTime: Duration {
     guard settingsIndex.pacing > .zero else { return reportingTime }
-    // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching up.
+    // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching
+    // up.
     return max(reportingTime, min(askingPause, timing.interval))
   }
 

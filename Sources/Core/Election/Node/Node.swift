@@ -109,8 +109,8 @@ package struct Node: Hashable, Codable, Sendable {
   /// Whether this node and another, by its position, hear each other.
   package func isTwoWay(with node: Int) -> Bool { sessions.contains { $0.node == node && $0.isTwoWay } }
 
-  /// When `handle(.timer)` is wanted at the latest; nil before the start and after the end. After a timer it lies ahead;
-  /// after any other input it may have come.
+  /// When `handle(.timer)` is wanted at the latest; nil before the start and after the end. After a timer it lies
+  /// ahead; after any other input it may have come.
   package var nextDeadline: Instant? {
     guard !hasLeft, var earliest = schedule.next else { return nil }
     // By index: a copy of each would cost more than the question, which is asked all the time.
@@ -134,8 +134,8 @@ package struct Node: Hashable, Codable, Sendable {
     handle([input], at: now, using: &generator)
   }
 
-  /// The same for several things that happened together, such as the kernel's answers for a thousand groups: the peers hear of
-  /// all of them at once, and the kernel is asked once for what follows.
+  /// The same for several things that happened together, such as the kernel's answers for a thousand groups: the peers
+  /// hear of all of them at once, and the kernel is asked once for what follows.
   package mutating func handle(
     _ inputs: [Input],
     at now: Instant,
@@ -168,7 +168,8 @@ package struct Node: Hashable, Codable, Sendable {
     return turn.outbox.effects
   }
 
-  /// The first invariant that does not hold at the end of a turn; nil when all do. `Group.violation` has those of each group.
+  /// The first invariant that does not hold at the end of a turn; nil when all do. `Group.violation` has those of each
+  /// group.
   private var violation: String? {
     if groups.count != settings.groups.count { return "the groups are not those of the settings" }
     if sessions.count != settings.nodes.count - 1 { return "the sessions are not those of the settings" }
@@ -267,8 +268,9 @@ package struct Node: Hashable, Codable, Sendable {
     updateAll(&turn) { $0.start($1, &$2) }
   }
 
-  /// Speaks as soon as nothing of an earlier incarnation is left: until then that one is dying silently, and the peers wait
-  /// for its lease to run out. Should the kernel refuse to clean up, the node speaks after a detection time all the same.
+  /// Speaks as soon as nothing of an earlier incarnation is left: until then that one is dying silently, and the peers
+  /// wait for its lease to run out. Should the kernel refuse to clean up, the node speaks after a detection time all
+  /// the same.
   private mutating func speakOnceClean(at now: Instant) {
     guard schedule.isMute, schedule.next != nil, !counters.contains(.isCleaning) else { return }
     schedule.isMute = false
@@ -338,8 +340,8 @@ package struct Node: Hashable, Codable, Sendable {
     if let index = index(of: id) { update([index], &turn, change) }
   }
 
-  /// Changes the facts of several groups and lets each conclude. Of thousands most do so in later turns, so that heartbeats are sent and
-  /// read in between.
+  /// Changes the facts of several groups and lets each conclude. Of thousands most do so in later turns, so that
+  /// heartbeats are sent and read in between.
   mutating func update(
     _ indices: some Sequence<Int>,
     _ turn: inout Turn,

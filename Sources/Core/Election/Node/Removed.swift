@@ -1,5 +1,6 @@
-// Groups that a reload removed here. Others may still have them, and count on this node: as their master, as the better one
-// that they let go first, as one whose report they need. So it goes on saying that it takes no part, as long as it lives.
+// Groups that a reload removed here. Others may still have them, and count on this node: as their master, as the better
+// one that they let go first, as one whose report they need. So it goes on saying that it takes no part, as long as it
+// lives.
 
 import Base
 

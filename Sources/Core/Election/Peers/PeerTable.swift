@@ -146,8 +146,8 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return list(holder).missing(in: list(node))
   }
 
-  /// The live node that offers the group to this one, or has released it. A release that was accepted counts as well: once
-  /// this node is not master any more it refuses it, for the old master may never have heard that it was.
+  /// The live node that offers the group to this one, or has released it. A release that was accepted counts as well:
+  /// once this node is not master any more it refuses it, for the old master may never have heard that it was.
   func offerer(_ context: Context) -> Int? {
     indices.first { node in
       guard let record = report(of: node, context), record.handoverPeer == context.ids[context.here] else {
@@ -195,8 +195,8 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }
   }
 
-  /// Whether a node has reported after it heard what was sent here then; or, as it may not hear this node any more, at a later
-  /// time, however long its heartbeats are on their way.
+  /// Whether a node has reported after it heard what was sent here then; or, as it may not hear this node any more, at
+  /// a later time, however long its heartbeats are on their way.
   func hasReported(_ node: Int, since instant: Instant, _ context: Context) -> Bool {
     guard let said = peers[node].said, let answered = peers[node].answered else { return false }
     return answered >= instant || said - context.roundTrip >= instant

@@ -1,5 +1,5 @@
-// Asks the peers to report on a group. A node that is about to act on a peer's last report first makes sure that it still holds,
-// since the report of a change may have been lost.
+// Asks the peers to report on a group. A node that is about to act on a peer's last report first makes sure that it
+// still holds, since the report of a change may have been lost.
 
 import Base
 

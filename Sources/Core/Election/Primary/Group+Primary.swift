@@ -1,4 +1,5 @@
-// The changes of state that a group's databases cause: a master gives way to a later promotion, and an operator overrules the evidence.
+// The changes of state that a group's databases cause: a master gives way to a later promotion, and an operator
+// overrules the evidence.
 
 import Base
 import Health
@@ -14,7 +15,8 @@ extension Group {
     }
   }
 
-  /// What follows once the state has settled: the alarm of two primaries, quick probes, and refusals while there is no master.
+  /// What follows once the state has settled: the alarm of two primaries, quick probes, and refusals while there is no
+  /// master.
   mutating func settlePrimary(_ context: Context, _ outbox: inout Outbox) {
     guard primary.isActive else { return primary.conflict = PrimaryConflict() }
     let roles: [RoleRecord.Role] = primary.roles(peers, context)
@@ -48,8 +50,8 @@ extension Group {
 
   /// Offers the group to a primary that may take it from a serving one. Whether it did.
   ///
-  /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it demotes. A primary that
-  /// has had the VIPs takes them too: this node got them only because it had not heard of it.
+  /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it
+  /// demotes. A primary that has had the VIPs takes them too: this node got them only because it had not heard of it.
   mutating func considerLaterPrimary(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard primary.supersededBy != nil else { return false }
     for node in peers.indices where primary.yields(to: node, peers, context) {

@@ -1,4 +1,5 @@
-// Two primaries accept writes that one of them will lose. A switchover may overlap them for a moment, and only that is no alarm.
+// Two primaries accept writes that one of them will lose. A switchover may overlap them for a moment, and only that is
+// no alarm.
 
 import Base
 

@@ -1,5 +1,5 @@
-// Follows the role of this node's database and of the others': notices promotions, and marks a primary that another has superseded.
-// Docs/Design/Primaries.md has the rules.
+// Follows the role of this node's database and of the others': notices promotions, and marks a primary that another has
+// superseded. Docs/Design/Primaries.md has the rules.
 
 import Base
 import Health

@@ -10,7 +10,8 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   /// See `RoleRecord.tenure`.
   package var tenure: UInt32?
   package var isForced = false
-  /// The other nodes' tenures, by node name, as they were known at the latest answer. A promotion that the next answer shows came after them.
+  /// The other nodes' tenures, by node name, as they were known at the latest answer. A promotion that the next answer
+  /// shows came after them.
   package var known: [String: UInt32] = [:]
   /// The other nodes' tenures that preceded the present tenure.
   package var superseded: [String: UInt32] = [:]
@@ -18,8 +19,8 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   package var supersededBy: String?
   /// Whether this node has been master in the present tenure.
   package var hasServed = false
-  /// Whether a restart, and no decision, gave the server its present role: a replica's as primary, or that of a primary with writes of its
-  /// own as replica.
+  /// Whether a restart, and no decision, gave the server its present role: a replica's as primary, or that of a primary
+  /// with writes of its own as replica.
   package var isRoleByRestart = false
   /// Redis' history before the last restart in the present tenure.
   var formerHistory: RoleEvidence.History?

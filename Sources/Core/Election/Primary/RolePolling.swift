@@ -1,5 +1,5 @@
-// Clients wait from the moment of a promotion until a probe notices it. So the nodes ask often while one is likely: after any change of
-// role, and for longer while the group has no primary or several.
+// Clients wait from the moment of a promotion until a probe notices it. So the nodes ask often while one is likely:
+// after any change of role, and for longer while the group has no primary or several.
 
 import Base
 

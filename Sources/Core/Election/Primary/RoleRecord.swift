@@ -1,5 +1,5 @@
-// What nodes tell each other about their databases, and which of two primaries was promoted later. Both sides compare the same two
-// records, so they reach the same verdict without a clock.
+// What nodes tell each other about their databases, and which of two primaries was promoted later. Both sides compare
+// the same two records, so they reach the same verdict without a clock.
 
 import Base
 import Health
@@ -26,7 +26,8 @@ package struct RoleRecord: Hashable, Codable, Sendable {
   }
 
   package var role: Role
-  /// Names the server's time as primary. It lasts through failures and restarts, until the server is a replica or is promoted again.
+  /// Names the server's time as primary. It lasts through failures and restarts, until the server is a replica or is
+  /// promoted again.
   package var tenure: UInt32?
   package var history: RoleEvidence.History?
   /// Whether a replica is connected to its source.

@@ -1,5 +1,6 @@
-// A client whose SYN is lost waits a second before it sends the next, which is longer than most promotions leave it without a primary. Its
-// ARP cache still names the old master, so that host refuses the connection while the group has no master, and the client retries at its own pace.
+// A client whose SYN is lost waits a second before it sends the next, which is longer than most promotions leave it
+// without a primary. Its ARP cache still names the old master, so that host refuses the connection while the group has
+// no master, and the client retries at its own pace.
 
 import Base
 import Settings

@@ -101,8 +101,8 @@ struct NativeElection: Hashable, Codable, Sendable {
     unheardMasters(settings, peers, context).map { context.names[$0] }.joined(separator: " or ")
   }
 
-  /// How long better nodes that are not heard either get to take over first, and to be found by a ping. Only their configured
-  /// priorities are known.
+  /// How long better nodes that are not heard either get to take over first, and to be found by a ping. Only their
+  /// configured priorities are known.
   private static func turnAmongSilent(
     besides master: String?,
     _ settings: GroupSettings,

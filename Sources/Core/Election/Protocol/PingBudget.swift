@@ -1,5 +1,6 @@
-// Keeps the cost of pinging bounded however many groups a node has. A host has one lease for all its groups, so a few of them, the
-// scouts, find out whether a silent host still answers. The others wait for that result, and then ask at a limited rate.
+// Keeps the cost of pinging bounded however many groups a node has. A host has one lease for all its groups, so a few
+// of them, the scouts, find out whether a silent host still answers. The others wait for that result, and then ask at a
+// limited rate.
 
 import Base
 import Settings
@@ -47,8 +48,8 @@ struct PingBudget: Hashable, Codable, Sendable {
   /// Records that an echo request has just been sent to a suspect master.
   mutating func expectEcho(_ context: Context) { echoDue = context.now + context.roundTrip * 5 / 4 }
 
-  /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since the reply to an
-  /// earlier request answers the latest question.
+  /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since
+  /// the reply to an earlier request answers the latest question.
   func timeout(_ context: Context) -> Duration {
     max(Timing.pingTimeout, context.roundTrip * 3, min(latency * 3, context.timing.detectionTime()))
   }

@@ -26,8 +26,8 @@ package struct VIPAnswer: Hashable, Codable, Sendable {
 }
 
 extension GroupSettings {
-  /// Whether an answer for a VIP shows that a master lives. Real servers of `direct-return` have the VIP too, and votes or VRRP
-  /// decide by themselves. A routed VIP is on no link.
+  /// Whether an answer for a VIP shows that a master lives. Real servers of `direct-return` have the VIP too, and votes
+  /// or VRRP decide by themselves. A routed VIP is on no link.
   package var isPingable: Bool {
     safety == .available && vrrp == nil && !isDirectReturn && !isRouted && !isInCloud
   }

@@ -1,5 +1,5 @@
-// Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP that still
-// answers then has a live master. Docs/Design/Detection.md describes the rules.
+// Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP
+// that still answers then has a live master. Docs/Design/Detection.md describes the rules.
 //
 // Unanswered pings are counted as well as timed, since an agent that was away has asked nothing.
 
@@ -12,7 +12,8 @@ struct VIPPing: Hashable, Codable, Sendable {
   enum Stage: Hashable, Codable, Sendable {
     /// The master's lease may still run, so an answer proves nothing.
     case early
-    /// The lease is over, and early pings were answered or their echo may be on its way: the takeover waits for one more.
+    /// The lease is over, and early pings were answered or their echo may be on its way: the takeover waits for one
+    /// more.
     case deciding
     /// The VIP has been served since then. It is not confirmed where only the scouts' answers suggest that.
     case blocked(since: Instant, isConfirmed: Bool)

@@ -1,4 +1,5 @@
-// A group's part in VRRP, among this host and routers that may be no nodes of the cluster. `VirtualRouter` has the RFC's timers.
+// A group's part in VRRP, among this host and routers that may be no nodes of the cluster. `VirtualRouter` has the
+// RFC's timers.
 
 import Base
 import Settings
@@ -6,8 +7,8 @@ import VRRP
 
 struct VRRPElection: Hashable, Codable, Sendable {
   var router: VirtualRouter
-  /// Why this host cannot send or receive advertisements; nil when it can. VRRP concludes from silence, so such a host would be a
-  /// second master.
+  /// Why this host cannot send or receive advertisements; nil when it can. VRRP concludes from silence, so such a host
+  /// would be a second master.
   var fault: String?
   private(set) var observed: ObservedMaster
 
@@ -23,8 +24,9 @@ struct VRRPElection: Hashable, Codable, Sendable {
     router.listen(at: context.now)
   }
 
-  /// Whether `startup-delay` still lasts. It ends with the first proof that the switch port forwards: an advertisement, or the
-  /// heartbeats of all peers if they come over the same interface. Without an advertisement, silence counts from its end.
+  /// Whether `startup-delay` still lasts. It ends with the first proof that the switch port forwards: an advertisement,
+  /// or the heartbeats of all peers if they come over the same interface. Without an advertisement, silence counts from
+  /// its end.
   mutating func awaitsRouters(
     since start: Instant,
     _ settings: GroupSettings,

@@ -1,6 +1,7 @@
-// An arbiter outside of the cluster, such as etcd, in the place of a witness. Its vote and that of one node are a majority, and so are the
-// votes of all nodes together. It is asked only when the nodes alone are no majority: when one of them is not heard, or two want the same
-// group. So nothing that is planned waits for it, and a host that dies had most often no promise of it that would have to run out.
+// An arbiter outside of the cluster, such as etcd, in the place of a witness. Its vote and that of one node are a
+// majority, and so are the votes of all nodes together. It is asked only when the nodes alone are no majority: when one
+// of them is not heard, or two want the same group. So nothing that is planned waits for it, and a host that dies had
+// most often no promise of it that would have to run out.
 
 import Base
 import Etcd
@@ -40,7 +41,8 @@ extension Node {
     }
   }
 
-  /// Lets go of a group that the arbiter has given to another node, unless the nodes are a majority: it would cost the others their quorum lease.
+  /// Lets go of a group that the arbiter has given to another node, unless the nodes are a majority: it would cost the
+  /// others their quorum lease.
   private mutating func yieldToArbiter(_ index: Int, _ turn: inout Turn) {
     guard groups[index].needsLease, groups[index].needsMajority,
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true

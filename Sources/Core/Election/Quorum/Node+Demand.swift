@@ -35,7 +35,8 @@ extension Node {
     return !counters.contains(.needsGrants) || !needsVote(of: session)
   }
 
-  /// Whether a master needs a voter's answer to each heartbeat: not where those that are heard anyway are a majority without it.
+  /// Whether a master needs a voter's answer to each heartbeat: not where those that are heard anyway are a majority
+  /// without it.
   func needsVote(of session: PeerSession) -> Bool {
     !session.isOnDemand || sessions.count { !$0.isOnDemand && $0.isTwoWay } + 1 < settings.majority
   }

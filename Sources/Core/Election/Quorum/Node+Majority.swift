@@ -69,8 +69,9 @@ extension Node {
     [grantedByNodes(support, hearers), arbitratedUntil(support, hearers)].compactMap(\.self).max()
   }
 
-  /// Until when distant nodes grant a group, if they answer in time. The arbiter's vote can be returned only while the quorum lease
-  /// does not rest on it, and a lease that it renewed at each heartbeat would always be ahead of their answers.
+  /// Until when distant nodes grant a group, if they answer in time. The arbiter's vote can be returned only while the
+  /// quorum lease does not rest on it, and a lease that it renewed at each heartbeat would always be ahead of their
+  /// answers.
   private func grantedByDistantNodes(_ support: Support, _ hearers: [Hearer], at now: Instant) -> Instant? {
     guard support.arbiterLease != nil, let end = grantedByNodes(support, hearers) else { return nil }
     let voteTiming: VoteTiming = voteTiming
@@ -142,8 +143,8 @@ extension Node {
     }
   }
 
-  /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The voters' files may
-  /// not have them.
+  /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The
+  /// voters' files may not have them.
   private mutating func dropUnsupported(_ turn: inout Turn) {
     guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, timing.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)

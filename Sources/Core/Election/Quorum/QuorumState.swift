@@ -31,7 +31,8 @@ struct QuorumState: Hashable, Codable, Sendable {
   /// Begins to ask whether the others have the same nodes, after a start or a reload.
   mutating func reviewVoters(_ members: Members) { isAgreed = voters == Set(members.names) }
 
-  /// Adopts the file's nodes once all that were there before, and still are, run the same configuration. Whether that is so now.
+  /// Adopts the file's nodes once all that were there before, and still are, run the same configuration. Whether that
+  /// is so now.
   mutating func agree(_ sessions: [PeerSession], _ settingsIndex: SettingsIndex) -> Bool {
     guard !isAgreed else { return false }
     isAgreed = sessions.allSatisfy { [voters] session in

@@ -1,5 +1,6 @@
-// The votes of all groups, counted. Each answer of a voter renews the quorum lease, and each heartbeat says whether a vote is withheld. Nearly
-// always all groups have the same voters on their side, so both cost the same for a thousand groups as for one.
+// The votes of all groups, counted. Each answer of a voter renews the quorum lease, and each heartbeat says whether a
+// vote is withheld. Nearly always all groups have the same voters on their side, so both cost the same for a thousand
+// groups as for one.
 
 import Base
 
@@ -46,7 +47,8 @@ struct Tally: Hashable, Codable, Sendable {
   /// The supports of what is held here, in no order.
   var supports: [Support] { counts.keys.compactMap(\.support) }
 
-  /// Whether this voter does not grant a node all that it is master of, or may be: then nothing that it says counts as an answer.
+  /// Whether this voter does not grant a node all that it is master of, or may be: then nothing that it says counts as
+  /// an answer.
   func withholds(from node: Int) -> Bool { counts.keys.contains { $0.withheld.contains(node) } }
 
   subscript(index: Int) -> Entry {

@@ -40,8 +40,8 @@ package struct VoteStatus: Hashable, Sendable {
     case unaware
     /// It has promised the group to another node, or to none.
     case withheld
-    /// It has promised the group to this node; until when that counts, unless it says so again. Nil where it is asked again only
-    /// when its vote is needed.
+    /// It has promised the group to this node; until when that counts, unless it says so again. Nil where it is asked
+    /// again only when its vote is needed.
     case granted(until: Instant?)
   }
 }

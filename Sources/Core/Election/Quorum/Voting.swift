@@ -15,7 +15,8 @@ import Settings
 enum QuorumActivation: Hashable, Codable, Sendable {
   /// As far as is known: since this node has had the group, no node has said otherwise.
   case assumed
-  /// Some do not, since a configuration is just changing, or an older release runs. A master needs no majority until all do.
+  /// Some do not, since a configuration is just changing, or an older release runs. A master needs no majority until
+  /// all do.
   case incomplete
   /// All have said so.
   case complete
@@ -36,7 +37,8 @@ struct ArbiterVote: Hashable, Codable, Sendable {
 
 /// One group's votes on this node: the one that it gives, and those that it has.
 ///
-/// It stands beside the kind of election, since a node whose own file needs no quorum goes on voting for peers whose files do.
+/// It stands beside the kind of election, since a node whose own file needs no quorum goes on voting for peers whose
+/// files do.
 struct Voting: Hashable, Codable, Sendable {
   enum Role: Equatable {
     case master
@@ -216,9 +218,9 @@ struct Voting: Hashable, Codable, Sendable {
 
   /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
   ///
-  /// A peer that does not vote suspends a quorum that no file asks for in words. So an upgrade changes nothing before the last node
-  /// has it, and neither does the way back. Where a file does ask, it may not have reached all nodes yet: a node that has just started
-  /// finds that out from all the others together.
+  /// A peer that does not vote suspends a quorum that no file asks for in words. So an upgrade changes nothing before
+  /// the last node has it, and neither does the way back. Where a file does ask, it may not have reached all nodes yet:
+  /// a node that has just started finds that out from all the others together.
   func nextActivation(_ peers: PeerTable, isDefault: Bool) -> QuorumActivation? {
     let records: [GroupRecord] = peers.compactMap(\.record)
     let allVote: Bool = records.count(where: \.votes) == peers.count - 1
@@ -238,8 +240,8 @@ struct Voting: Hashable, Codable, Sendable {
 
   mutating func releaseArbiter() { arbiterVote = nil }
 
-  /// Releases the arbiter's vote once the nodes have been a majority without it for a while: a link that flaps costs the arbiter a
-  /// change each time. Whether it did.
+  /// Releases the arbiter's vote once the nodes have been a majority without it for a while: a link that flaps costs
+  /// the arbiter a change each time. Whether it did.
   mutating func releaseArbiter(ifSpare isSpare: Bool, at now: Instant) -> Bool {
     let start: Instant? = isSpare ? arbiterVote?.isSpareSince ?? now : nil
     arbiterVote?.isSpareSince = start

@@ -1,6 +1,7 @@
-// Nodes probe at different moments, so a failure that they all share lowers one priority before the other, and its end raises one
-// first. A move for that would reset connections and gain nothing. Before a move for a weight, the successor therefore probes afresh,
-// and then the master. A success between two failures of the master shows that the failure is the master's alone.
+// Nodes probe at different moments, so a failure that they all share lowers one priority before the other, and its end
+// raises one first. A move for that would reset connections and gain nothing. Before a move for a weight, the successor
+// therefore probes afresh, and then the master. A success between two failures of the master shows that the failure is
+// the master's alone.
 
 import Base
 import Health

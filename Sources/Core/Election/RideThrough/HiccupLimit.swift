@@ -1,5 +1,5 @@
-// Each hiccup costs new clients a short outage, and resets the connections that they opened on the successor. So a host that has one
-// after another loses the group. The successor counts them, because a killed agent remembers nothing.
+// Each hiccup costs new clients a short outage, and resets the connections that they opened on the successor. So a host
+// that has one after another loses the group. The successor counts them, because a killed agent remembers nothing.
 
 import Base
 

@@ -1,4 +1,5 @@
-// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md, "Ride-through".
+// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md,
+// "Ride-through".
 //
 //     old master                          successor
 //     stalls, or is cut off               holds the clients, takes over
@@ -19,7 +20,8 @@ struct RideThrough: Hashable, Codable, Sendable {
   /// A killed agent cannot know which groups it served. A master that has not displaced this node corrects that.
   mutating func noteRestart(_ settings: GroupSettings) { awaitsReturn = settings.rideThrough > .zero }
 
-  /// This master lets go through no decision of its own. A provisional one has no claim: the older connections are elsewhere.
+  /// This master lets go through no decision of its own. A provisional one has no claim: the older connections are
+  /// elsewhere.
   mutating func noteInterruption(_ settings: GroupSettings, _ outbox: inout Outbox) {
     guard settings.rideThrough > .zero, !standIn.isProvisional else { return }
     setAwaiting(true, settings, &outbox)
@@ -30,7 +32,8 @@ struct RideThrough: Hashable, Codable, Sendable {
     awaitsReturn && peers[master].record?.displaced == Displacement(node: context.ids[context.here], isBarred: false)
   }
 
-  /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in time.
+  /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in
+  /// time.
   mutating func reviewReturn(
     _ ineligibility: Ineligibility?,
     _ settings: GroupSettings,

@@ -13,7 +13,8 @@ package enum RideThroughStep: Hashable, Sendable {
   package enum Cause: String, Hashable, Sendable, CaseIterable {
     /// The old master was not back and eligible in time.
     case timeout
-    /// The old master is heard and does not ask for the group: it has rebooted, is unhealthy, stops or is in maintenance.
+    /// The old master is heard and does not ask for the group: it has rebooted, is unhealthy, stops or is in
+    /// maintenance.
     case declined
     /// The successor has let go of the group, or is about to.
     case moved

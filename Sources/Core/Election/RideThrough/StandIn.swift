@@ -1,5 +1,6 @@
-// The successor's half of a ride-through. After a takeover it serves new connections at once, but leaves the old master's clients alone
-// until that node has the group back or the move is final. Docs/Design/Election.md, "Ride-through".
+// The successor's half of a ride-through. After a takeover it serves new connections at once, but leaves the old
+// master's clients alone until that node has the group back or the move is final. Docs/Design/Election.md,
+// "Ride-through".
 
 import Base
 import Settings
@@ -26,7 +27,8 @@ struct StandIn: Hashable, Codable, Sendable {
   private var tenure: Tenure?
   /// Kept for a takeover from a successor that stalls too, as hosts on one hypervisor do.
   private var claim: Claim?
-  /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would still be reset here.
+  /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would
+  /// still be reset here.
   private var isHolding = false
   private var limit = HiccupLimit()
 

@@ -1,4 +1,5 @@
-// The BGP routes of one group on this node. A route is announced only while its VIP answers, and withdrawn before it stops.
+// The BGP routes of one group on this node. A route is announced only while its VIP answers, and withdrawn before it
+// stops.
 //
 // Routes go by address, like the gate, so a VIP that a reload moves to another group on this host keeps its route.
 

@@ -1,5 +1,6 @@
-// When a router restarts, the nodes lose their BGP sessions within moments and get them back one by one. A move for that would reset
-// connections that outlive the restart, so a master without a session waits a little before it hands over.
+// When a router restarts, the nodes lose their BGP sessions within moments and get them back one by one. A move for
+// that would reset connections that outlive the restart, so a master without a session waits a little before it hands
+// over.
 
 import Base
 
@@ -13,7 +14,8 @@ enum SessionGrace: Hashable, Codable, Sendable {
 
   /// The time in which peers report that they have lost their sessions too.
   private static let afterLoss: Duration = .milliseconds(100)
-  /// The time in which this node's speaker reaches a router that another node's has reached. Its SYNs are up to 3 s apart.
+  /// The time in which this node's speaker reaches a router that another node's has reached. Its SYNs are up to 3 s
+  /// apart.
   private static let afterReturn: Duration = .milliseconds(3500)
 
   /// - Parameter unrouted: How many VIPs this node has no session for.

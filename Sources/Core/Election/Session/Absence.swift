@@ -1,5 +1,5 @@
-// A host that stands still or is cut off lets the probes of its service time out, its own and its peers'. Counted, those timeouts
-// would make the host unhealthy just as it returns, and every hiccup a final failover.
+// A host that stands still or is cut off lets the probes of its service time out, its own and its peers'. Counted,
+// those timeouts would make the host unhealthy just as it returns, and every hiccup a final failover.
 
 import Base
 import Health

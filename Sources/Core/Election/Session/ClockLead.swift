@@ -5,10 +5,11 @@
 import Base
 import Settings
 
-/// How far our clock is ahead of a peer's. When a heartbeat arrives it seems to be ahead by the time on the way besides.
+/// How far our clock is ahead of a peer's. When a heartbeat arrives it seems to be ahead by the time on the way
+/// besides.
 struct ClockLead: Hashable, Codable, Sendable {
-  /// The lead is not greater than this: the least that a heartbeat has shown. How much more another one shows is that one's
-  /// age. It may grow by what two clocks' rates may differ, 1 %.
+  /// The lead is not greater than this: the least that a heartbeat has shown. How much more another one shows is that
+  /// one's age. It may grow by what two clocks' rates may differ, 1 %.
   let least: Duration
   /// Nor is it less than this, as the last round trip has shown; nil before one was measured.
   private(set) var certain: Duration?
@@ -40,8 +41,8 @@ struct ClockLead: Hashable, Codable, Sendable {
     now - Instant(nanoseconds: heartbeat.sentAt) - least > oldest + (now - notedAt) / 100
   }
 
-  /// How long our clock has stood still since the last heartbeat, at least, as the next one shows; zero or less when that is
-  /// not certain.
+  /// How long our clock has stood still since the last heartbeat, at least, as the next one shows; zero or less when
+  /// that is not certain.
   func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration {
     guard let certain else { return .zero }
     return certain - (now - notedAt) / 100 - (now - Instant(nanoseconds: heartbeat.sentAt))
@@ -51,7 +52,8 @@ struct ClockLead: Hashable, Codable, Sendable {
   mutating func forgetCertainty() { (certain, rates) = (nil, nil) }
 }
 
-/// How differently two clocks run, by how far ours was ahead at two moments. It is for people: leases reckon with the worst.
+/// How differently two clocks run, by how far ours was ahead at two moments. It is for people: leases reckon with the
+/// worst.
 struct ClockRates: Hashable, Codable, Sendable {
   private struct Reading: Hashable, Codable {
     let lead: Duration
@@ -75,8 +77,8 @@ struct ClockRates: Hashable, Codable, Sendable {
 }
 
 extension Heartbeat {
-  /// The time that a heartbeat of ours and this answer to it were on their way, by our clock; nil when there is no answer, or
-  /// one that makes no sense, such as from before our clock stood still.
+  /// The time that a heartbeat of ours and this answer to it were on their way, by our clock; nil when there is no
+  /// answer, or one that makes no sense, such as from before our clock stood still.
   func roundTrip(at now: Instant) -> Duration? {
     guard echo != 0 else { return nil }
     let age = Duration.microseconds(Int64(echoAge))

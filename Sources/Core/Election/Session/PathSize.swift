@@ -1,7 +1,7 @@
-// How large the datagrams are that a path carries. Some carry small ones alone, as when a tunnel makes packets too large for a
-// link on the way, and a firewall drops what the router says of that. So what does not fit into one small datagram is cut into
-// several of them, until a large one was answered. The questions are heartbeats like all others, and those are repeated, so
-// nothing waits for an answer (after RFC 8899, sections 4.1 and 5.1).
+// How large the datagrams are that a path carries. Some carry small ones alone, as when a tunnel makes packets too
+// large for a link on the way, and a firewall drops what the router says of that. So what does not fit into one small
+// datagram is cut into several of them, until a large one was answered. The questions are heartbeats like all others,
+// and those are repeated, so nothing waits for an answer (after RFC 8899, sections 4.1 and 5.1).
 
 import Base
 import Settings
@@ -32,7 +32,8 @@ package struct PathSize: Hashable, Codable, Sendable {
 
   /// Notes a question that is about to be sent.
   ///
-  /// - Parameter failure: The chance that a small question or its answer gets lost. So many large ones are lost by chance, too.
+  /// - Parameter failure: The chance that a small question or its answer gets lost. So many large ones are lost by
+  ///   chance, too.
   mutating func ask(_ nonce: UInt64, failure: Double, at now: Instant) {
     if question != 0 { unanswered += 1 }
     if unanswered >= Timing.challengesNeeded(failure: failure) { carriesLarge = false }

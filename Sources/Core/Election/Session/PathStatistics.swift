@@ -110,8 +110,9 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   private static let recent = 16
 
   /// The chance that a challenge or its answer is lost here, reckoned on the safe side: two losses and two arrivals are
-  /// added to what was seen (Agresti and Coull 1998), so that a short history does not look perfect. Should the last few
-  /// heartbeats have fared worse than all, the weather has turned; it is taken for good again only when that has lasted.
+  /// added to what was seen (Agresti and Coull 1998), so that a short history does not look perfect. Should the last
+  /// few heartbeats have fared worse than all, the weather has turned; it is taken for good again only when that has
+  /// lasted.
   package var challengeFailure: Double {
     let lost = Double(historyCount - history.nonzeroBitCount)
     let inward = max((lost + 2) / (Double(historyCount) + 4), recentLoss)

@@ -16,8 +16,8 @@ extension PeerSession {
     }
   }
 
-  /// Marks the obituary on a path: as if it were the next heartbeat there, whose number stays free for an agent that goes
-  /// on after all.
+  /// Marks the obituary on a path: as if it were the next heartbeat there, whose number stays free for an agent that
+  /// goes on after all.
   package func stampObituary(_ heartbeat: inout Heartbeat, path: Int, at now: Instant) {
     address(&heartbeat, path: path)
     heartbeat.sequence = paths[path].upcomingSequence

@@ -69,7 +69,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
   private var former = FormerIncarnations()
   /// `sentAt` of the newest heartbeat with group records. An obituary counts only if it is later.
   private var lastReported: Int64 = .min
-  /// When we sent the last heartbeat that the peer has heard in its present incarnation, as far as it has said so as a voter.
+  /// When we sent the last heartbeat that the peer has heard in its present incarnation, as far as it has said so as a
+  /// voter.
   package private(set) var heardUs: Instant?
   /// The peer's clock as seen from ours; nil before it was heard.
   private var clockLead: ClockLead?
@@ -97,8 +98,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// The highest number of a heartbeat to the peer, on any path.
   var lastSent: UInt64 { paths.map(\.lastSent).max() ?? 0 }
 
-  /// The same session for a node that has another position and another number of paths in the configuration now; a new path's
-  /// numbers go on from the others'.
+  /// The same session for a node that has another position and another number of paths in the configuration now; a new
+  /// path's numbers go on from the others'.
   func moved(to node: Int, in settings: ClusterSettings) -> PeerSession {
     var moved = self
     moved.node = node
@@ -160,8 +161,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return .accepted(isNewest: note(heartbeat, ownBootID: ownBootID, at: now, isPrompt: isPrompt))
   }
 
-  /// Takes a heartbeat whose number has been had. A silent peer may send such ones: a host that was set back to an earlier state
-  /// counts from there. So it has to prove itself as if it were new.
+  /// Takes a heartbeat whose number has been had. A silent peer may send such ones: a host that was set back to an
+  /// earlier state counts from there. So it has to prove itself as if it were new.
   private mutating func receiveUsedNumber(
     _ heartbeat: Heartbeat,
     _ answersUs: Bool,
@@ -189,8 +190,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return admission.hasJustAsked(at: now, every: timing.challengeSpacing) ? .unadmitted : nil
   }
 
-  /// Whether an incarnation is known to be over. Only a live one proves that: a host that was taken back to an earlier state
-  /// has an earlier agent, too.
+  /// Whether an incarnation is known to be over. Only a live one proves that: a host that was taken back to an earlier
+  /// state has an earlier agent, too.
   private func isOver(_ bootID: UInt64) -> Bool { isAlive && former.contains(bootID) }
 
   private mutating func admit(_ newBootID: UInt64) {
@@ -207,18 +208,18 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// When the newest heartbeat was written, by the peer's clock.
   private var lastWritten: Int64 { report?.writtenAt ?? .min }
 
-  /// Whether a heartbeat of the known incarnation is not older than a second, or so many intervals: a lease, and the way here.
-  /// An agent that hung before it sent what it had written holds what it has for as long as that, and an obituary is sent when
-  /// it ends. A peer that was given up has no lease any more: if its clock is behind by as much, its host may have stood still,
-  /// and it learns that from the question.
+  /// Whether a heartbeat of the known incarnation is not older than a second, or so many intervals: a lease, and the
+  /// way here. An agent that hung before it sent what it had written holds what it has for as long as that, and an
+  /// obituary is sent when it ends. A peer that was given up has no lease any more: if its clock is behind by as much,
+  /// its host may have stood still, and it learns that from the question.
   private func isRecent(_ heartbeat: Heartbeat, at now: Instant) -> Bool {
     guard let clockLead else { return true }
     return clockLead.isRecent(heartbeat, within: max(.seconds(1), rhythm.scaled(by: 2.25)), at: now)
       && (isAlive || !clockLead.isOlder(heartbeat, than: timing.lease, at: now))
   }
 
-  /// For how long this host has stood still, if a heartbeat of the known incarnation shows that it was for longer than a lease:
-  /// the peer's clock has leapt ahead of ours, which no delay can do.
+  /// For how long this host has stood still, if a heartbeat of the known incarnation shows that it was for longer than
+  /// a lease: the peer's clock has leapt ahead of ours, which no delay can do.
   func standstill(shownBy heartbeat: Heartbeat, lease: Duration, at now: Instant) -> Duration? {
     guard heartbeat.bootID == bootID, let span = clockLead?.standstill(shownBy: heartbeat, at: now), span > lease else {
       return nil
@@ -238,16 +239,16 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// Begins to compare the clocks anew, after this host stood still.
   mutating func forgetClock() { clockLead?.forgetCertainty() }
 
-  /// When a heartbeat that has just been taken was written, by our clock, as if the fastest ever had been on its way for no
-  /// time at all.
+  /// When a heartbeat that has just been taken was written, by our clock, as if the fastest ever had been on its way
+  /// for no time at all.
   func timeOfWriting(_ heartbeat: Heartbeat, at now: Instant) -> Instant {
     guard let clockLead else { return now }
     return min(now, Instant(nanoseconds: heartbeat.sentAt) + clockLead.least)
   }
 
-  /// Takes an obituary: written with the last heartbeat of the agent that said something of groups, and worth nothing once the
-  /// agent has said more of them, on whatever path. One for a hung agent is sent when its lease has run out. Its number may
-  /// have been used since for a challenge.
+  /// Takes an obituary: written with the last heartbeat of the agent that said something of groups, and worth nothing
+  /// once the agent has said more of them, on whatever path. One for a hung agent is sent when its lease has run out.
+  /// Its number may have been used since for a challenge.
   private mutating func takeObituary(_ heartbeat: Heartbeat, at now: Instant) -> Reception {
     guard isAlive, let lastHeard, heartbeat.sentAt >= lastReported, isRecent(heartbeat, at: now) else {
       return .replayed

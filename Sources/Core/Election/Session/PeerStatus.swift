@@ -1,4 +1,5 @@
-// How another node stands, as far as groups care: a plain value that is worked out from the session whenever it is needed.
+// How another node stands, as far as groups care: a plain value that is worked out from the session whenever it is
+// needed.
 
 import Base
 

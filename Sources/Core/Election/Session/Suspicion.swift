@@ -154,8 +154,8 @@ extension PeerSession {
     }
   }
 
-  /// Doubts a verdict that would rest on this agent's own lateness: a suspicion starts anew, with all its challenges, and
-  /// with as long a silence as any verdict takes.
+  /// Doubts a verdict that would rest on this agent's own lateness: a suspicion starts anew, with all its challenges,
+  /// and with as long a silence as any verdict takes.
   ///
   /// - Parameter pausedAt: When the agent last ran, if the silence that it had listened to until then counts.
   package mutating func restartSuspicion(at now: Instant, pausedAt: Instant?) {

@@ -1,5 +1,5 @@
-// The two messages of grpc.health.v1.Health/Check and what the answers mean: one message has one text, the other one number
-// (grpc/health/v1/health.proto).
+// The two messages of grpc.health.v1.Health/Check and what the answers mean: one message has one text, the other one
+// number (grpc/health/v1/health.proto).
 
 import Protocols
 

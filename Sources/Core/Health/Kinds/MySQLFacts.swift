@@ -1,4 +1,5 @@
-// What one attempt asks of MySQL or MariaDB, and what the answers amount to. Each answer decides which question is next.
+// What one attempt asks of MySQL or MariaDB, and what the answers amount to. Each answer decides which question is
+// next.
 
 import Protocols
 

@@ -1,5 +1,6 @@
-// The login to MySQL or MariaDB. A connection that ends within it counts against the client's host, until the server blocks that host
-// (`max_connect_errors`), and a refused password does not. So a login that cannot succeed is still led to its end.
+// The login to MySQL or MariaDB. A connection that ends within it counts against the client's host, until the server
+// blocks that host (`max_connect_errors`), and a refused password does not. So a login that cannot succeed is still led
+// to its end.
 
 import Protocols
 
@@ -22,7 +23,8 @@ struct MySQLLogin {
 
   /// MariaDB tries an account's methods one after the other.
   private static let mostSwitches: Int = 4
-  /// Proves nothing in any method. It has the length of an Ed25519 signature, since MariaDB takes any other for a broken handshake.
+  /// Proves nothing in any method. It has the length of an Ed25519 signature, since MariaDB takes any other for a
+  /// broken handshake.
   private static let wrongProof: [UInt8] = [UInt8](repeating: 0, count: 64)
 
   private let probe: MySQLProbe

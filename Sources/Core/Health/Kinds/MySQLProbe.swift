@@ -1,5 +1,5 @@
-// What a probe asks of MySQL and MariaDB. It always logs in, since the server counts a connection that ends within the handshake
-// against the host that it came from.
+// What a probe asks of MySQL and MariaDB. It always logs in, since the server counts a connection that ends within the
+// handshake against the host that it came from.
 
 import Protocols
 

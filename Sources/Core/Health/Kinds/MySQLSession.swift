@@ -14,7 +14,8 @@ package struct MySQLSession: Dialogue {
     case idle
   }
 
-  /// The server ends this session: it shuts down, an operator killed it, or it was idle. A new one shows how the server is.
+  /// The server ends this session: it shuts down, an operator killed it, or it was idle. A new one shows how the server
+  /// is.
   private static let endsOfSession: Set<Int> = [1053, 1927, 4031]
 
   private let probe: MySQLProbe
@@ -86,7 +87,8 @@ package struct MySQLSession: Dialogue {
   private mutating func goOn(after query: Query) -> DialogueProgress {
     if let next = nextQuery(after: query) { return .reply(ask(next)) }
     (state, evidence) = (.idle, facts.evidence)
-    // One session has one server. The stand-in gives way to the start time, but not in the answer that shows a promotion.
+    // One session has one server. The stand-in gives way to the start time, but not in the answer that shows a
+    // promotion.
     let keepsInstance: Bool = previous.map { $0.instance != session || $0.role != evidence?.role } ?? false
     let instance: UInt64? = keepsInstance ? previous?.instance : evidence?.instance ?? session
     evidence?.instance = instance

@@ -1,7 +1,7 @@
 // What a probe asks of PostgreSQL: to begin a session. Whatever the server then demands, it serves: before it asks who
-// is there, it says whether it takes connections at all. Its role, and whether a connection slot is free for a user, it says only
-// after the login (PostgresSession).
-// The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its manual.
+// is there, it says whether it takes connections at all. Its role, and whether a connection slot is free for a user, it
+// says only after the login (PostgresSession). The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its
+// manual.
 
 import Protocols
 

@@ -1,5 +1,6 @@
-// A login to PostgreSQL, and then its role in each attempt. Every release answers `pg_is_in_recovery()`, and for every user. The evidence
-// of a promotion is a query of its own, since it needs release 10, and functions whose use can be revoked.
+// A login to PostgreSQL, and then its role in each attempt. Every release answers `pg_is_in_recovery()`, and for every
+// user. The evidence of a promotion is a query of its own, since it needs release 10, and functions whose use can be
+// revoked.
 
 import Base
 import Protocols
@@ -17,7 +18,8 @@ package struct PostgresSession: Dialogue {
   }
 
   private static let query: [UInt8] = PostgresRequest.query("SELECT pg_catalog.pg_is_in_recovery()")
-  /// The server ends this session: by an operator's command, for a restart, or because it was idle. A new one shows how the server is.
+  /// The server ends this session: by an operator's command, for a restart, or because it was idle. A new one shows how
+  /// the server is.
   private static let endsOfSession: Set<String> = ["57P01", "57P02", "57P05"]
   private static let cannotConnectNow: String = "57P03"
 
@@ -94,7 +96,8 @@ package struct PostgresSession: Dialogue {
     return .incomplete
   }
 
-  /// One column of words: the server's start, then a primary's system and timeline, or how many WAL receivers a replica has.
+  /// One column of words: the server's start, then a primary's system and timeline, or how many WAL receivers a replica
+  /// has.
   private static func evidenceQuery(for role: DatabaseRole) -> String {
     let facts: String =
       role == .primary

@@ -37,19 +37,22 @@ struct RedisInfo {
 
   // MARK: All sections
 
-  /// Whether the server holds keys that it got as a replica: a dump restores the offset, and an append-only file does not.
+  /// Whether the server holds keys that it got as a replica: a dump restores the offset, and an append-only file does
+  /// not.
   var hasReplicatedData: Bool {
     let hasKeys: Bool = fields.contains { $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") }
     return hasKeys && (number("slave_repl_offset") ?? 0 > 1 || fields["aof_enabled"] == "1")
   }
 
-  /// Whether `formerID` comes from a promotion. From 7.0 on a restart sets it too, but then no byte has been replicated.
+  /// Whether `formerID` comes from a promotion. From 7.0 on a restart sets it too, but then no byte has been
+  /// replicated.
   private var hasReplicated: Bool {
     if let bytes = number("total_net_repl_input_bytes") { return bytes > 0 }
     return fields["redis_version"].flatMap { Int($0.prefix { $0 != "." }) }.map { $0 < 7 } ?? false
   }
 
-  /// - Parameter details: All sections, as they were at any time in this role and under this id; nil if the server refuses them.
+  /// - Parameter details: All sections, as they were at any time in this role and under this id; nil if the server
+  ///   refuses them.
   func evidence(with details: RedisInfo?) -> RoleEvidence? {
     guard let role else { return nil }
     let origin: String? = role == .master && details?.hasReplicated == true ? formerID : nil

@@ -1,7 +1,8 @@
 // What a probe asks of Redis and of those that speak its protocol: PING, and perhaps which part it plays.
 //
 // All commands of one question go out together and their replies come in that order, so there is nothing to wait for
-// in between. The whole `INFO` follows only when the role or the replication id is new. Only the replies that these commands have are read: lines, and one text of known length
+// in between. The whole `INFO` follows only when the role or the replication id is new. Only the replies that these
+// commands have are read: lines, and one text of known length
 // (https://redis.io/docs/latest/develop/reference/protocol-spec/).
 
 import Protocols

@@ -1,5 +1,5 @@
-// What a database says about its role beyond "primary" or "replica". From it the election tells a promotion from a restart, and the later
-// of two promotions from the earlier.
+// What a database says about its role beyond "primary" or "replica". From it the election tells a promotion from a
+// restart, and the later of two promotions from the earlier.
 
 import Base
 
@@ -50,8 +50,8 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
     (self.role, self.instance, self.history, self.isReplicating) = (role, instance, history, isReplicating)
   }
 
-  /// Whether the server has been promoted since an earlier answer. A restart is no promotion, even with a higher timeline: a fresh copy of
-  /// the true primary has that too.
+  /// Whether the server has been promoted since an earlier answer. A restart is no promotion, even with a higher
+  /// timeline: a fresh copy of the true primary has that too.
   package func isPromotion(after earlier: RoleEvidence) -> Bool {
     guard role == .primary else { return false }
     if earlier.role == .replica, isSameInstance(as: earlier) { return true }
@@ -74,8 +74,8 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
   package static func hash(_ text: some StringProtocol) -> UInt64 { fnv1a(Array(text.utf8)) }
 }
 
-/// A question that the probe's login may have no right to ask. A refusal is a warning, and fills the server's log, so the question is
-/// then left out for a while.
+/// A question that the probe's login may have no right to ask. A refusal is a warning, and fills the server's log, so
+/// the question is then left out for a while.
 struct OptionalQuestion {
   private(set) var warning: String?
   private var pause = 0
