@@ -233,7 +233,7 @@ let package = Package(
       "DocumentTests",
       [
         "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
-        "Election", "Guardian", "Health", "Journal", "Probes", "System", "Wire",
+        "Election", "Guardian", "Health", "Journal", "Probes", "Settings", "System", "Wire",
       ]
     ),
     unit.tests(

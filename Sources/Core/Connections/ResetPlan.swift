@@ -38,9 +38,9 @@ package struct ResetPlan: Sendable {
           group: group.name,
           address: virtual,
           balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
-          isMovedByHook: group.hooks[.master] != nil || group.healthPort != nil,
-          isMovedByProvider: group.provider != nil,
-          holdTime: group.isRouted ? holdTime : nil
+          isMovedByHook: group.hooks[.master] != nil || group.delivery.healthPort != nil,
+          isMovedByProvider: group.delivery.provider != nil,
+          holdTime: group.delivery.isRouted ? holdTime : nil
         )
       }
     }

@@ -30,7 +30,8 @@ extension ClusterSettings {
   /// What must be equal of a group. Priorities go by the nodes' names. A heartbeat lists verdicts by position, so the
   /// order of probes counts.
   private func fields(of group: GroupSettings) -> Fields {
-    Fields(
+    let delivery: Delivery = group.delivery
+    return Fields(
       group.name,
       group.virtualAddresses,
       Unordered(zip(nodes, group.priorities).map { Fields($0.name, $1) }),
@@ -42,13 +43,13 @@ extension ClusterSettings {
       Unordered(group.hooks.map { Fields($0.key.rawValue, $0.value) }),
       OptionalField("safety", group.safety.rawValue, isUsed: group.safety != .available && !group.isSafetyDefault),
       OptionalField("vrrp", group.vrrp?.canonical ?? [], isUsed: group.vrrp != nil),
-      OptionalField("on-conflict", group.onConflict.rawValue, isUsed: group.onConflict != .keep),
-      OptionalField("announce", group.announcement, isUsed: group.announcement != AnnouncementSettings()),
-      OptionalField("direct-return", true, isUsed: group.isDirectReturn),
+      OptionalField("on-conflict", delivery.onConflict.rawValue, isUsed: delivery.onConflict != .keep),
+      OptionalField("announce", delivery.announcement, isUsed: delivery.announcement != AnnouncementSettings()),
+      OptionalField("direct-return", true, isUsed: delivery.isDirectReturn),
       OptionalField("reset-connections", false, isUsed: !group.resetsConnections),
-      OptionalField("drain", group.drain ?? .zero, isUsed: group.drain != nil),
+      OptionalField("drain", delivery.drainOrOverlap ?? .zero, isUsed: delivery.drainOrOverlap != nil),
       OptionalField("ride-through", group.rideThrough, isUsed: !group.isRideThroughDefault),
-      OptionalField("health-port", Int(group.healthPort ?? 0), isUsed: group.healthPort != nil),
+      OptionalField("health-port", Int(delivery.healthPort ?? 0), isUsed: delivery.healthPort != nil),
       OptionalField("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
       // Each has one text.
       OptionalField("routing", group.routing.map(\.description), isUsed: !group.routing.isEmpty),
@@ -58,10 +59,10 @@ extension ClusterSettings {
         Unordered(Array(group.withoutPrefixRoute)),
         isUsed: !group.withoutPrefixRoute.isEmpty
       ),
-      OptionalField("virtual-mac", group.virtualMAC?.description ?? "", isUsed: group.virtualMAC != nil),
-      OptionalField("mode", group.mode.rawValue, isUsed: group.mode != .failover),
-      OptionalField("bgp", group.bgp?.communities.map(\.description) ?? [], isUsed: group.bgp != nil),
-      OptionalField("provider", group.provider, isUsed: group.provider != nil),
+      OptionalField("virtual-mac", delivery.virtualMAC?.description ?? "", isUsed: delivery.virtualMAC != nil),
+      OptionalField("mode", "anycast", isUsed: delivery.isAnycast),
+      OptionalField("bgp", delivery.bgp?.communities.map(\.description) ?? [], isUsed: delivery.bgp != nil),
+      OptionalField("provider", delivery.provider, isUsed: delivery.provider != nil),
       OptionalField("handover-only", group.handoverOnly.sorted(), isUsed: !group.handoverOnly.isEmpty)
     )
   }

@@ -36,8 +36,6 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var services: [ServiceSpecification] = []
   /// Those of the addresses whose network is never reached through their interface on their account.
   package var withoutPrefixRoute: Set<VirtualAddress> = []
-  /// The MAC address at which neighbours find the addresses, on any master; nil for that of each host.
-  package var virtualMAC: VirtualMAC?
   /// Each node's priority, 1 to 254, in the order of `ClusterSettings.nodes`; nil for a node that takes no part.
   package var priorities: [Int?]
   /// Whether a higher-ranked node takes the group back when it returns.
@@ -68,38 +66,22 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   }
   /// How VRRP elects the master, in place of the nodes; nil where they do.
   package var vrrp: RouterSettings?
-  /// How many nodes have the addresses at once.
-  package var mode: GroupMode = .failover
-  /// How the addresses are announced by BGP; nil where Baton does not do that.
-  package var bgp: GroupAnnouncement?
+  package var delivery: Delivery = .link(.init())
   /// The names of the nodes that become master only when the operator hands the group over to them.
   package var handoverOnly: Set<String> = []
   /// What is guaranteed when the network splits, and whether that is the default.
   package var safety = Safety.available
   package var isSafetyDefault = false
-  /// What a master does about another host that has one of the addresses.
-  package var onConflict: ConflictRule = .keep
-  /// How the neighbours are told where the addresses are.
-  package var announcement = AnnouncementSettings()
-  /// Whether hosts are real servers of a balancer that lets them answer directly: they have the addresses on `lo` as
-  /// well.
-  package var isDirectReturn = false
   /// Whether TCP connections are to be reset when the addresses have moved.
   package var resetsConnections: Bool = true
-  /// How long open TCP connections may finish on the old master after a planned move; nil if they are reset at once.
-  package var drain: Duration?
   /// How long a takeover is provisional, so that a master that was only away gets the group back; zero for not at all.
   package var rideThrough: Duration = .zero
   /// Whether the file leaves `rideThrough` to its default, so that its fingerprint is that of earlier releases.
   package var isRideThroughDefault = true
-  /// The TCP port that answers a load balancer on the master alone; nil for none.
-  package var healthPort: UInt16?
   /// The share of the time in which the VIPs should be served, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
   package var hooks: [Hook: HookCommand] = [:]
-  /// The program that moves the addresses in a cloud.
-  package var provider: ProviderSettings?
 
   package init(
     name: String,
@@ -117,25 +99,15 @@ package struct GroupSettings: Hashable, Codable, Sendable {
     self.probes = probes
   }
 
-  /// Whether every healthy node serves.
-  package var isAnycast: Bool { mode == .anycast }
-  /// Whether clients find the addresses by routes, and not by ARP or neighbour discovery.
-  package var isRouted: Bool { bgp != nil || isAnycast }
   /// Whether only the host of a database's primary may have the addresses.
   package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
-  /// Whether a cloud delivers the addresses, by its API or its load balancer. ARP and pings say nothing about their
-  /// holder then.
-  package var isInCloud: Bool { provider != nil || healthPort != nil }
   /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
-  /// Whether connections are reset. Those of `direct-return` stay with their real servers across a move. With anycast,
-  /// another node may carry a connection on.
-  package var isResetting: Bool { resetsConnections && !isDirectReturn && !isAnycast && !virtualAddresses.isEmpty }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
   /// The interface that carries an address for its virtual MAC address; nil when it has none.
   package func virtualInterface(of address: VirtualAddress) -> VirtualInterface? {
-    virtualMAC?.interface(of: address)
+    delivery.virtualMAC?.interface(of: address)
   }
   /// All that a host has with the addresses.
   package var resources: [RoutingEntry] {

@@ -19,7 +19,7 @@ extension GroupSettings {
     group.withoutPrefixRoute = Set(withoutPrefixRoute.map { $0.renamingInterface(name) })
     group.routes = routes.map { $0.renamingInterface(name) }
     group.rules = rules.map { $0.renamingInterface(name) }
-    group.announcement.interfaces = announcement.interfaces.map(name)
+    group.delivery = delivery.renamingInterfaces(name)
     group.vrrp?.interface = vrrp?.interface.map(name)
     group.probes = probes.map { $0.renamingInterface(name) }
     for (index, service) in services.enumerated() {

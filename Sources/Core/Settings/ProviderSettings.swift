@@ -39,7 +39,7 @@ extension ProviderSettings: Canonical {
 extension GroupSettings {
   /// The provider with the addresses that it moves, whether it names them or not.
   package var resolvedProvider: ProviderSettings? {
-    guard var provider = provider else { return nil }
+    guard var provider = delivery.provider else { return nil }
     if provider.addresses.isEmpty { provider.addresses = virtualAddresses.map(\.address) }
     return provider
   }

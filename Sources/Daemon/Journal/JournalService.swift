@@ -113,7 +113,7 @@ package final class JournalService: Sendable {
   /// Learns which groups are counted for.
   package func configure(_ settings: ClusterSettings) {
     let groups = Set(settings.groups.map(\.name))
-    let anycastGroups = Set<String>(settings.groups.filter(\.isAnycast).map(\.name))
+    let anycastGroups = Set<String>(settings.groups.filter(\.delivery.isAnycast).map(\.name))
     eventLoop.execute { [state] in
       state.value.tally.keep(groups)
       state.value.journal.anycastGroups = anycastGroups

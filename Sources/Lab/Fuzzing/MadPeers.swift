@@ -86,7 +86,7 @@ struct Stage {
     )
     probe.peers = .either
     groups[1].probes = [probe]
-    groups[0].drain = .seconds(5)
+    groups[0].delivery = .link(.init(drain: .seconds(5)))
     let settings = ClusterSettings(
       cluster: "mad",
       interval: .milliseconds(100),

@@ -210,7 +210,7 @@ extension ConfigurationReport.Effect {
   }
 
   private static func forbidden(_ holder: Candidate, _ next: Candidate?, in group: GroupSettings) -> Self {
-    guard !group.isAnycast else { return .withdraws }
+    guard !group.delivery.isAnycast else { return .withdraws }
     guard let next else { return .abandons(node: holder.node) }
     if group.followsPrimary, group.whenAllFail == .drop { return .follows }
     return group.handoverOnly.contains(next.node) ? .waits(for: next.node) : .moves(from: holder.node, to: next.node)

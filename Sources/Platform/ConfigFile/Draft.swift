@@ -114,7 +114,7 @@ struct DraftGroup {
   var whenAllFailPosition: SourcePosition?
   var onConflict: ConflictRule
   var announcement: Located<AnnouncementSettings>?
-  var isDirectReturn: Bool
+  var traits: GroupTraits
   var resetsConnections: Bool
   var drain: Located<Duration>?
   var rideThrough: Located<Duration>?

@@ -85,7 +85,7 @@ extension NodeConfiguration {
         let role = "probe \(quoted(probe.name)) of group \(quoted(group.name))"
         return NamedProgram(role: role, arguments: exec.arguments, user: exec.user)
       }
-      guard let provider: ProviderSettings = group.provider else { return hooks + checks }
+      guard let provider: ProviderSettings = group.delivery.provider else { return hooks + checks }
       let role: String = "the provider of group \(quoted(group.name))"
       let actions: [String] = ProviderAction.allCases.map(\.rawValue)
       return hooks + checks + [

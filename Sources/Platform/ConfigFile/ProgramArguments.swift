@@ -8,7 +8,7 @@ package enum ProgramArguments {
   /// The lines of a configuration's report, with programs alone.
   package static func hidden(in lines: [String], of configuration: NodeConfiguration) -> [String] {
     let commands: [[String]] = configuration.settings.groups.flatMap { group -> [[String]] in
-      group.hooks.values.map(\.arguments) + [group.provider?.arguments ?? []]
+      group.hooks.values.map(\.arguments) + [group.delivery.provider?.arguments ?? []]
         + group.allProbes.compactMap { if case .exec(let probe) = $0.kind { probe.arguments } else { nil } }
     }
     // One command may be the beginning of another.

@@ -49,7 +49,7 @@ extension ConfigurationReport {
 extension ConfigurationReport {
   /// How long an outage lasts where the nodes elect; each group says it where VRRP does.
   private var failoverLines: [String] {
-    guard groups.contains(where: { $0.settings.vrrp == nil && !$0.settings.isAnycast }) else { return [] }
+    guard groups.contains(where: { $0.settings.supports(.quorum) }) else { return [] }
     return [
       "Failover    host crash, power loss: outage of \(detection.outage.lowerBound.readable) to "
         + "\(detection.outage.upperBound.readable), plus a few ms to move the VIPs",
@@ -60,7 +60,9 @@ extension ConfigurationReport {
 
   /// The guarantees during a network partition.
   private var safetyLines: [String] {
-    let available = configuration.settings.groups.filter { $0.safety == .available && !$0.isAnycast }.map(\.name)
+    let available = configuration.settings.groups.filter { $0.safety == .available && !$0.delivery.isAnycast }.map(
+      \.name
+    )
     let isMixed = !available.isEmpty && configuration.settings.hasQuorum
     let who = isMixed ? " for " + available.joined(separator: ", ") : ""
     let line = "available\(who): a network partition can cause split brain, with a master on each side"
@@ -136,11 +138,11 @@ extension ConfigurationReport.Group {
   }
 
   private var drainLines: [String] {
-    guard let drain = settings.drain else { return [] }
-    guard !settings.isAnycast else {
+    guard let drain = settings.delivery.drainOrOverlap else { return [] }
+    guard !settings.delivery.isAnycast else {
       return ["  drain     a node that has withdrawn answers for \(drain.readable) while the routers follow"]
     }
-    guard !settings.isRouted else {
+    guard !settings.delivery.isRouted else {
       return [
         "  drain     after a planned move, the old master answers for \(drain.readable) while the routers follow; a stop waits for that",
         "            two hosts serve meanwhile: right for a web server, wrong for a database",
@@ -167,7 +169,7 @@ extension ConfigurationReport.Group {
   }
 
   private var nodeLines: [String] {
-    guard !settings.isAnycast else {
+    guard !settings.delivery.isAnycast else {
       return [
         "  anycast   served at once by \(ranking.map(\.node).sorted().joined(separator: ", ")); no quorum applies"
       ]
@@ -189,7 +191,7 @@ extension ConfigurationReport.Group {
     }
     lines += providerLines + nodeLines + routes
     if let router = settings.vrrp { lines += router.lines }
-    if settings.followsPrimary, !settings.isAnycast {
+    if settings.followsPrimary, !settings.delivery.isAnycast {
       lines.append(
         "  failback  never: the VIPs follow the primary, and do not return to a former one"
       )
@@ -204,16 +206,16 @@ extension ConfigurationReport.Group {
         "  hiccup    a master that is back within \(settings.rideThrough.readable) gets the group and keeps its connections"
       )
     }
-    if let port: UInt16 = settings.healthPort {
+    if let port: UInt16 = settings.delivery.healthPort {
       lines.append("  balancer  TCP port \(port) answers on the master alone, until its lease ends")
     }
     if probes.isEmpty {
-      let result: String = settings.isAnycast ? "a withdrawal" : "a failover"
+      let result: String = settings.delivery.isAnycast ? "a withdrawal" : "a failover"
       lines.append("  probes    none: host, link and agent failures cause \(result), but service failures do not")
     }
     for probe in probes { lines += probe.lines }
     if let rule = settings.rule { lines.append("  require   a node is eligible while this passes: \(rule)") }
-    if mayFailEverywhere, settings.isAnycast {
+    if mayFailEverywhere, settings.delivery.isAnycast {
       lines.append("  all fail  if the service is unhealthy on every node, the VIPs go down")
     } else if mayFailEverywhere {
       lines.append(
@@ -222,7 +224,7 @@ extension ConfigurationReport.Group {
           : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
       )
     }
-    if settings.hooks[.beforePromote] != nil, !settings.isAnycast {
+    if settings.hooks[.beforePromote] != nil, !settings.delivery.isAnycast {
       lines.append(
         "  failover  outage of \(outage.lowerBound.readable) to \(outage.upperBound.readable), including before-promote"
       )

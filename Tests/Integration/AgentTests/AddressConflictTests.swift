@@ -26,7 +26,7 @@ struct AddressClaimTests {
     var settings = DriverStage.settings(hooks: [
       .conflict: HookCommand(arguments: ["/bin/true"], user: "root", timeout: .seconds(1))
     ])
-    settings.groups[0].onConflict = rule
+    settings.groups[0].delivery = .link(.init(onConflict: rule))
     stage.driver.handle(.reconfigure(settings))
     _ = stage.host.take()
   }

@@ -89,7 +89,7 @@ struct VIPPingTests {
       case "off": settings.pingsVIP = false
       case "no gate": settings.isGated = false
       case "quorum": settings.groups[0].safety = .quorum
-      default: settings.groups[0].isDirectReturn = true
+      default: settings.groups[0].delivery = .link(.init(isDirectReturn: true))
       }
     }
     #expect(isStarted && run(for: 500, answering: []).pings == 0)

@@ -94,7 +94,7 @@ private let mistakes: [(text: String, line: Int, part: String)] = [
     let alpha: NodeConfiguration = try read(file())
     #expect(alpha.warnings == [])
     #expect(alpha.settings.bgp == BGPSettings(autonomousSystem: 65001, peers: [router]))
-    #expect(alpha.settings.groups.map(\.isRouted) == [false, true])
+    #expect(alpha.settings.groups.map(\.delivery.isRouted) == [false, true])
     #expect(try read(file(), as: "witness").settings.bgp == nil)
   }
 

@@ -21,7 +21,7 @@ private let witness: String = ", gamma: { address: 192.0.2.13, role: witness }"
 @Suite struct DrainKeyTests {
   @Test func `it is off by default, and all nodes must agree on it`() throws {
     let files: [ClusterSettings] = try ["", ", drain: 30s", ", drain: 1m"].map { try read($0).settings }
-    #expect(files.map { $0.groups[0].drain } == [nil, .seconds(30), .seconds(60)])
+    #expect(files.map { $0.groups[0].delivery.drainOrOverlap } == [nil, .seconds(30), .seconds(60)])
     #expect(Set(files.map(\.fingerprint)).count == 3)
   }
 
@@ -54,6 +54,9 @@ private let witness: String = ", gamma: { address: 192.0.2.13, role: witness }"
   }
 
   @Test func `a group may do without the cluster's quorum`() throws {
-    #expect(try read(", drain: 30s, safety: available", nodes: witness).settings.groups[0].drain == .seconds(30))
+    #expect(
+      try read(", drain: 30s, safety: available", nodes: witness).settings.groups[0].delivery.drainOrOverlap
+        == .seconds(30)
+    )
   }
 }

@@ -59,7 +59,8 @@ import Testing
     var web: FirstConfiguration = try first(nodes, ["192.0.2.10/24 on eth0"], probe: "80")
     let uncommented: String = web.text.replacing("#drain", with: "drain").replacing("#safety", with: "safety")
     let drains: [Duration?] = try [web.text, uncommented].map {
-      try NodeConfiguration.parse(text: $0, fileName: "/x/baton.yaml", hostName: "n1").settings.groups[0].drain
+      try NodeConfiguration.parse(text: $0, fileName: "/x/baton.yaml", hostName: "n1").settings.groups[0].delivery
+        .drainOrOverlap
     }
     #expect(drains == [nil, .seconds(30)])
     web.witness = try FirstConfiguration.Node("w=192.0.2.9")

@@ -34,7 +34,7 @@ private let mistakes: [(groups: [String], top: String, part: String)] = [
   @Test func `a group with a health port needs no address`() throws {
     let configuration: NodeConfiguration = try read(["\(ranked), health-port: 62500"])
     #expect(configuration.warnings == [])
-    #expect(configuration.settings.groups.map(\.healthPort) == [62500])
+    #expect(configuration.settings.groups.map(\.delivery.healthPort) == [62500])
     #expect(ConfigurationReport(configuration).lines.contains { $0.contains("TCP port 62500 answers") })
   }
 

@@ -46,7 +46,7 @@ struct ResetTests {
   }
 
   @Test func `on a routed group the tickles wait for the routers, ask nobody, and outlast the hold time`() throws {
-    beta.tracker.configure(plan { $0.bgp = GroupAnnouncement() })
+    beta.tracker.configure(plan { $0.delivery = .routed(.init(), overlap: nil) })
     pair.passes = { false }
     let begun: Instant = beta.now
     beta.acquire()
@@ -60,7 +60,7 @@ struct ResetTests {
   }
 
   @Test func `with a provider the tickles ask nobody, go on until the cloud has moved, and begin anew then`() throws {
-    let cloud: ResetPlan = plan { $0.provider = ProviderSettings(arguments: ["/bin/cloud"]) }
+    let cloud: ResetPlan = plan { $0.delivery = .cloud(.init(provider: .init(arguments: ["/bin/cloud"]))) }
     beta.tracker.configure(cloud)
     pair.passes = { false }
     beta.acquire()
@@ -211,7 +211,9 @@ struct ResetTests {
   @Test(arguments: [false, true])
   func `a group that opts out, or uses direct-return, is left alone`(isDirectReturn: Bool) {
     for node in [alpha, beta] {
-      node.tracker.configure(plan { ($0.resetsConnections, $0.isDirectReturn) = (isDirectReturn, isDirectReturn) })
+      node.tracker.configure(
+        plan { ($0.resetsConnections, $0.delivery) = (isDirectReturn, .link(.init(isDirectReturn: isDirectReturn))) }
+      )
     }
     move()
     pair.run(.seconds(5))

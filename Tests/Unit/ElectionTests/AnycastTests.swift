@@ -80,7 +80,9 @@ struct AnycastTests {
 
   @Test(arguments: [nil, .seconds(2)] as [Duration?])
   func `a node withdraws, answers while the routers follow, and lets go`(drain: Duration?) throws {
-    var cluster: SmallCluster = try .started(.routed { $0.hasHooks = true }) { $0.drain = drain }
+    var cluster: SmallCluster = try .started(.routed { $0.hasHooks = true }) {
+      $0.delivery = .anycast(.init(), overlap: drain)
+    }
     cluster.tell(0, .maintenance(on: true, until: nil))
     cluster.run(for: (drain ?? .seconds(1)) - .milliseconds(10))
     #expect(cluster[0].steps == ["withdraw"] && cluster.masters == [0, 1, 2])
@@ -95,7 +97,7 @@ struct AnycastTests {
   }
 
   @Test func `without bgp the VIPs go at once`() throws {
-    var cluster: SmallCluster = try .started { $0.bgp = nil }
+    var cluster: SmallCluster = try .started { $0.delivery = .anycast(nil, overlap: nil) }
     cluster.tell(0, .maintenance(on: true, until: nil))
     #expect(cluster.masters == [1, 2] && cluster[0].steps == ["remove"])
   }

@@ -13,7 +13,7 @@ extension SmallCluster {
     var plan = Plan()
     (plan.nodes, plan.preempt) = (nodes, false)
     change(&plan)
-    var cluster = try SmallCluster(plan) { ($0.drain, $0.safety) = (.seconds(3), .available) }
+    var cluster = try SmallCluster(plan) { ($0.delivery, $0.safety) = (.link(.init(drain: .seconds(3))), .available) }
     if plan.hasProbes {
       for host in cluster.hosts.indices {
         for name in ["http", "load"] { cluster.probe(name, on: host, .passed(.milliseconds(1))) }
@@ -52,7 +52,7 @@ struct DrainTests {
   @Test func `opens the gate for a virtual MAC before the kernel has added the VIPs`() throws {
     var plan = Plan()
     (plan.nodes, plan.preempt) = (2, false)
-    var cluster = try SmallCluster(plan) { ($0.drain, $0.virtualMAC) = (.seconds(3), .router(51)) }
+    var cluster = try SmallCluster(plan) { $0.delivery = .link(.init(virtualMAC: .router(51), drain: .seconds(3))) }
     cluster.forgetEffects()
     cluster.move(from: 0, to: "b")
     #expect(cluster[1].did("beginLease", "openGate") == ["beginLease", "openGate", "openGate"])
@@ -146,7 +146,7 @@ struct DrainTests {
   @Test func `ends when the forwarding, the lease, a VIP or the setting is lost`() throws {
     let settings: ClusterSettings = try SmallCluster.make()[0].node.settings
     var without: ClusterSettings = settings
-    without.groups[0].drain = nil
+    without.groups[0].delivery = .link(.init())
     var renamed: ClusterSettings = settings
     renamed.groups[0].name = "other"
     let losses: [(host: Int, input: Input)] = [

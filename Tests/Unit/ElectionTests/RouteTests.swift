@@ -11,7 +11,7 @@ extension SmallCluster {
   fileprivate static func routed(nodes: Int = 2, drain: Duration? = nil) throws -> SmallCluster {
     var plan = Plan()
     (plan.nodes, plan.preempt, plan.isRouted, plan.pingsVIP) = (nodes, false, true, true)
-    var cluster = try SmallCluster(plan) { ($0.drain, $0.onConflict) = (drain, .yield) }
+    var cluster = try SmallCluster(plan) { $0.delivery = .routed(.init(), overlap: drain) }
     for host in cluster.hosts.indices { cluster.tell(host, .bgpSessions([.v4])) }
     try #require(cluster.masters == [0])
     return cluster
@@ -82,7 +82,7 @@ struct RouteTests {
     #expect(cluster[0].did("withdrawRoutes", "removeAddresses").first == "withdrawRoutes")
     #expect(cluster.status(of: 0)?.announced.count == 1)
     cluster.forgetEffects()
-    cluster.reload(0) { $0.bgp = nil }
+    cluster.reload(0) { $0.delivery = .link(.init()) }
     #expect(cluster[0].effects.contains(.withdrawRoutes(cluster[0].group.servable)))
     #expect(cluster.masters == [0] && cluster.status(of: 0)?.announced == [])
   }

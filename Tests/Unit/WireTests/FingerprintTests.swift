@@ -10,7 +10,7 @@ import Protocols
 import Settings
 import Testing
 
-private let endpoint = Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 80)
+let endpoint = Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 80)
 private let other = Endpoint(address: IPAddress(v6: 1), port: 81)
 private let exchange = Exchange(send: [1, 2], expect: [.contains("ok")])
 private let command = HookCommand(arguments: ["/bin/notify", "web"], user: "nobody", timeout: .seconds(5))
@@ -26,8 +26,7 @@ private let service: ServiceSpecification = {
   )
 }()
 
-private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> ClusterSettings
-{
+func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .endpoint(endpoint)))) -> ClusterSettings {
   var probe = ProbeSpecification(
     name: "port",
     kind: kind,
@@ -67,7 +66,7 @@ private func settings(_ kind: ProbeSpecification.Kind = .tcp(TCPProbe(target: .e
 /// - Parameters:
 ///   - own: The fields that are each node's own.
 ///   - put: Puts the changed value into the settings.
-private func check<Value>(
+func check<Value>(
   _ value: Value,
   own: Set<String> = [],
   _ changes: [String: (inout Value) -> Void],
@@ -142,16 +141,14 @@ struct FingerprintTests {
         "availabilityTarget": { $0.availabilityTarget = 99.9 }, "handoverOnly": { $0.handoverOnly = ["beta"] },
         "safety": { $0.safety = .quorum }, "isSafetyDefault": { $0.isSafetyDefault = true },
         "name": { $0.name = "other" }, "virtualAddresses": { $0.virtualAddresses = [] },
-        "untracked": { $0.untracked = Set($0.virtualAddresses) }, "healthPort": { $0.healthPort = 62500 },
+        "untracked": { $0.untracked = Set($0.virtualAddresses) },
         "routes": { $0.routes = [route] }, "rules": { $0.rules = [rule] }, "services": { $0.services = [service] },
-        "virtualMAC": { $0.virtualMAC = .router(51) }, "vrrp": { $0.vrrp = .init(number: 51) },
+        "delivery": { $0.delivery = .anycast(nil, overlap: nil) }, "vrrp": { $0.vrrp = .init(number: 51) },
         "withoutPrefixRoute": { $0.withoutPrefixRoute = Set($0.virtualAddresses) },
         "priorities": { $0.priorities.reverse() }, "preempt": { $0.preempt = false },
         "preemptDelay": { $0.preemptDelay = .zero }, "probes": { $0.probes = [] }, "rule": { $0.rule = .probe("port") },
-        "whenAllFail": { $0.whenAllFail = .drop }, "isDirectReturn": { $0.isDirectReturn = true },
-        "resetsConnections": { $0.resetsConnections = false }, "drain": { $0.drain = .seconds(30) },
-        "announcement": { $0.announcement.count = 3 }, "onConflict": { $0.onConflict = .yield },
-        "mode": { $0.mode = .anycast }, "bgp": { $0.bgp = .init() }, "provider": { $0.provider = .init(arguments: []) },
+        "whenAllFail": { $0.whenAllFail = .drop },
+        "resetsConnections": { $0.resetsConnections = false },
         "rideThrough": { ($0.rideThrough, $0.isRideThroughDefault) = (.seconds(5), false) },
         "isRideThroughDefault": { $0.isRideThroughDefault = false },
         "formerPolicy": { $0.formerPolicy = .init(preempt: false, whenAllFail: .keep) },
@@ -160,12 +157,12 @@ struct FingerprintTests {
       { $0.groups[0] = $1 }
     )
     check(
-      settings().groups[0].announcement,
+      AnnouncementSettings(),
       [
         "count": { $0.count = 3 }, "interval": { $0.interval = .seconds(1) }, "refresh": { $0.refresh = .seconds(1) },
         "interfaces": { $0.interfaces = ["eth1"] },
       ],
-      { $0.groups[0].announcement = $1 }
+      { $0.groups[0].delivery = .link(.init(announcement: $1)) }
     )
     check(
       command,

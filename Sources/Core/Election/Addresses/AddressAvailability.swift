@@ -45,7 +45,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     for address in settings.virtualAddresses {
       if isDown(address.interface), !settings.untracked.contains(address) {
         gaps[address] = .linkDown(interface: address.interface)
-      } else if let bar = addressFaults[address], bar.isFatal || settings.virtualMAC != nil {
+      } else if let bar = addressFaults[address], bar.isFatal || settings.delivery.virtualMAC != nil {
         // The kernel makes no macvlan on a port.
         gaps[address] = .addressBarred(address, bar)
       }

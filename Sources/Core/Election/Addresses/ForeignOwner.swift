@@ -37,7 +37,7 @@ struct ForeignOwner: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) -> Bool {
     if let master = peers.incumbent(context), unheard.contains(context.names[master]) { return true }
-    if rule == .yield, settings.onConflict == .keep { return true }
+    if rule == .yield, settings.delivery.onConflict == .keep { return true }
     if alarms.wait(for: .foreignOwner, until: askAt, context) { return false }
     guard unanswered < Self.mostUnanswered else { return true }
     askAt = context.now + Self.spacing

@@ -30,13 +30,13 @@ struct AnycastElection: Hashable, Codable, Sendable {
   var isWithdrawing: Bool { withdrawnAt != nil }
 
   /// The withdrawal as a drain, whose connections are not counted.
-  func drain(_ settings: GroupSettings) -> DrainStatus? {
+  func overlap(_ settings: GroupSettings) -> DrainStatus? {
     withdrawnAt.map { DrainStatus(since: $0, deadline: $0 + Self.lingerTime(settings), connections: nil) }
   }
 
   /// Where another daemon exports the VIPs, their removal is the withdrawal.
   private static func lingerTime(_ settings: GroupSettings) -> Duration {
-    settings.bgp == nil ? .zero : settings.drain ?? routerDelay
+    settings.delivery.bgp == nil ? .zero : settings.delivery.drainOrOverlap ?? routerDelay
   }
 
   /// Whether a report is that of a node which serves and is not about to stop.

@@ -5,7 +5,9 @@ import Base
 
 extension Group {
   /// Whether this is an anycast group that another node serves, so that what happens here is no outage.
-  package var isServedElsewhere: Bool { settings.isAnycast && peers.contains { AnycastElection.isServing($0.record) } }
+  package var isServedElsewhere: Bool {
+    !election.hasOneMaster && peers.contains { AnycastElection.isServing($0.record) }
+  }
 
   /// Begins to serve when nothing speaks against it. Whether the state changed.
   mutating func concludeAnycastBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {

@@ -5,7 +5,7 @@ import Base
 extension Group {
   /// Begins: whatever an earlier incarnation left behind is removed first.
   mutating func start(_ context: Context, _ outbox: inout Outbox) {
-    if rideThrough.awaitsReturn { outbox.effects.append(.keepSockets(group: settings.name, true)) }
+    if delivery.rideThrough.awaitsReturn { outbox.effects.append(.keepSockets(group: settings.name, true)) }
     clean(until: context.now + context.listeningTime, &outbox)
     askForOwners(context, &outbox)
     evaluate(context, &outbox)
@@ -25,7 +25,7 @@ extension Group {
   ) {
     if let failure { outbox.journal(.addressesFailed(group: settings.name, failure)) }
     if addresses.departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
-    drainedAddressesChanged(operation: operation, failure: failure, at: context.now)
+    delivery.addressesChanged(operation: operation, failure: failure, at: context.now)
     switch state {
     case .initial(_, operation): cleaned(failure: failure, context)
     case .master(let mastership):
@@ -73,7 +73,7 @@ extension Group {
 
   /// Has the kernel add what can be served here; the number of the operation.
   mutating func acquire(_ outbox: inout Outbox) -> UInt64 {
-    let operation = nextOperation()
+    let operation = operations.next()
     outbox.effects.append(.addAddresses(group: id, operation: operation, servable))
     return operation
   }
@@ -83,7 +83,9 @@ extension Group {
     guard let failure else {
       addresses.pause.succeed()
       openGate(context, &outbox)
-      state.enter(.holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.announcement))))
+      state.enter(
+        .holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.delivery.announcement)))
+      )
       outbox.isDirty = true
       state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: context.now) }
       notifyHook(of: .master, &outbox)
@@ -128,7 +130,7 @@ extension Group {
 
   /// Adds addresses that are missing while the group is held.
   mutating func add(_ some: [VirtualAddress], _ outbox: inout Outbox) {
-    let operation = nextOperation()
+    let operation = operations.next()
     state.updateHolding {
       $0.repairs.missing.formUnion(some)
       $0.repairs.underWay[operation] = some
@@ -165,23 +167,37 @@ extension Group {
   /// they are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel
   /// says.
   mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
-    drain = nil
-    announcer.withdraw(settings.virtualAddresses, settings, &outbox)
+    delivery.cancelDrain()
+    delivery.withdraw(settings.virtualAddresses, settings, &outbox)
     if case .handOver = next {} else { outbox.effects.append(.closeGate(settings.virtualAddresses)) }
     let operation = remove(settings.virtualAddresses, &outbox)
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
+  /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
+  mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
+    let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
+    let rules = DrainRules(self, context)
+    guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &operations, &outbox) else {
+      return release(next: next, &outbox)
+    }
+    state.enter(.releasing(operation: operation, next: next, retryAt: nil))
+  }
+
+  mutating func endDrain(_ end: DrainEnd, at now: Instant, _ outbox: inout Outbox) {
+    delivery.endDrain(end, of: id, settings, at: now, &operations, &outbox)
+  }
+
   /// Closes the gate for addresses and has them removed; the number of the operation.
   @discardableResult
   mutating func withdraw(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
-    announcer.withdraw(some, settings, &outbox)
+    delivery.withdraw(some, settings, &outbox)
     outbox.effects.append(.closeGate(some))
     return remove(some, &outbox)
   }
 
   private mutating func remove(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
-    let operation = nextOperation()
+    let operation = operations.next()
     outbox.effects.append(.removeAddresses(group: id, operation: operation, some))
     return operation
   }
@@ -199,7 +215,7 @@ extension Group {
         return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
       }
       // The old master goes on serving: VIPs that may already be removed are restored.
-      drain = nil
+      delivery.cancelDrain()
       failOffer(to: successor, because: failure, context, &outbox)
       return state.enter(.acquiring(operation: acquire(&outbox)))
     }
@@ -223,13 +239,8 @@ extension Group {
     let ineligibility = ineligibility(context)
     let name = context.names[successor]
     warnOfLoss(to: successor, context, &outbox)
-    drain?.stage = .running
-    if let status = drain?.status {
-      outbox.journal(.drainBegan(group: settings.name, to: name, limit: status.deadline - status.since))
-    } else {
-      outbox.effects.append(.closeGate(settings.virtualAddresses))
-    }
-    let wasHeld: Bool = rideThrough.standIn.handedOver(to: successor, settings, context, &outbox)
+    delivery.handedOver(to: name, settings, &outbox)
+    let wasHeld: Bool = delivery.rideThrough.handedOver(to: successor, settings, context, &outbox)
     handovers.isPreemptionHeld = wasHeld || cause == .operator && ineligibility == nil
     handovers.lastMaster = successor
     terms.handOver()

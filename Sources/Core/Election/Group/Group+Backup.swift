@@ -84,7 +84,7 @@ extension Group {
     backup.contest.update(contenders, at: context.now)
     state = .backup(backup)
     // The newest drain goes before every rank: its connections live on only there.
-    if !isOverdue, peers.hasDrainer(since: isDraining ? drain?.term : nil, context) {
+    if !isOverdue, peers.hasDrainer(since: delivery.runningDrain?.term, context) {
       // Unless the drainer has released the group to this node, which is asking its hook for that.
       if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
       return false
@@ -208,7 +208,7 @@ extension Group {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    let cause: HandoverCause = rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
+    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
     var isDue = false
     if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
       addresses.missing == nil, isElectable(context), context.peers[master].isTwoWay

@@ -10,13 +10,13 @@ extension Group {
     guard var holding = state.holding else {
       return addresses.note(claim, prevents: yields(context) && publicState != .fault)
     }
-    let isNew: Bool = holding.conflicts.note(claim, settings.announcement, at: context.now)
+    let isNew: Bool = holding.conflicts.note(claim, settings.delivery.announcement, at: context.now)
     state.enter(.holding(holding))
     guard isNew else { return }
     report(claim, context, &outbox)
     guard yields(context) else { return }
     handovers.current = nil
-    addresses.yield(to: claim, rule: settings.onConflict, peers, context)
+    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, context)
     release(next: .fault(.addressFailure(claim.description)), &outbox)
   }
 
@@ -36,7 +36,7 @@ extension Group {
   /// Whether this node gives way to another host that has an address. Without an own address it cannot hear the others,
   /// and the host that answers may be one of them. With VRRP, advertisements alone decide.
   func yields(_ context: Context) -> Bool {
-    settings.vrrp == nil && (settings.onConflict == .yield || context.reachSince == nil)
+    if case .vrrp = election { false } else { settings.delivery.onConflict == .yield || context.reachSince == nil }
   }
 
   private func report(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
@@ -56,7 +56,7 @@ extension Group {
   /// Checks for duplicate addresses while this node listens or waits anyway. A node that would not yield checks once it
   /// holds the VIPs.
   func askForOwners(_ context: Context, _ outbox: inout Outbox) {
-    if yields(context), !settings.isRouted {
+    if yields(context), settings.supports(.announce) {
       outbox.effects.append(.askForOwners(group: id, settings.virtualAddresses))
     }
   }
@@ -66,7 +66,7 @@ extension Group {
   mutating func leaveToOwner(_ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let claim = addresses.takeEarlyConflict() else { return false }
     report(claim, context, &outbox)
-    addresses.yield(to: claim, rule: settings.onConflict, peers, context)
+    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, context)
     return true
   }
 }

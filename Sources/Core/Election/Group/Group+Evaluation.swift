@@ -4,44 +4,54 @@
 import Base
 
 extension Group {
-  /// Draws every conclusion that the facts allow.
+  /// Applies the election's rules: it learns from the peers, decides, and then acts on the state that has settled.
   mutating func evaluate(_ context: Context, _ outbox: inout Outbox) {
+    // Terms, verdicts, roles and sessions come first, since eligibility and rank follow from them. A role follows from the verdicts.
     learnTerms(context, &outbox)
     probes.hear(peers, in: settings, context, &outbox)
     reviewPrimary(context, &outbox)
-    if settings.isRouted { sessionGrace.review(unrouted: unrouted(context), peers, context) }
-    // A handful is the longest chain of conclusions there is.
+    delivery.reviewSessions(unrouted: unrouted(context), settings.delivery, peers, context)
+    // Repeat until no rule fires. The bound only guards against a bug.
     for _ in 0..<Self.longestChain {
+      // Each pass says anew what it waits for, so that no timer of an earlier state survives.
       alarms = Alarms()
       peers.request.takesAnyReport = false
-      if !settings.handoverOnly.isEmpty { manualMoves.observeMaster(isHere: isMaster, terms, peers, context) }
+      // The last master decides whether a `handover-only` node is a candidate.
+      if !settings.handoverOnly.isEmpty { handovers.manual.observeMaster(isHere: isMaster, terms, peers, context) }
       noteCandidacy(context, &outbox)
-      reviewDrain(context, &outbox)
-      reviewRideThrough(context, &outbox)
+      // A drain that must end gives no more right to take the group back.
+      reviewDelivery(context, &outbox)
+      // Pings and votes depend on the candidacy, and a promotion in `conclude` needs their result.
       reviewPing(context, &outbox)
       castVote(context, &outbox)
+      // A request or handover that is over is cleared before `conclude` may begin another.
       resolveRequest(context, &outbox)
-      if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) {
-        promotion.settleSlot(context, &alarms)
-        probes.recheck.settle(&outbox)
-        probes.recheck.answerMaster(of: id, isBackup: publicState == .backup, health, peers, context, &outbox)
-        settlePrimary(context, &outbox)
-        reviewRoutes(context, &outbox)
-        sendPing(context, &outbox)
-        settleMasterHook(context, &outbox)
-        notifyPostponedHook(&outbox)
-        observeMaster(context, &outbox)
-        reviewPendingMove(context, &outbox)
-        cancelUnneededHooks(&outbox)
-        if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
-        return
-      }
+      if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) { return settle(context, &outbox) }
     }
     outbox.journal(.defect("\(settings.name) does not settle: \(publicState), \(reason)"))
     cancelUnneededHooks(&outbox)
   }
 
   private static let longestChain = 8
+
+  /// Runs once, after the last pass, so that no route, ping, hook or event is made for a state that lasted no time.
+  private mutating func settle(_ context: Context, _ outbox: inout Outbox) {
+    promotion.settleSlot(context, &alarms)
+    probes.recheck.settle(&outbox)
+    probes.recheck.answerMaster(of: id, isBackup: publicState == .backup, health, peers, context, &outbox)
+    settlePrimary(context, &outbox)
+    var served: DeliveryState.Served?
+    if let holding = state.holding { served = (servable, holding.repairs.missing) }
+    delivery.reviewRoutes(to: served, of: id, term: terms.current, election, settings, context, &alarms, &outbox)
+    sendPing(context, &outbox)
+    // Effects run in order: clients wait for the routes and pings above, and not for hooks or the journal.
+    settleMasterHook(context, &outbox)
+    notifyPostponedHook(&outbox)
+    observeMaster(context, &outbox)
+    reviewPendingMove(context, &outbox)
+    cancelUnneededHooks(&outbox)
+    if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
+  }
 
   /// Puts off all conclusions for a moment.
   mutating func waitForTurn(_ context: Context) {
@@ -170,7 +180,7 @@ extension Group {
     if publicState != .backup { promotion.permits.drop(&outbox) }
     addresses.enter(publicState)
     // A master notifies when the addresses are here, and a draining node when they are gone.
-    if publicState != .master, drain == nil { notifyHook(of: publicState, &outbox) }
+    if publicState != .master, !delivery.keepsAddresses { notifyHook(of: publicState, &outbox) }
   }
 
   private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {
@@ -184,23 +194,19 @@ extension Group {
     promotion.stand(with: rank, at: context.now)
   }
 
-  /// Ends a provisional takeover, or the wait for one's end, when the move has become final.
-  private mutating func reviewRideThrough(_ context: Context, _ outbox: inout Outbox) {
-    if isMaster {
-      let successor: Int? = handover?.phase == .offer ? handover?.peer : nil
-      rideThrough.standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
-    } else {
-      if rideThrough.standIn.wasPreemptionHeld { handovers.isPreemptionHeld = true }
-      rideThrough.standIn.end(.moved, settings, &outbox)
-      if let master = peers.incumbent(context) {
-        rideThrough.standIn.observe(peers[master].record?.displaced, settings, at: context.now)
-      }
-      if rideThrough.awaitsReturn {
-        rideThrough.reviewReturn(ineligibility(context), settings, peers, context, &outbox)
-      }
-    }
-    if drain == nil { rideThrough.standIn.stopHolding(settings, &outbox) }
-    rideThrough.standIn.reviewBar(isMaster: isMaster, context, &alarms, &outbox)
+  private mutating func reviewDelivery(_ context: Context, _ outbox: inout Outbox) {
+    if !delivery.isIdle { delivery.review(DrainRules(self, context), &alarms, &operations, &outbox) }
+    delivery.rideThrough.review(
+      isMaster: isMaster,
+      keepsAddresses: delivery.keepsAddresses,
+      delivery.rideThrough.awaitsReturn ? ineligibility(context) : nil,
+      &handovers,
+      settings,
+      peers,
+      context,
+      &alarms,
+      &outbox
+    )
   }
 
   /// Begins or ends the pings of the VIPs as the facts call for.
@@ -224,31 +230,8 @@ extension Group {
     election = .native(native)
   }
 
-  /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins to drain keeps its
-  /// routes meanwhile.
-  private mutating func reviewRoutes(_ context: Context, _ outbox: inout Outbox) {
-    guard settings.bgp != nil else { return announcer = Announcer() }
-    if election.isWithdrawing {
-      announcer.withdraw(announcer.addresses, settings, &outbox)
-    } else if let holding = state.holding {
-      let new: Set<VirtualAddress> = holding.repairs.missing.subtracting(announcer.addresses)
-      let term: UInt64? = if case .native = election { terms.current } else { nil }
-      announcer.announce(
-        new.isEmpty ? servable : servable.filter { !new.contains($0) },
-        term: term,
-        of: id,
-        settings,
-        &outbox
-      )
-    } else if isDraining, !announcer.addresses.isEmpty, let end = drain?.routesEnd,
-      !alarms.wait(for: .routes, until: end, context)
-    {
-      announcer.withdraw(announcer.addresses, settings, &outbox)
-    }
-  }
-
   private mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
-    guard !settings.handoverOnly.isEmpty || manualMoves.pending != nil else { return }
+    guard !settings.handoverOnly.isEmpty || handovers.manual.pending != nil else { return }
     var move: PendingMove?
     if !settings.handoverOnly.isEmpty, publicState != .initial {
       let records: [GroupRecord?] = peers.indices.map {
@@ -256,7 +239,7 @@ extension Group {
       }
       move = PendingMove(records, isVacant: doubtOfVacancy(context) == nil, settings, context)
     }
-    manualMoves.note(move, of: settings.name, context, &alarms, &outbox)
+    handovers.manual.note(move, of: settings.name, context, &alarms, &outbox)
   }
 
   /// Tells the journal who holds the group, if that has changed.

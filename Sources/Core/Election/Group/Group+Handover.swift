@@ -126,7 +126,7 @@ extension Group {
   ) -> Bool {
     if cause != .operator, waitForSlot(of: .handover, context, &outbox) { return false }
     let timeout =
-      (settings.hooks[.beforePromote]?.timeout ?? .zero) + (settings.drain == nil ? .zero : Forwarder.timeout)
+      (settings.hooks[.beforePromote]?.timeout ?? .zero) + DeliveryState.preparationTime(settings.delivery)
     handovers.begin(
       Handover(.offer, with: successor, cause: cause, timeout: timeout, context),
       context,
@@ -231,7 +231,9 @@ extension Group {
     if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
     let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)
-    guard obtain(.hook, for: reason, context, &outbox), prepareForwarding(for: master, context, &outbox) else { return }
+    guard obtain(.hook, for: reason, context, &outbox),
+      delivery.prepare(for: master, DrainRules(self, context), &alarms, &operations, &outbox)
+    else { return }
     let timeout = settings.hooks[.beforeRelease]?.timeout ?? .zero
     handovers.begin(
       Handover(.ready, with: master, cause: record.cause, timeout: timeout, context),

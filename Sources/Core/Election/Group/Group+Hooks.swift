@@ -14,7 +14,7 @@ extension Group {
 
   /// Notifies the hook that has waited for the end of a drain, since it may stop the service.
   mutating func notifyPostponedHook(_ outbox: inout Outbox) {
-    if hooks.notified == .master, !isMaster, drain == nil { notifyHook(of: publicState, &outbox) }
+    if hooks.notified == .master, !isMaster, !delivery.keepsAddresses { notifyHook(of: publicState, &outbox) }
   }
 
   /// What a hook is told of a state that has not changed.
@@ -39,7 +39,7 @@ extension Group {
     if let hook = releaseHook {
       return hook.hasEnded || !alarms.wait(for: .releaseHook, until: hook.until, context)
     }
-    let hook = AwaitedHook(operation: nextOperation(), until: context.now + command.timeout)
+    let hook = AwaitedHook(operation: operations.next(), until: context.now + command.timeout)
     switch election {
     case .native: handovers.current?.await(hook)
     case .vrrp, .anycast: state.updateHolding { $0.releaseHook = hook }
@@ -112,14 +112,14 @@ extension Group {
   ///   - end: By that node's clock.
   ///   - local: The same by this node's.
   mutating func hear(hookEndedAt end: Instant, local: Instant, on node: Int) {
-    guard !settings.isAnycast, peers[node].hookEndedAt != end else { return }
+    guard election.hasOneMaster, peers[node].hookEndedAt != end else { return }
     peers[node].hookEndedAt = end
     if let run = state.mastership?.hookRun, local >= run.at { repeatMasterHook() }
   }
 
   /// Records that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
   mutating func noteLostPromotion(of node: Int, isSilent: Bool) {
-    guard isMaster, !settings.isAnycast, settings.hooks[.beforePromote] != nil, let record = peers[node].record else {
+    guard isMaster, election.hasOneMaster, settings.hooks[.beforePromote] != nil, let record = peers[node].record else {
       return
     }
     if record.isClaiming { repeatMasterHook() }

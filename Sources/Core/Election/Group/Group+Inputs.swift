@@ -102,4 +102,8 @@ extension Group {
     native.hear(answer, settings, peers, context, &outbox)
     election = .native(native)
   }
+
+  mutating func forwardingChanged(operation: UInt64?, failure: String?, _ context: Context, _ outbox: inout Outbox) {
+    delivery.forwardingChanged(operation: operation, failure: failure, DrainRules(self, context), &operations, &outbox)
+  }
 }

@@ -17,7 +17,7 @@ extension Group {
     case .holding(var holding):
       let isFirst = holding.announcements.isFirst
       if holding.announcements.takeDue(at: context.now) {
-        if !settings.isRouted { outbox.effects.append(.announce(group: id, servable, isFirst: isFirst)) }
+        if settings.supports(.announce) { outbox.effects.append(.announce(group: id, servable, isFirst: isFirst)) }
         state.enter(.holding(holding))
       }
       alarms.wait(for: .announcement, until: holding.announcements.next, context)
@@ -36,7 +36,7 @@ extension Group {
   }
 
   mutating func announceAnew(_ context: Context) {
-    let wanted = settings.announcement
+    let wanted = settings.delivery.announcement
     state.updateHolding { $0.announcements = Announcements(from: context.now, wanted) }
   }
 
@@ -44,7 +44,7 @@ extension Group {
   mutating func stepDown(because reason: Reason, at now: Instant, _ outbox: inout Outbox) {
     endDrain(.aborted("the lease has ended"), at: now, &outbox)
     guard isMaster else { return }
-    if needsLease { rideThrough.noteInterruption(settings, &outbox) }
+    if needsLease { delivery.rideThrough.noteInterruption(settings, &outbox) }
     handovers.current = nil
     release(next: .backup(reason, hasYielded: false), &outbox)
   }
@@ -64,7 +64,7 @@ extension Group {
   private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
     if let ineligibility, ineligibility.isImmediate || isDemoted {
-      if ineligibility.endsWithHiccup { rideThrough.noteInterruption(settings, &outbox) }
+      if ineligibility.endsWithHiccup { delivery.rideThrough.noteInterruption(settings, &outbox) }
       handovers.current = nil
       release(next: .fault(ineligibility), &outbox)
       return true
@@ -82,7 +82,7 @@ extension Group {
       if let successor = equalSuccessor(context) ?? peers.bestSuccessor(context) {
         return offer(to: successor, cause: ineligibility.cause, context, &outbox)
       }
-      if servesOutDrain(context) { return false }
+      if delivery.servesOutDrain(DrainRules(self, context), &alarms) { return false }
       if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
       release(next: .fault(ineligibility), &outbox)
       return true
@@ -129,14 +129,14 @@ extension Group {
     let own = ownRank(context)
     // Of two that claim to be primary, the other one is likely a former primary that has come back.
     let ignoresRanks: Bool =
-      settings.isRouted && sessionGrace.wait(context, &alarms) || settings.followsPrimary
-      || rideThrough.standIn.isProvisional
+      delivery.awaitsSession(settings.delivery, context, &alarms) || settings.followsPrimary
+      || delivery.rideThrough.isProvisional
     for node in peers.indices where context.peers[node].isAlive {
       // A request from an earlier term is settled, even if its end was not heard.
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:
-        guard rideThrough.standIn.displaced == Displacement(node: context.ids[node], isBarred: false),
+        guard delivery.rideThrough.displaced == Displacement(node: context.ids[node], isBarred: false),
           peers.canSucceed(node, context), !isLessAble(node, context), missingAddresses(on: node, context) == nil
         else { continue }
         return offer(to: node, cause: .hiccup, context, &outbox)

@@ -59,7 +59,7 @@ extension Group {
     let busy: String = "a handover of \(settings.name) is already in progress; try again when it has finished"
     if handovers.request != nil { return busy }
     if case .native = election, let handover, handover.phase != .request { return busy }
-    return isMaster && !isHolding && !settings.isAnycast ? "\(settings.name) is changing master; try again" : nil
+    return isMaster && !isHolding && election.hasOneMaster ? "\(settings.name) is changing master; try again" : nil
   }
 
   /// Why a handover cannot be begun; nil when it can.

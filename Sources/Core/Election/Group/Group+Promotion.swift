@@ -31,20 +31,16 @@ extension Group {
     for permit in [.majority(term)] + needed where !obtain(permit, for: reason, context, &outbox) { return false }
     // A node in maintenance takes back what its successor dropped, in spite of an earlier refusal.
     promotion.permits.forgetRefusals()
-    takeBackDrained(context, &outbox)
+    delivery.takeBack(settings.name, context, &outbox)
     if let missing = addresses.missing {
       outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[context.here]))
     }
     terms.take(term)
-    // A node that waits for the group itself has the older connections.
     let isTakeover: Bool = if case .handedOverBy = reason { false } else { true }
-    if isTakeover, !rideThrough.awaitsReturn {
-      let wasHeld: Bool = isPreemptionHeld
-      rideThrough.standIn.begin(after: oldMaster, wasPreemptionHeld: wasHeld, settings, peers, context, &outbox)
-    }
+    if isTakeover { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, context, &outbox) }
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)
-    rideThrough.notePromotion(because: reason, settings, context, &outbox)
+    delivery.rideThrough.notePromotion(because: reason, settings, context, &outbox)
     keepTerm(&outbox)
     var mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
     // After a drain the hooks here know of no change, but the successor's has run.
@@ -77,7 +73,7 @@ extension Group {
   private mutating func obtainHook(for reason: Reason, _ context: Context, _ outbox: inout Outbox) -> Bool {
     guard let command = settings.hooks[.beforePromote] else { return true }
     if let answer = promotion.permits.hook { return answer == .granted }
-    let (operation, until): (UInt64, Instant) = (nextOperation(), context.now + command.timeout)
+    let (operation, until): (UInt64, Instant) = (operations.next(), context.now + command.timeout)
     promotion.permits.awaitHook(operation, until: until, &outbox)
     let transition = Transition(from: .backup, to: .master, term: terms.next, reason: reason)
     hooks.run(.beforePromote, operation, transition, of: id, &outbox)
@@ -120,7 +116,7 @@ extension Group {
 
   /// Asks for the arbiter's vote, and goes on asking.
   mutating func askArbiter(in term: UInt64) {
-    let request: UInt64 = voting.arbiterVote?.claim ?? nextOperation()
+    let request: UInt64 = voting.arbiterVote?.claim ?? operations.next()
     voting.askArbiter(request, in: term)
   }
 

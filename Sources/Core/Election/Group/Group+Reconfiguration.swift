@@ -24,16 +24,12 @@ extension Group {
     survey(host, &outbox)
     movePeers(&outbox) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
-      abandonDrain(sparing: staying, at: context.now, &outbox)
-      rideThrough.abandon(old, &outbox)
+      delivery.abandonDrain(of: id, settings, sparing: staying, at: context.now, &operations, &outbox)
+      delivery.rideThrough.abandon(old, &outbox)
       changeAddresses(from: old, staying, &outbox)
     }
-    if old.announcement != new.announcement || old.isRouted != new.isRouted { announceAnew(context) }
-    if old.isRouted != new.isRouted {
-      endDrain(.aborted("the group was changed by a reload"), at: context.now, &outbox)
-    }
-    if old != new { announcer.outdate() }
-    if old.vrrp != new.vrrp || old.isAnycast != new.isAnycast { changeProtocol(host, context, &outbox) }
+    if delivery.reconfigure(id, from: old, to: new, at: context.now, &operations, &outbox) { announceAnew(context) }
+    if ElectionProtocol.differs(old, new) { changeProtocol(host, context, &outbox) }
     // The master keeps serving, and needs a majority once all voters know that they are asked.
     if old.safety != new.safety { voting.activation = .incomplete }
     if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&outbox) }
@@ -55,12 +51,11 @@ extension Group {
     if isCopy {
       handovers.disownRequest()
       hooks.disown()
-      (drain, forwarder, rideThrough) = (nil, Forwarder(), RideThrough())
     } else {
       handovers.answer(.refused("the configuration has changed, and the group was renamed"), &outbox)
-      forwarder.stop(id, &outbox)
       abandonMove()
     }
+    delivery.rename(from: id, isCopy: isCopy, &outbox)
     (handovers.current, promotion.permits) = (nil, Permits())
     voting.releaseArbiter()
     state.forgetPlannedRelease()
@@ -81,8 +76,8 @@ extension Group {
   /// - Returns: The operation that removes its addresses.
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ context: Context, _ outbox: inout Outbox) -> UInt64 {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &outbox)
-    abandonDrain(sparing: staying, at: context.now, &outbox)
-    rideThrough.abandon(settings, &outbox)
+    delivery.abandonDrain(of: id, settings, sparing: staying, at: context.now, &operations, &outbox)
+    delivery.rideThrough.abandon(settings, &outbox)
     primary.refusal.end(&outbox)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &outbox)
     election.stop(settings, at: context.now, &outbox)
@@ -102,7 +97,7 @@ extension Group {
         position(peer).map { .handOver(to: $0, cause: cause) } ?? .backup(.noMaster, hasYielded: false)
       state.enter(.releasing(operation: operation, next: next, retryAt: retryAt))
       // The operation that is under way would keep the addresses.
-      if drain != nil, position(peer) == nil { release(next: next, &outbox) }
+      if delivery.keepsAddresses, position(peer) == nil { release(next: next, &outbox) }
     }
     handovers.movePeers(to: position, &outbox)
     voting.movePeers(to: position)

@@ -27,28 +27,25 @@ extension Group {
     record.lacking = UInt16(clamping: addresses.availability.lacking + unrouted)
     record.unrouted = UInt16(clamping: unrouted)
     record.awaitsOperator = ineligibility == .awaitsOperator
-    record.isAnycast = settings.isAnycast
+    record.isAnycast = !election.hasOneMaster
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
-    record.drain = drainRecord(context)
-    if !isMaster { record.drainLoss = drainLoss?.report(toPeer: node != nil, at: context.now) }
+    let offer: DrainRules? = handover?.phase == .offer && isHolding ? DrainRules(self, context) : nil
+    let receiver: String? = node.map { context.names[$0] }
+    delivery.report(in: &record, to: receiver, offer: offer, at: context.now)
     if isMaster { record.recheck = probes.recheck.question }
-    if isMaster { record.displaced = rideThrough.standIn.displaced }
-    record.role = primary.record(to: node.map { context.names[$0] })
+    record.role = primary.record(to: receiver)
     if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
-    record.awaitsReturn = rideThrough.awaitsReturn
     record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
       record.grants = voting.grants(to: node)
       record.hearsMaster = peers.hasMaster(besides: node, context)
-      record.forwards = forwarder.forwards(to: context.names[node])
-      record.forwardingFault = forwarder.fault(for: context.names[node])
       record.findings = probes.findings(of: node, context)
       record.rechecked = probes.recheck.answer(to: context.ids[node])
       if isManual(node, context), peers[node].record?.state != .master {
-        record.namesLastMaster = manualMoves.wasLastMaster(node, terms, context)
+        record.namesLastMaster = handovers.manual.wasLastMaster(node, terms, context)
       }
     }
     return record
@@ -92,15 +89,15 @@ extension Group {
       since: since,
       gaps: addresses.availability.shortage(settings, context) == nil ? addresses.availability.reasons(settings) : [],
       hindrance: publicState == .backup ? ineligibility(context) : nil,
-      claims: state.holding?.conflicts.list(settings.announcement, at: context.now) ?? [],
+      claims: state.holding?.conflicts.list(settings.delivery.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
       missing: master.map { missingAddresses(of: $0, context) } ?? [:],
       unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),
-      drain: election.anycast?.drain(settings) ?? (drain?.stage == .switching ? nil : drain?.status),
-      forwardsTo: forwarder.chain.map(\.node),
-      announced: announcer.addresses,
-      pendingMove: manualMoves.pending,
+      drain: election.anycast?.overlap(settings) ?? delivery.drainStatus,
+      forwardsTo: delivery.forwardsTo,
+      announced: delivery.announced,
+      pendingMove: handovers.manual.pending,
       primaries: primary.isActive ? primary.conflict : nil,
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
@@ -158,7 +155,7 @@ extension Group {
     if isCleaning { traits.insert(.isCleaning) }
     if publicState == .initial { traits.insert(.isListening) }
     if isMoving { traits.insert(.isMoving) }
-    if isMaster || isCleaning || drain != nil || handover?.phase == .release { traits.insert(.isOwed) }
+    if isMaster || isCleaning || delivery.keepsAddresses || handover?.phase == .release { traits.insert(.isOwed) }
     return traits
   }
 

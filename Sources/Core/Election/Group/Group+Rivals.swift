@@ -14,7 +14,7 @@ extension Group {
     for rival in peers.masters(context) {
       noteRival(rival, context, &outbox)
       if let reason = reasonToYield(to: rival, context) {
-        if case .yieldedToSuccessor = reason { rideThrough.noteInterruption(settings, &outbox) }
+        if case .yieldedToSuccessor = reason { delivery.rideThrough.noteInterruption(settings, &outbox) }
         handovers.current = nil
         release(next: .backup(reason, hasYielded: true), &outbox)
         return true
@@ -68,7 +68,7 @@ extension Group {
     // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each
     // other, ranks decide.
     let isDisplaced: Bool = peers[rival].record?.displaced?.node == context.ids[context.here]
-    if isDisplaced != (rideThrough.standIn.displaced?.node == context.ids[rival]) {
+    if isDisplaced != (delivery.rideThrough.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
     }
     if isPreferred(rival, context) { return isJudged(by: rival, context) ? nil : .yielded(node: name) }

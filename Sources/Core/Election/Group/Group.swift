@@ -28,18 +28,9 @@ package struct Group: Hashable, Codable, Sendable {
   var promotion = Promotion()
   var handovers = Handovers()
   var hooks = HookLedger()
-  var drain: Drain?
-  var drainLoss: RecentDrainLoss?
-  var forwarder = Forwarder()
-  var rideThrough = RideThrough()
-  var announcer = Announcer()
-  var sessionGrace: SessionGrace = .shared
-  var manualMoves = ManualMoves()
-  /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for
-  /// that.
-  var servesUntil: Instant?
+  var delivery = DeliveryState()
   package internal(set) var alarms = Alarms()
-  private var operations: UInt64 = 0
+  var operations = Operations()
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {
     id = WireID(name: settings.name)
@@ -53,18 +44,13 @@ package struct Group: Hashable, Codable, Sendable {
     since = now
   }
 
-  mutating func nextOperation() -> UInt64 {
-    operations += 1
-    return operations
-  }
-
   // MARK: Questions
 
   /// Whether the operator moved the group away from here, so that this node does not take it back by preemption.
   package var isPreemptionHeld: Bool { handovers.isPreemptionHeld }
 
   /// The node that has had too many hiccups to take the group from this one.
-  package var barred: WireID? { rideThrough.standIn.displaced.flatMap { $0.isBarred ? $0.node : nil } }
+  package var barred: WireID? { delivery.rideThrough.displaced.flatMap { $0.isBarred ? $0.node : nil } }
 
   /// The node whose database was promoted after this node's.
   package var supersededBy: String? { primary.supersededBy }
@@ -108,6 +94,15 @@ package struct Group: Hashable, Codable, Sendable {
     }
   }
 
+  package var isDraining: Bool { delivery.isDraining }
+
+  /// The addresses that are here for a drain.
+  package var drained: [VirtualAddress] {
+    delivery.runningDrain?.kept.filter { addresses.availability.gaps[$0] == nil } ?? []
+  }
+
+  var opensGateEarly: Bool { isAcquiring && delivery.opensGateEarly(settings.delivery) }
+
   /// Whether anything of the group is served here that ends with the lease.
   var isUnderLease: Bool { needsLease || isDraining }
 
@@ -145,13 +140,23 @@ package struct Group: Hashable, Codable, Sendable {
     return awaitsOperator(context) ? .awaitsOperator : nil
   }
 
+  /// What would forbid this node to hold the group if it were neither stopping, in maintenance nor waiting for the operator.
+  func unfitness(_ context: Context) -> Ineligibility? {
+    var plain: Context = context
+    (plain.isLeaving, plain.isInMaintenance) = (false, false)
+    return ineligibility(plain).flatMap { $0 == .awaitsOperator ? nil : $0 }
+  }
+
+  /// Whether this node would take the group now for the sake of its connections, even while stopping or in maintenance.
+  func mayTakeBackDrained(_ context: Context) -> Bool { isDraining && unfitness(context) == nil }
+
   /// Whether a node gets the group only by a manual handover.
   func isManual(_ node: Int, _ context: Context) -> Bool { settings.handoverOnly.contains(context.names[node]) }
 
   private func awaitsOperator(_ context: Context) -> Bool {
-    isManual(context.here, context) && !isMaster && !manualMoves.mayResume(terms, peers, context)
+    isManual(context.here, context) && !isMaster && !handovers.manual.mayResume(terms, peers, context)
       && !ManualMoves.isAsked(handovers, terms, peers, context)
-      && !peers.masters(context).contains { rideThrough.isInvited(by: $0, peers, context) }
+      && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
   }
 
   /// How many of the addresses that this host could serve it has no BGP session for.
@@ -159,10 +164,10 @@ package struct Group: Hashable, Codable, Sendable {
   /// A successor does not count a silent session: when the router fails, the master's hold time only happens to end
   /// first.
   func unrouted(_ context: Context) -> Int {
-    guard settings.bgp != nil, settings.priorities[context.here] != nil else { return 0 }
-    let silent: Set<IPAddress.Family> = isMaster || settings.isAnycast ? [] : context.silentFamilies
-    let isRouted: (IPAddress.Family) -> Bool = context.routedFamilies.subtracting(silent).contains
-    return isRouted(.v4) && isRouted(.v6) ? 0 : servable.count { !isRouted($0.address.family) }
+    guard settings.delivery.bgp != nil, settings.priorities[context.here] != nil else { return 0 }
+    let silent: Set<IPAddress.Family> = isMaster || !election.hasOneMaster ? [] : context.silentFamilies
+    let hasSession: (IPAddress.Family) -> Bool = context.routedFamilies.subtracting(silent).contains
+    return hasSession(.v4) && hasSession(.v6) ? 0 : servable.count { !hasSession($0.address.family) }
   }
 
   /// How many of the addresses clients could not reach here.

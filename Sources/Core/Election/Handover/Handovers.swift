@@ -27,6 +27,7 @@ struct Handovers: Hashable, Codable, Sendable {
   }
 
   var current: Handover?
+  var manual = ManualMoves()
   private(set) var request: OperatorRequest?
   /// The last live master that was seen, or the successor.
   var lastMaster: Int?

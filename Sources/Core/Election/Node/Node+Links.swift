@@ -40,7 +40,9 @@ extension Node {
     (links.routedFamilies, links.silentFamilies) = (families, silent)
     // Groups that have not started would conclude too early.
     guard schedule.next != nil else { return }
-    update(groups.indices.filter { settings.groups[$0].isRouted }, &turn) { _, _, outbox in outbox.isDirty = true }
+    update(groups.indices.filter { settings.groups[$0].delivery.isRouted }, &turn) { _, _, outbox in
+      outbox.isDirty = true
+    }
   }
 
   /// Marks links as down whose carrier has not returned in time.

@@ -35,7 +35,7 @@ extension Node {
     guard !isLeaving || isHurried && !shutdown.isHurried else { return }
     let timeout = groups.map(\.settings.hookTimeout).max() ?? .zero
     let pacing = Pacer.delay(of: .handover, settings.groups.map(\.safety))
-    let drain: Duration = isHurried ? .zero : settings.groups.compactMap(\.drain).max() ?? .zero
+    let drain: Duration = isHurried ? .zero : settings.groups.compactMap(\.delivery.drainOrOverlap).max() ?? .zero
     let deadline: Instant = turn.now + Self.leaveTime + timeout + pacing + drain
     shutdown = .under(deadline: min(deadline, stopDeadline ?? deadline), isHurried: isHurried)
     updateAll(&turn)

@@ -57,7 +57,9 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
-    for index in groups.indices where memory.wasKilled { groups[index].rideThrough.noteRestart(settings.groups[index]) }
+    for index in groups.indices where memory.wasKilled {
+      groups[index].delivery.rideThrough.noteRestart(settings.groups[index])
+    }
     for index in groups.indices {
       if let role = memory.roles[groups[index].id] { groups[index].primary.remember(role) }
     }
@@ -227,9 +229,10 @@ package struct Node: Hashable, Codable, Sendable {
     case .bgpSessions(let families, let silent): setRoutedFamilies(families, silent: silent, &turn)
     case .forwardingChanged(let id, let operation, let failure):
       update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
-    case .forwardingLost(let id, let cause): update(id, &turn) { $0.forwardingFailed(cause, $1, &$2) }
+    case .forwardingLost(let id, let cause):
+      update(id, &turn) { $0.forwardingChanged(operation: nil, failure: cause, $1, &$2) }
     case .connectionsCounted(let id, let operation, let count):
-      update(id, &turn) { group, context, _ in group.drain?.counted(count, operation: operation, at: context.now) }
+      update(id, &turn) { group, context, _ in group.delivery.counted(count, operation: operation, at: context.now) }
     }
   }
 

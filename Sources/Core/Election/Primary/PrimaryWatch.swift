@@ -42,7 +42,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   var supersededBy: String? { marks ? memory.supersededBy : nil }
 
   mutating func configure(_ settings: GroupSettings) {
-    let follows: Bool = settings.followsPrimary && !settings.isAnycast
+    let follows: Bool = settings.followsPrimary && settings.supports(.preemption)
     probes = follows ? settings.probes.filter { $0.kind.role == .primary }.map(\.name) : []
     marks = follows && settings.vrrp == nil
     if !follows { (memory, role, isAnswering) = (RoleMemory(), .unknown, nil) }

@@ -27,7 +27,7 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
   ) {
     defer { wasMaster = isMaster }
     if isMaster || context.isLeaving { return end(&outbox) }
-    if wasMaster, isSick, !settings.isRouted, settings.vrrp == nil {
+    if wasMaster, isSick, settings.supports(.announce), settings.vrrp == nil {
       (refused, endsAt) = (settings.virtualAddresses, nil)
       outbox.effects.append(.refuseClients(refused, for: Self.limit))
     }

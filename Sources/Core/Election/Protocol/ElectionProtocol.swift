@@ -15,7 +15,7 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   init(_ settings: GroupSettings, observed: ObservedMaster = .unknown) {
     if let vrrp = settings.vrrp {
       self = .vrrp(VRRPElection(vrrp, observed: observed))
-    } else if settings.isAnycast {
+    } else if settings.delivery.isAnycast {
       self = .anycast(AnycastElection(observed: observed))
     } else {
       self = .native(NativeElection(observed: observed))
@@ -29,6 +29,13 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
     case .anycast(let anycast): anycast.observed
     }
   }
+
+  /// Whether a reload needs a new election.
+  static func differs(_ old: GroupSettings, _ new: GroupSettings) -> Bool {
+    old.vrrp != new.vrrp || old.delivery.isAnycast != new.delivery.isAnycast
+  }
+
+  var hasOneMaster: Bool { if case .anycast = self { false } else { true } }
 
   var anycast: AnycastElection? { if case .anycast(let anycast) = self { anycast } else { nil } }
 

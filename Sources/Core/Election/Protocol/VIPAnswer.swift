@@ -25,14 +25,6 @@ package struct VIPAnswer: Hashable, Codable, Sendable {
   }
 }
 
-extension GroupSettings {
-  /// Whether an answer for a VIP shows that a master lives. Real servers of `direct-return` have the VIP too, and votes
-  /// or VRRP decide by themselves. A routed VIP is on no link.
-  package var isPingable: Bool {
-    safety == .available && vrrp == nil && !isDirectReturn && !isRouted && !isInCloud
-  }
-}
-
 extension Timing {
   /// How long a takeover waits at least for the answer to a ping, if the pings before were answered.
   package static let pingTimeout: Duration = .milliseconds(10)

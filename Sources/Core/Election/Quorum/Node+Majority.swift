@@ -136,7 +136,7 @@ extension Node {
     let reason = noMajority(at: turn.now)
     updateAll(&turn) { group, context, outbox in
       // An announcement of any group may have been left out with the effects that needed the lease.
-      group.announcer.outdate()
+      group.delivery.outdateRoutes()
       if group.needsLease, group.settings.safety == .quorum {
         group.stepDown(because: reason, at: context.now, &outbox)
       }

@@ -81,7 +81,7 @@ final class HostSpeaker {
   }
 
   func announce(_ addresses: [VirtualAddress], of group: WireID, term: UInt64?, for driver: NodeDriver) {
-    let communities: [BGPCommunity] = driver.settings(of: group)?.bgp?.communities ?? []
+    let communities: [BGPCommunity] = driver.settings(of: group)?.delivery.bgp?.communities ?? []
     let preference: UInt32? = term.map { min(UInt32(clamping: $0), BGPRoute.highestPreference) }
     if !hasRoutes {
       hasRoutes = true
@@ -160,7 +160,7 @@ extension SpeakerPlan {
     guard let bgp: BGPSettings = settings.bgp, !bgp.peers.isEmpty else { return nil }
     var byFile: [String: [UInt8]] = [:]
     for peer in bgp.peers { if let file: String = peer.passwordFile { byFile[file] = passwords[peer] } }
-    let announced: [VirtualAddress] = settings.ownGroups.filter { $0.bgp != nil }.flatMap(\.virtualAddresses)
+    let announced: [VirtualAddress] = settings.ownGroups.filter { $0.delivery.bgp != nil }.flatMap(\.virtualAddresses)
     self.init(bgp, node: settings.node.name, passwords: byFile, families: Set(announced.map(\.address.family)))
   }
 }

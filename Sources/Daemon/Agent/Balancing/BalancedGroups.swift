@@ -33,7 +33,7 @@ struct BalancedGroups: Sendable {
   /// The anycast groups whose servers all have a verdict, or no probe.
   var probed: Set<WireID> {
     let known: [Group] = groups.filter { group in
-      group.settings.isAnycast
+      group.settings.delivery.isAnycast
         && group.services.allSatisfy { service in
           service.servers.allSatisfy { $0.specification.probe == nil || $0.judgement.state != .unknown }
         }
@@ -102,7 +102,7 @@ struct BalancedGroups: Sendable {
         addresses: group.settings.virtualAddresses,
         services: group.services.flatMap { $0.services(at: now) },
         // Where a host is also a server that answers directly, it would send on what the other one sends it.
-        isOnStandby: !group.settings.isDirectReturn
+        isOnStandby: !group.settings.delivery.isDirectReturn
       )
       // The last step is made when nothing grows any more.
       groups[index].table = isGrowing ? nil : table

@@ -50,14 +50,15 @@ final class HostProviders {
   }
 
   private func role(in id: WireID, _ driver: NodeDriver) -> ProviderService.Role? {
-    guard let group = driver.settings(of: id), group.provider != nil, group.priorities[driver.settings.here] != nil
+    guard let group = driver.settings(of: id), group.delivery.provider != nil,
+      group.priorities[driver.settings.here] != nil
     else { return nil }
     return ProviderService.Role(group: group, node: driver.settings.node.name, isHolding: driver.holds(id))
   }
 
   private func configure(for driver: NodeDriver) {
     var roles: [WireID: ProviderService.Role] = [:]
-    for group in driver.settings.groups where group.provider != nil {
+    for group in driver.settings.groups where group.delivery.provider != nil {
       roles[WireID(name: group.name)] = role(in: WireID(name: group.name), driver)
     }
     if service == nil { use = roles.isEmpty ? .unused : .used(makeService(for: driver)) }

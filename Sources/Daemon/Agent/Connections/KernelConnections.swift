@@ -127,7 +127,7 @@ final class KernelConnections: ConnectionHost {
     heard.formUnion(listener?.wait(atMost: 0) ?? [])
     guard !heard.isEmpty else { return [] }
     // Another interface of this host may answer. A virtual MAC address is the rival's as well.
-    let virtual: [HardwareAddress] = (facts?.settings.groups ?? []).compactMap(\.virtualMAC).flatMap {
+    let virtual: [HardwareAddress] = (facts?.settings.groups ?? []).compactMap(\.delivery.virtualMAC).flatMap {
       [$0.address(for: .v4), $0.address(for: .v6)]
     }
     let own: Set<HardwareAddress> = NeighbourTable.ownHardwareAddresses().subtracting(virtual)

@@ -43,7 +43,8 @@ final class HostDrains {
   }
 
   func configure(_ settings: ClusterSettings, for driver: NodeDriver) {
-    let wanted: [String] = settings.ownGroups.filter { $0.drain != nil }.flatMap(\.virtualAddresses).map(\.interface)
+    let wanted: [String] = settings.ownGroups.filter { $0.delivery.drainOrOverlap != nil }.flatMap(\.virtualAddresses)
+      .map(\.interface)
     if interfaces.isEmpty, !wanted.isEmpty { forwarder.rehearse(cluster: settings.cluster) }
     interfaces.formUnion(wanted)
     report(to: driver)
@@ -73,7 +74,7 @@ final class HostDrains {
   /// Lets the successor check that it can forward here, once an event says that a group was offered.
   func note(_ event: Event, for driver: NodeDriver) {
     guard case .handoverBegan(let name, _, _) = event, let group = driver.settings(of: WireID(name: name)),
-      group.drain != nil, !group.isRouted
+      group.delivery.link?.drain != nil
     else { return }
     // The successor runs this hook first.
     responder.answer(for: group.virtualAddresses.map(\.address), after: group.hooks[.beforePromote]?.timeout ?? .zero)

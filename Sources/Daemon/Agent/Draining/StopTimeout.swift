@@ -15,7 +15,7 @@ struct StopTimeout: Sendable {
 
   /// To be called when the stop has begun.
   func begin() {
-    let longest: Duration? = driver.value.settings.ownGroups.compactMap(\.drain).max()
+    let longest: Duration? = driver.value.settings.ownGroups.compactMap(\.delivery.drainOrOverlap).max()
     guard manager.isThere, longest != nil || !driver.value.draining.isEmpty else { return }
     extend(to: BootClock.now + (longest ?? .zero))
   }

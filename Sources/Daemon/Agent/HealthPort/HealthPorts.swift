@@ -28,7 +28,7 @@ struct BoundHealthPorts: Sendable {
   init(_ settings: ClusterSettings, after former: BoundHealthPorts = BoundHealthPorts()) throws(HealthPortError) {
     do throws(SystemError) {
       for group in settings.ownGroups {
-        guard let port: UInt16 = group.healthPort else { continue }
+        guard let port: UInt16 = group.delivery.healthPort else { continue }
         var socket: HealthSocket? = former.sockets.values.first { $0.port == port }
         if socket == nil { socket = try HealthSocket(port: port) }
         sockets[WireID(name: group.name)] = socket

@@ -28,7 +28,7 @@ final class ConflictWatch: Sendable {
     // Of another host with an IPv6 address of this one, the kernel tells.
     let own = settings.node.boundAddresses.filter { $0.family == .v4 && !$0.isLoopback }
     let addresses =
-      settings.ownGroups.filter { !$0.isRouted && !$0.isInCloud }.flatMap(\.virtualAddresses).map(\.address) + own
+      settings.ownGroups.filter { $0.delivery.link != nil }.flatMap(\.virtualAddresses).map(\.address) + own
     state.withLock { state in
       state.addresses = Set(addresses)
       state.peers = Set(settings.peers.flatMap { settings.nodes[$0].addresses })

@@ -69,17 +69,17 @@ extension ClusterSettings {
   var guardedAddresses: GuardedAddresses {
     var addresses = GuardedAddresses(
       ownGroups.flatMap(\.virtualAddresses),
-      direct: ownGroups.filter(\.isDirectReturn).flatMap(\.virtualAddresses),
+      direct: ownGroups.filter(\.delivery.isDirectReturn).flatMap(\.virtualAddresses),
       elected: electedAddresses
     )
-    let virtual = ownGroups.filter { $0.virtualMAC != nil }.flatMap(\.virtualAddresses)
+    let virtual = ownGroups.filter { $0.delivery.virtualMAC != nil }.flatMap(\.virtualAddresses)
     if !virtual.isEmpty {
       addresses.virtual = .init(addresses: virtual, interfaceGroup: LeaseGate.interfaceGroup(of: gateName))
     }
-    addresses.ports.all = ownGroups.compactMap(\.healthPort)
-    addresses.ports.elected = ownGroups.filter { $0.safety == .quorum }.compactMap(\.healthPort)
+    addresses.ports.all = ownGroups.compactMap(\.delivery.healthPort)
+    addresses.ports.elected = ownGroups.filter { $0.safety == .quorum }.compactMap(\.delivery.healthPort)
     addresses.ports.hasIPv6 = !addresses.ports.all.isEmpty && HealthSocket.hasIPv6
-    addresses.mayDrain = ownGroups.contains { $0.drain != nil }
+    addresses.mayDrain = ownGroups.contains { $0.delivery.drainOrOverlap != nil }
     addresses.timeouts = RenewalTimeouts(longest: timing.gateTime, tick: LeaseGate.tick)
     return addresses
   }

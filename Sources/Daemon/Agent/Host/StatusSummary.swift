@@ -28,7 +28,7 @@ final class StatusSummary: Sendable {
 
   private static func line(_ snapshot: Snapshot) -> String {
     let groups = snapshot.node.groups.map {
-      "\($0.settings.name) \($0.settings.isAnycast && $0.state == .master ? "serving" : "\($0.state)")"
+      "\($0.settings.name) \($0.settings.delivery.isAnycast && $0.state == .master ? "serving" : "\($0.state)")"
     }
     let more = groups.count > 8 ? ", and \(groups.count - 8) more" : ""
     let gate = snapshot.gate.problem.map { "; no gate: \($0)" } ?? ""

@@ -38,7 +38,7 @@ struct HostView: Sendable {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
     interfaces = Set(settings.groups.flatMap(\.watchedInterfaces))
-    let tracked = settings.groups.filter { !$0.isRouted }.flatMap { group in
+    let tracked = settings.groups.filter { $0.supports(.announce) }.flatMap { group in
       group.virtualAddresses.filter { !group.untracked.contains($0) }
     }
     onLink = Dictionary(grouping: tracked, by: \.interface)

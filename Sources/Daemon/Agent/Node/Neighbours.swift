@@ -53,7 +53,7 @@ final class Neighbours {
 
   private func send(_ round: AnnouncementQueue.Round, isBrief: Bool, for driver: NodeDriver) {
     let bound = driver.bound
-    let interfaces = driver.settings(of: round.group)?.announcement.interfaces ?? []
+    let interfaces = driver.settings(of: round.group)?.delivery.announcement.interfaces ?? []
     kernel.announce(round.addresses, on: interfaces, isBrief: isBrief) { [journal] failure in
       guard let failure, !isBrief else { return }
       bound.execute {
@@ -66,7 +66,7 @@ final class Neighbours {
 
   /// Asks whether a host outside the cluster has any of these addresses, before this one does.
   func ask(about addresses: [VirtualAddress], of group: WireID, for driver: NodeDriver) {
-    kernel.ask(about: addresses, on: driver.settings(of: group)?.announcement.interfaces ?? [])
+    kernel.ask(about: addresses, on: driver.settings(of: group)?.delivery.announcement.interfaces ?? [])
   }
 
   /// Begins to listen whether a host outside the cluster has one of the addresses.
@@ -146,7 +146,7 @@ final class Neighbours {
 
   /// Whether the neighbours on an interface are told of a group's addresses.
   private func isAnnounced(_ group: GroupSettings, on link: Link) -> Bool {
-    let chosen = group.announcement.interfaces
+    let chosen = group.delivery.announcement.interfaces
     guard chosen.isEmpty else { return chosen.contains(link.name) }
     let quiet = Set(links.values.filter { !$0.hasNeighbours }.map(\.name))
     return group.virtualAddresses.contains { $0.interface == link.name || quiet.contains($0.interface) }

@@ -13,7 +13,7 @@ extension ClusterSettings {
         .map { GroupRouting(addresses: $0.virtualAddresses, entries: $0.routing) },
       withoutPrefixRoute: ownGroups.reduce(into: []) { $0.formUnion($1.withoutPrefixRoute) }
     )
-    for group in ownGroups where group.virtualMAC != nil {
+    for group in ownGroups where group.delivery.virtualMAC != nil {
       for address in group.virtualAddresses { plan.interfaces[address] = group.virtualInterface(of: address) }
     }
     plan.interfaceGroup = LeaseGate.interfaceGroup(of: gateName)

@@ -48,7 +48,7 @@ struct SurveyTargets {
       guard let port = ports[entry.address.interface], let address = isServed ? vip : own else { continue }
       let place = EchoSurvey.Place(node: peer.name, interface: entry.address.interface)
       targets[place, default: EchoSurvey.Target(port: port)].addresses.append(address)
-      if let virtual = driver.settings(of: entry.group)?.virtualMAC?.address(for: vip.family) {
+      if let virtual = driver.settings(of: entry.group)?.delivery.virtualMAC?.address(for: vip.family) {
         targets[place]?.virtualMACs.append(virtual)
       }
     }

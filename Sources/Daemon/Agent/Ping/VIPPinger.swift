@@ -136,7 +136,9 @@ final class VIPPinger {
     let roundTrip: Duration = driver.sessions.flatMap(\.paths).compactMap(\.roundTrip).max() ?? .zero
     for address in addresses {
       guard let port = ports[address.interface], !port.addresses.isEmpty, open(for: driver) else { continue }
-      let virtualMAC: HardwareAddress? = driver.settings(of: group)?.virtualMAC?.address(for: address.address.family)
+      let virtualMAC: HardwareAddress? = driver.settings(of: group)?.delivery.virtualMAC?.address(
+        for: address.address.family
+      )
       let question = PingExchange.Question(
         group: group,
         address: address,

@@ -108,7 +108,7 @@ final class VirtualRouters {
     let kind: String = first.address.family == .v4 ? "IPv4" : isLinkLocal ? "link-local IPv6" : "global IPv6"
     routers[id]?.held = Set(group.virtualAddresses.map(\.address))
     routers[id]?.advertised = Set(group.advertisedAddresses)
-    routers[id]?.virtualMAC = group.virtualMAC
+    routers[id]?.virtualMAC = group.delivery.virtualMAC
     routers[id]?.virtualInterfaces = group.virtualAddresses.compactMap(group.virtualInterface).uniqued()
     routers[id]?.lack = "\(interface) has no \(kind) source address; add one"
   }

@@ -25,7 +25,7 @@ struct BGPAccount {
 
   /// The VIPs of a group that a router has from this node; nil for a group without `bgp`.
   func announced(in group: GroupStatus) -> Set<VirtualAddress>? {
-    group.settings.bgp.map { _ in Set(group.announced.filter { carried.contains($0.address.family) }) }
+    group.settings.delivery.bgp.map { _ in Set(group.announced.filter { carried.contains($0.address.family) }) }
   }
 
   private func report(on peer: BGPPeer) -> BGPSessionReport {

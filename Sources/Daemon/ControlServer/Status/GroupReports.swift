@@ -50,7 +50,7 @@ extension Snapshot {
     report.warnings += distantVoters(of: group)
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
-    report.mode = group.settings.isAnycast ? .anycast : .failover
+    report.mode = group.settings.delivery.isAnycast ? .anycast : .failover
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }

@@ -57,13 +57,13 @@ struct HostAccount {
     report.supersededBy = superseder.flatMap { id in snapshot.settings.nodes.first { WireID(name: $0.name) == id }?.name
     }
     report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
-    report.unrouted = group.settings.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
+    report.unrouted = group.settings.delivery.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
     report.awaitsHandover = group.records[index]?.awaitsOperator
     if let loss = group.records[index]?.drainLoss {
       report.drainLoss = DrainLossReport(connections: loss.connections.map { Int($0) }, cause: loss.cause.text)
     }
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
-    report.providerFails = group.settings.provider == nil ? nil : failures(in: group)?.hasProvider
+    report.providerFails = group.settings.delivery.provider == nil ? nil : failures(in: group)?.hasProvider
     return report
   }
 

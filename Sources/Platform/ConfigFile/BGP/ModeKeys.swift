@@ -5,6 +5,8 @@ import Base
 import Settings
 
 struct ModeKeys {
+  private enum Mode: String, CaseIterable { case failover, anycast }
+
   /// Where `anycast` stands; nil in a group with one master.
   let anycast: SourcePosition?
   let bgp: Located<GroupAnnouncement>?
@@ -16,47 +18,12 @@ struct ModeKeys {
   var cause: String { isAnycast ? "`mode: anycast`" : "`bgp`" }
 
   init(_ map: MappingReader) {
-    anycast = map.located("mode", Reader<GroupMode>.word).flatMap { $0.value == .anycast ? $0.position : nil }
+    anycast = map.located("mode", Reader<Mode>.word).flatMap { $0.value == .anycast ? $0.position : nil }
     bgp = map.located("bgp", Reader<GroupAnnouncement?>.announcement).flatMap { written in
       written.value.map { Located(value: $0, position: written.position) }
     }
     let name: Reader<Located<String>> = Reader<String>.name(of: "node").located
     handoverOnly = map.optional("handover-only", .oneOrMore(of: name, "node", plural: "nodes", count: 1...16)) ?? []
-  }
-
-  /// Reports the group's other keys that could not be honoured.
-  func rejectOthers(in map: MappingReader, speaksVRRP: Bool, isDirectReturn: Bool) {
-    if speaksVRRP, !isAnycast {
-      map.reject(["handover-only"], because: "VRRP elects a master without asking the operator", "remove it")
-    }
-    guard isRouted else { return }
-    map.reject(
-      ["announce", "virtual-mac", "on-conflict"],
-      because: "with \(cause), clients follow routes, and Baton uses neither ARP nor neighbour discovery",
-      "remove it"
-    )
-    if speaksVRRP {
-      map.reject(["protocol"], because: "VRRP moves addresses on one link, and excludes \(cause)", "remove one of them")
-    }
-    if isDirectReturn {
-      map.reject(
-        ["direct-return"],
-        because: "a real server keeps the VIP on `lo` at all times, and with \(cause) Baton adds and removes it",
-        "run the real servers on other hosts, and remove it"
-      )
-    }
-    guard isAnycast else { return }
-    map.reject(
-      ["safety", "preempt", "preempt-delay", "handover-only"],
-      because: "with `mode: anycast`, every healthy node serves and nobody is elected",
-      "remove it"
-    )
-    map.reject(["when-all-fail"], because: "with `mode: anycast`, an unhealthy node always withdraws", "remove it")
-    map.reject(
-      ["reset-connections"],
-      because: "with `mode: anycast`, the routers decide where a connection goes, and Baton leaves it alone",
-      "remove it"
-    )
   }
 }
 

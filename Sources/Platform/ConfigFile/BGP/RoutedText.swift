@@ -18,8 +18,8 @@ struct RoutedText {
   }
 
   func lines(of group: GroupSettings) -> [String] {
-    guard group.isRouted else { return [] }
-    let texts: [String] = group.isAnycast ? anycastTexts(group) : masterTexts(group)
+    guard group.delivery.isRouted else { return [] }
+    let texts: [String] = group.delivery.isAnycast ? anycastTexts(group) : masterTexts(group)
     return texts.enumerated().map { ($0.offset == 0 ? "  routes    " : Self.indentation) + $0.element }
   }
 
@@ -54,7 +54,7 @@ struct RoutedText {
 
   private func anycastTexts(_ group: GroupSettings) -> [String] {
     let first: [String] =
-      group.bgp == nil
+      group.delivery.bgp == nil
       ? ["Baton announces nothing: a routing daemon on each node must export the VIPs"]
       : [
         "each healthy node announces by BGP\(communities(group)), and the routers spread clients by ECMP",
@@ -73,7 +73,7 @@ struct RoutedText {
   }
 
   private func communities(_ group: GroupSettings) -> String {
-    guard let communities: [BGPCommunity] = group.bgp?.communities, !communities.isEmpty else { return "" }
+    guard let communities: [BGPCommunity] = group.delivery.bgp?.communities, !communities.isEmpty else { return "" }
     return " with " + communities.map(\.description).joined(separator: " ")
   }
 }

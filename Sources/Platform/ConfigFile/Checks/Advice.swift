@@ -19,7 +19,7 @@ struct Advice {
     adviseOnInterval()
     adviseOnNodes()
     adviseOnMajority()
-    for (group, values) in zip(draft.groups, settings.groups) where !values.isAnycast {
+    for (group, values) in zip(draft.groups, settings.groups) where values.supports(.preemption) {
       let ranking = values.ranking(of: settings.nodes)
       adviseOnRanking(group, values, ranking)
       if !values.followsPrimary { adviseOnWeights(group, values, ranking) }

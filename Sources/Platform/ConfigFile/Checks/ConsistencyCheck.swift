@@ -132,30 +132,16 @@ struct ConsistencyCheck {
     settings.routes = group.routes.map(\.value)
     settings.rules = group.rules.map(\.value)
     settings.services = group.services.map(\.specification)
-    settings.virtualMAC = group.settledVirtualMAC
+    settings.delivery = group.delivery
+    settings.vrrp = group.router
     settings.rule = group.rule
     settings.whenAllFail = group.whenAllFail
-    settings.onConflict = group.onConflict
-    settings.announcement = group.announcement?.value ?? AnnouncementSettings()
-    settings.isDirectReturn = group.isDirectReturn
     settings.resetsConnections = group.resetsConnections
-    settings.drain = group.drain?.value
-    settings.healthPort = group.healthPort?.value
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
-    settings.provider = group.provider?.settings
-    settings.bgp = group.mode.bgp?.value
     settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
-    if group.mode.isAnycast {
-      // Each node decides for itself.
-      (settings.safety, settings.isSafetyDefault, settings.whenAllFail) = (.available, true, .drop)
-      settings.mode = .anycast
-    }
-    if let router = group.router {
-      // It cannot ask for a majority, and does not tell how the others are.
-      (settings.safety, settings.isSafetyDefault, settings.whenAllFail) = (.available, true, .drop)
-      settings.vrrp = router
-    }
+    if !settings.supports(.quorum) { (settings.safety, settings.isSafetyDefault) = (.available, true) }
+    if !settings.supports(.keepUnhealthy) { settings.whenAllFail = .drop }
     settings.applyRoleDefaults(group)
     let isHarmless: Bool = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
     settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)

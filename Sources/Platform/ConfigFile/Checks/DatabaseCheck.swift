@@ -72,7 +72,7 @@ struct DatabaseCheck {
 extension GroupSettings {
   /// A group that needs a role does not stay with a server that has lost it, and priorities do not choose between primaries.
   mutating func applyRoleDefaults(_ group: DraftGroup) {
-    guard !isAnycast, probes.need(under: rule, \.asksRole) else { return }
+    guard supports(.preemption), probes.need(under: rule, \.asksRole) else { return }
     if probes.askRolesOnlyOfRedis { formerPolicy = FormerPolicy(preempt: preempt, whenAllFail: whenAllFail) }
     if group.whenAllFailPosition == nil { whenAllFail = .drop }
     if followsPrimary { preempt = false }

@@ -29,11 +29,9 @@ struct DrainCheck {
       let cause: String = "without `bgp`, the route goes only when the VIP does, so there is nothing to wait for"
       return group.mode.bgp == nil ? [(cause, "remove `drain`")] : []
     }
-    if group.electionProtocol?.value == .vrrp {
-      return [("VRRP has no handover in which two nodes could agree on a drain", "remove `drain`")]
-    }
-    if group.isDirectReturn {
-      return [("with `direct-return`, connections survive a move anyway", "remove `drain`")]
+    if let (trait, cause) = group.traits.obstacle(to: .drain) {
+      // `GroupTraits` and `HealthPortCheck` report a cloud's obstacle at other places.
+      return trait == .provider || trait == .healthPort ? [] : [(cause, "remove `drain`")]
     }
     var found: [(cause: String, wayOut: String)] = []
     let written: Safety? = (group.safety ?? draft.safety)?.value

@@ -8,8 +8,8 @@ extension NodeConfiguration {
   package var openFiles: Int {
     let probes = settings.questions.reduce(0) { $0 + $1.specification.kind.openFiles }
     let hooks = settings.groups.count { !$0.hooks.isEmpty } * Self.filesOfCommand * 2
-    let providers: Int = settings.groups.count { $0.provider != nil } * Self.filesOfCommand
-    let ports: Int = settings.groups.count { $0.healthPort != nil }
+    let providers: Int = settings.groups.count { $0.delivery.provider != nil } * Self.filesOfCommand
+    let ports: Int = settings.groups.count { $0.delivery.healthPort != nil }
     let health: Int = ports == 0 ? 0 : ports + Self.filesOfHealthClients
     return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks + health + providers
   }

@@ -1,6 +1,7 @@
 // A health port promises that it answers on one master, and no longer than its lease. Some settings would break that.
 
 import Base
+import Settings
 
 /// Refuses `health-port` where it cannot be honoured.
 struct HealthPortCheck {
@@ -9,20 +10,6 @@ struct HealthPortCheck {
 
   /// Each adds rules that every outgoing packet of the host passes.
   static let most: Int = 32
-
-  /// Reads the key, and reports the group's other keys that could not be honoured with it.
-  static func read(from group: MappingReader, speaksVRRP: Bool) -> Located<UInt16>? {
-    let port: Located<UInt16>? = group.located("health-port", .healthPort)
-    // `provider` excludes the same keys.
-    guard group.has("health-port"), !group.has("provider") else { return port }
-    group.reject(
-      ["virtual-mac", "on-conflict"],
-      because: "with `health-port`, a balancer decides where traffic goes, and ARP says nothing about it",
-      "remove it"
-    )
-    if !group.has("virtual-addresses") { group.rejectWithoutAddresses(speaksVRRP: speaksVRRP) }
-    return port
-  }
 
   func check() {
     var owners: [UInt16: String] = [:]
@@ -45,11 +32,8 @@ struct HealthPortCheck {
     if !draft.gate {
       found.append(("without the gate, the kernel would accept connections for a hung agent", "remove `gate: off`"))
     }
-    if group.mode.isRouted {
-      found.append(("with \(group.mode.cause), routers find the VIPs, and no balancer has to", "remove one of them"))
-    }
-    if group.drain != nil {
-      found.append(("the balancer decides where open connections go, so Baton cannot drain them", "remove `drain`"))
+    if group.drain != nil, case (.healthPort, let cause)? = group.traits.obstacle(to: .drain) {
+      found.append((cause, "remove `drain`"))
     }
     return found
   }
@@ -57,7 +41,7 @@ struct HealthPortCheck {
 
 extension Reader where Value == UInt16 {
   /// The agent has no capability to bind a privileged port.
-  fileprivate static var healthPort: Reader {
+  static var healthPort: Reader {
     Reader { node, subject in Reader<Int>.integer(in: 1024...65_535).read(node, subject).map { UInt16($0) } }
   }
 }

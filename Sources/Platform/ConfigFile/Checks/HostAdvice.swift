@@ -114,7 +114,7 @@ struct HostAdvice {
       return
     }
     // A floating or routed address of a cloud lies outside of the host's networks.
-    if group.provider != nil || group.healthPort != nil { return }
+    if group.traits.isInCloud { return }
     // With a router there, the network is no slip of the pen.
     if group.routes.contains(where: { $0.value.gateway.map(clients.contains) ?? false }) { return }
     let own: [LocalNetwork.Address] = network.interfaces[interface] ?? []

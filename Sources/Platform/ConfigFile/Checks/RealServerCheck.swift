@@ -12,7 +12,7 @@ package enum RealServerCheck {
   package static func problems(of group: GroupSettings, in settings: ClusterSettings, quiet: [IPAddress: String])
     -> [String]
   {
-    guard settings.isGated, !group.isDirectReturn, group.priorities[settings.here] != nil else { return [] }
+    guard settings.isGated, !group.delivery.isDirectReturn, group.priorities[settings.here] != nil else { return [] }
     return group.virtualAddresses.compactMap { virtual in
       guard let interface = quiet[virtual.address], interface != virtual.interface else { return nil }
       return "this host has \(virtual.address) on \(interface), too, and the gate drops what a balancer sends to it"

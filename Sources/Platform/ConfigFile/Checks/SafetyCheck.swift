@@ -64,7 +64,7 @@ struct SafetyCheck {
         "remove one of the two"
       )
     }
-    let elected: [DraftGroup] = draft.groups.filter { $0.router == nil && !$0.mode.isAnycast }
+    let elected: [DraftGroup] = draft.groups.filter { $0.traits.obstacle(to: .quorum) == nil }
     if !elected.contains(where: { ($0.safety ?? draft.safety)?.value != .available }) {
       diagnostics.error(
         at: arbiter.position,

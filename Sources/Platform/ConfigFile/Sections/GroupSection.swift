@@ -20,11 +20,12 @@ extension Reader where Value == DraftGroup {
       map.accept("judge", for: "require")
       let rule = map.optional("require", .rule(among: probes?.keys ?? []))
       let electionProtocol = map.located("protocol", .electionProtocol)
-      if electionProtocol?.value == .vrrp { map.rejectBesidesVRRP() }
       let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
       let mode = ModeKeys(map)
-      mode.rejectOthers(in: map, speaksVRRP: electionProtocol?.value == .vrrp, isDirectReturn: isDirectReturn)
-      let provider: DraftProvider? = .read(from: map, mode: mode, speaksVRRP: electionProtocol?.value == .vrrp)
+      let traits = GroupTraits(map, electionProtocol?.value, mode, isDirectReturn: isDirectReturn)
+      traits.rejectKeys(in: map)
+      let provider: DraftProvider? = .read(from: map)
+      if traits.isInCloud, !map.has("virtual-addresses") { traits.rejectKeysWithoutAddresses(in: map) }
       return DraftGroup(
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
@@ -56,11 +57,11 @@ extension Reader where Value == DraftGroup {
         whenAllFailPosition: map.keyPosition("when-all-fail"),
         onConflict: map.optional("on-conflict", .conflictRule) ?? .keep,
         announcement: map.located("announce", .announcement),
-        isDirectReturn: isDirectReturn,
-        resetsConnections: resetsConnections(map, isDirectReturn: isDirectReturn),
+        traits: traits,
+        resetsConnections: resetsConnections(map, traits),
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
         rideThrough: map.located("ride-through", .duration(in: .zero ... .seconds(60))),
-        healthPort: HealthPortCheck.read(from: map, speaksVRRP: electionProtocol?.value == .vrrp),
+        healthPort: map.located("health-port", .healthPort),
         availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,
         hooks: map.optional("hooks", .hooks) ?? [:]
@@ -75,14 +76,10 @@ extension Reader where Value == DraftGroup {
     return map.required("virtual-addresses", reader, example: "virtual-addresses: [192.0.2.10/24 on eth0]")
   }
 
-  private static func resetsConnections(_ map: MappingReader, isDirectReturn: Bool) -> Bool {
+  private static func resetsConnections(_ map: MappingReader, _ traits: GroupTraits) -> Bool {
     let wish: Bool? = map.optional("reset-connections", .bool)
-    if wish == true, isDirectReturn {
-      map.reject(
-        ["reset-connections"],
-        because: "with `direct-return`, connections survive a move and are never reset",
-        "remove `reset-connections`"
-      )
+    if wish == true, case (.directReturn, let cause)? = traits.obstacle(to: .reset) {
+      map.reject(["reset-connections"], because: cause, "remove `reset-connections`")
     }
     return wish ?? true
   }

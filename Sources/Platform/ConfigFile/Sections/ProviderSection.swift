@@ -10,28 +10,8 @@ struct DraftProvider {
   /// Whether `addresses` is there, readable or not.
   var namesAddresses: Bool = false
 
-  /// Reads the key, and reports the group's other keys that could not be honoured with it.
-  static func read(from group: MappingReader, mode: ModeKeys, speaksVRRP: Bool) -> DraftProvider? {
+  static func read(from group: MappingReader) -> DraftProvider? {
     let provider: Located<DraftProvider>? = group.located("provider", .provider)
-    guard group.has("provider") else { return nil }
-    if mode.isRouted {
-      group.reject(
-        ["provider"],
-        because: "with \(mode.cause), routers find the VIPs, and no cloud has to move them",
-        "remove one of them"
-      )
-      return nil
-    }
-    group.reject(
-      ["virtual-mac", "on-conflict"],
-      because: "with `provider`, the cloud decides where an address is, and ARP says nothing about it",
-      "remove it"
-    )
-    group.reject(
-      ["drain"],
-      because: "with `provider`, the cloud delivers a VIP to one host, so no connection can finish on the old master",
-      "remove it"
-    )
     guard let provider, !group.has("virtual-addresses") else { return provider?.value }
     guard provider.value.namesAddresses else {
       group.subject.diagnostics.error(
@@ -41,20 +21,7 @@ struct DraftProvider {
       )
       return nil
     }
-    group.rejectWithoutAddresses(speaksVRRP: speaksVRRP)
     return provider.value
-  }
-}
-
-extension MappingReader {
-  /// Reports the keys of a group that mean nothing without `virtual-addresses`.
-  func rejectWithoutAddresses(speaksVRRP: Bool) {
-    let keys: [String] = ["interface", "routes", "rules", "services", "announce", "direct-return", "reset-connections"]
-    reject(
-      keys + (speaksVRRP ? ["protocol"] : []),
-      because: "it needs an address on the host, and the group has no `virtual-addresses`",
-      "remove it, or add `virtual-addresses`"
-    )
   }
 }
 

@@ -73,16 +73,3 @@ extension Reader where Value == DraftVRRP {
     }
   }
 }
-
-extension MappingReader {
-  /// Reports the keys that ask for what only the nodes' own election has.
-  func rejectBesidesVRRP() {
-    reject(["safety"], because: "VRRP has no quorum", "remove it: `baton status` calls it `vrrp`")
-    reject(
-      ["when-all-fail"],
-      because: "VRRP does not carry the health of other routers",
-      "remove it: an unhealthy host always releases the group"
-    )
-    reject(["on-conflict"], because: "VRRP resolves address conflicts itself", "remove it")
-  }
-}

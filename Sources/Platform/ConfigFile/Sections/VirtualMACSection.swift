@@ -89,12 +89,8 @@ struct VirtualMACCheck {
         "remove `gate: off`, or `virtual-mac`"
       )
     }
-    if group.isDirectReturn {
-      diagnostics.error(
-        at: position,
-        "`virtual-mac` and `direct-return` exclude each other: a balancer finds real servers by their own MAC addresses",
-        "keep one of them"
-      )
+    if case (.directReturn, let cause)? = group.traits.obstacle(to: .virtualMAC) {
+      diagnostics.error(at: position, cause, "keep one of them")
     }
     if group.announcement?.value.interfaces.isEmpty == false {
       diagnostics.error(

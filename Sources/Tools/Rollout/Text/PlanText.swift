@@ -96,12 +96,12 @@ struct PlanText {
       let gained: [VirtualAddress] = group.virtualAddresses.filter { former?.virtualAddresses.contains($0) != true }
       if !gained.isEmpty { lines.append("\(group.name) gains \(addresses(gained))") }
       guard let former else { continue }
-      if former.isAnycast || group.isAnycast {
+      if former.delivery.isAnycast || group.delivery.isAnycast {
         lines +=
           AnycastMoves(
             name: group.name,
-            old: AnycastMoves.Side(isAnycast: former.isAnycast, members: Self.ranking(former, old)),
-            new: AnycastMoves.Side(isAnycast: group.isAnycast, members: Self.ranking(group, target.settings)),
+            old: AnycastMoves.Side(isAnycast: former.delivery.isAnycast, members: Self.ranking(former, old)),
+            new: AnycastMoves.Side(isAnycast: group.delivery.isAnycast, members: Self.ranking(group, target.settings)),
             restarting: nodes(that: .restart).union(nodes(that: .stop)),
             starting: nodes(that: .start).subtracting(nodes(that: .stop))
           ).lines

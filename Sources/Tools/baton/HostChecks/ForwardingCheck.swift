@@ -10,7 +10,7 @@ import System
 enum ForwardingCheck {
   /// What is wrong, each with its way out.
   static func problems(of groups: [GroupSettings], cluster: String) -> [(message: String, suggestion: String)] {
-    let draining: [GroupSettings] = groups.filter { $0.drain != nil && !$0.isRouted }
+    let draining: [GroupSettings] = groups.filter { $0.delivery.link?.drain != nil }
     guard !draining.isEmpty else { return [] }
     let quiet = Set<String>(InterfaceAddress.quiet().values)
     let links: [(String, String)] = draining.flatMap { group in

@@ -96,7 +96,7 @@ package struct HostCheck {
 
   private func healthPorts(_ processes: [RunningProcess]) -> [Diagnostic] {
     let daemon = ExclusiveName.holder(of: LeaseGate.name(ofCluster: settings.cluster))
-    return groups.compactMap(\.healthPort).compactMap { (port: UInt16) in
+    return groups.compactMap(\.delivery.healthPort).compactMap { (port: UInt16) in
       guard let socket: Listener = (try? Listener.all(on: port, .tcp))?.first else { return nil }
       let owner: RunningProcess? = processes.first { $0.sockets.contains(socket.socket) }
       // It is batond itself, or may be.
@@ -124,7 +124,9 @@ package struct HostCheck {
   private func audit(_ processes: [RunningProcess]) -> [Diagnostic] {
     guard settings.isGated, !groups.isEmpty, processes.contains(where: { $0.name == "auditd" }) else { return [] }
     let cause: String? = AuditCheck().cause(
-      needsIPv6: groups.contains { $0.virtualMAC != nil || $0.virtualAddresses.contains { $0.address.family == .v6 } },
+      needsIPv6: groups.contains {
+        $0.delivery.virtualMAC != nil || $0.virtualAddresses.contains { $0.address.family == .v6 }
+      },
       lease: settings.timing.lease,
       etcdLease: configuration.etcd?.span
     )
@@ -172,7 +174,9 @@ package struct HostCheck {
     let quiet = InterfaceAddress.quiet()
     return groups.flatMap { group in
       group.virtualAddresses.compactMap { virtual in
-        guard quiet[virtual.address] == nil || group.isRouted, let own = installed[virtual.address] else { return nil }
+        guard quiet[virtual.address] == nil || group.delivery.isRouted, let own = installed[virtual.address] else {
+          return nil
+        }
         return warning(
           at: virtual.address,
           "this host has \(quoted("\(virtual.address)")) by itself, on \(quoted(own.interface)): Baton did not add it, and cannot use it as a VIP of "

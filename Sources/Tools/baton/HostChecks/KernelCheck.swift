@@ -92,7 +92,7 @@ extension HostCheck {
 
   /// Neighbours find an address only if the host answers for it.
   func neighbourAnswers() -> [Diagnostic] {
-    groups.filter { !$0.isRouted }.flatMap { group in
+    groups.filter { $0.supports(.announce) }.flatMap { group in
       group.virtualAddresses.filter { $0.address.family == .v4 }.compactMap { virtual -> Diagnostic? in
         let own = network.interfaces[virtual.interface] ?? []
         if let ignore = setting("arp_ignore", virtual.interface),
@@ -105,7 +105,9 @@ extension HostCheck {
             "run `sysctl \(ignore.name)=1`"
           )
         }
-        guard group.isDirectReturn, let announce = setting("arp_announce", virtual.interface), announce.value < 2 else {
+        guard group.delivery.isDirectReturn, let announce = setting("arp_announce", virtual.interface),
+          announce.value < 2
+        else {
           return nil
         }
         return warning(

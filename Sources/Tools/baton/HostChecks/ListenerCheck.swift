@@ -15,7 +15,7 @@ struct ListenerCheck {
   init(_ settings: ClusterSettings) {
     // Virtual services have no listener, and a cloud's load balancer connects to the host's own address.
     groups = settings.groups.filter {
-      $0.priorities[settings.here] != nil && $0.services.isEmpty && $0.healthPort == nil
+      $0.priorities[settings.here] != nil && $0.services.isEmpty && $0.delivery.healthPort == nil
     }
   }
 

@@ -67,7 +67,7 @@ struct RoutedCheck {
 
   /// IPVS takes up a connection that began on another node only if it does not insist on the first packet.
   private func sloppiness() -> [Diagnostic] {
-    let traffic: [ServiceTraffic] = host.groups.filter(\.isAnycast).flatMap(\.services).flatMap(\.traffic)
+    let traffic: [ServiceTraffic] = host.groups.filter(\.delivery.isAnycast).flatMap(\.services).flatMap(\.traffic)
     let transports: [ServiceTraffic.Transport] = traffic.map {
       if case .port(_, _, let transport) = $0 { transport } else { .tcp }
     }

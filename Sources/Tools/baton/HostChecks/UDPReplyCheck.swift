@@ -83,7 +83,7 @@ struct UDPReplyCheck {
   /// address.
   private func isSource(_ virtual: VirtualAddress, in group: GroupSettings) -> Bool {
     if group.routes.contains(where: { $0.source == virtual.address && $0.destination.isEverything }) { return true }
-    guard !group.isRouted else { return false }
+    guard !group.delivery.isRouted else { return false }
     let isRival = { (interface: String, address: IPAddress) -> Bool in
       interface == virtual.interface && address != virtual.address && address.family == virtual.address.family
         && !address.isLinkLocal

@@ -11,7 +11,7 @@ extension HostCheck {
   func virtualMACs() -> [Diagnostic] {
     let links = (try? AddressTable())?.allLinks ?? []
     var known: Set<String> = []
-    return groups.filter { $0.virtualMAC != nil }.flatMap(\.virtualAddresses).compactMap { virtual in
+    return groups.filter { $0.delivery.virtualMAC != nil }.flatMap(\.virtualAddresses).compactMap { virtual in
       let name = virtual.interface
       guard known.insert(name).inserted, let link = links.first(where: { $0.names.contains(name) }) else { return nil }
       if link.hardwareAddress == nil || !link.hasNeighbours {

@@ -28,10 +28,7 @@ struct Forwarder: Hashable, Codable, Sendable {
 
   // MARK: Preparing
 
-  func hasBegun(for offerer: String) -> Bool { preparation?.offerer == offerer }
-
-  /// Until when the kernel's answer is waited for; nil if it is not.
-  var awaitedUntil: Instant? { preparation?.until }
+  private func hasBegun(for offerer: String) -> Bool { preparation?.offerer == offerer }
 
   /// The nodes that drain the group or want to, newest first.
   static func hops(to addresses: [VirtualAddress], offerer: Int, _ peers: PeerTable, _ context: Context)
@@ -47,25 +44,26 @@ struct Forwarder: Hashable, Codable, Sendable {
     }
   }
 
-  mutating func prepare(
-    _ new: Forwarding,
-    for offerer: String,
-    _ operation: UInt64,
-    of group: WireID,
-    at now: Instant,
-    _ outbox: inout Outbox
-  ) {
-    (chain, addresses, firstOperation) = (new.chain, new.addresses, operation)
-    preparation = Preparation(offerer: offerer, until: now + Self.timeout)
-    outbox.effects.append(.forward(group: group, operation: operation, new))
+  /// Asks the kernel once for each offer. Until when its answer is waited for; nil if it is not.
+  mutating func prepare(for offerer: Int, _ rules: DrainRules, _ operations: inout Operations, _ outbox: inout Outbox)
+    -> Instant?
+  {
+    let name: String = rules.context.names[offerer]
+    guard !hasBegun(for: name) else { return preparation?.until }
+    guard rules.allowsTwoHosts, !rules.isOverlap, rules.peers[offerer].record?.handover == .offer else { return nil }
+    let hops: [Forwarding.Hop] = Self.hops(to: rules.servable, offerer: offerer, rules.peers, rules.context)
+    guard !hops.isEmpty else { return nil }
+    (chain, addresses, firstOperation) = (hops, rules.servable, operations.next())
+    preparation = Preparation(offerer: name, until: rules.context.now + Self.timeout)
+    let forwarding = Forwarding(addresses: addresses, chain: chain, isFresh: true)
+    outbox.effects.append(.forward(group: rules.id, operation: firstOperation, forwarding))
+    return preparation?.until
   }
 
   /// Keeps why the preparation has failed, for the offerer to report before it moves.
   mutating func noteFault(_ cause: String) { preparation?.fault = DrainCause(cause) }
 
   func fault(for offerer: String) -> DrainCause? { hasBegun(for: offerer) ? preparation?.fault : nil }
-
-  mutating func endOffer() { preparation = nil }
 
   /// Takes the kernel's answer. Whether it concerns the present chain.
   mutating func hear(operation: UInt64) -> Bool {
@@ -93,7 +91,34 @@ struct Forwarder: Hashable, Codable, Sendable {
     .sorted { $0.term > $1.term }.map(\.hop)
   }
 
-  mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ outbox: inout Outbox) {
+  /// Shortens the chain as drains end, and stops when this node has no more part in them.
+  mutating func review(
+    beside drain: Drain?,
+    _ rules: DrainRules,
+    _ operations: inout Operations,
+    _ outbox: inout Outbox
+  ) {
+    guard !isIdle else { return }
+    let (peers, context, handover, isDraining) = (rules.peers, rules.context, rules.handover, drain?.stage == .running)
+    // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
+    let isOffered: Bool =
+      rules.state == .backup && peers.offerer(context) != nil && (handover?.phase != .refuse || isDraining)
+    if !isOffered { preparation = nil }
+    // Also a master that is letting go: a node that drains would give up just before it can take the group back.
+    guard rules.allowsTwoHosts, isOffered || rules.state == .master || isDraining else {
+      return stop(rules.id, &outbox)
+    }
+    var (term, head): (UInt64?, Int?) = (nil, nil)
+    if let drain, !isOffered {
+      let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
+      (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(context)))
+    }
+    let needed: [Forwarding.Hop] = neededChain(before: term, head: head, peers, context)
+    if needed != chain { change(to: needed, operations.next(), of: rules.id, &outbox) }
+  }
+
+  private mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ outbox: inout Outbox)
+  {
     guard !new.isEmpty else { return stop(group, &outbox) }
     chain = new
     let forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false)

@@ -30,7 +30,7 @@ struct Announcer: Hashable, Codable, Sendable {
 
   /// Withdraws routes, also those that another group has announced and left to this one.
   mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ outbox: inout Outbox) {
-    guard !some.isEmpty, settings.bgp != nil || !addresses.isEmpty else { return }
+    guard !some.isEmpty, settings.delivery.bgp != nil || !addresses.isEmpty else { return }
     addresses.removeAll(where: Set(some).contains)
     outbox.effects.append(.withdrawRoutes(some))
   }
@@ -40,8 +40,8 @@ struct Announcer: Hashable, Codable, Sendable {
 
   /// Withdraws the routes of VIPs that a reload has left in no group with `bgp`.
   static func withdraw(from former: [GroupSettings], notIn present: [GroupSettings], _ outbox: inout Outbox) {
-    let routed = Set<VirtualAddress>(present.filter { $0.bgp != nil }.flatMap(\.virtualAddresses))
-    let gone: [VirtualAddress] = former.filter { $0.bgp != nil }.flatMap(\.virtualAddresses).filter {
+    let routed = Set<VirtualAddress>(present.filter { $0.delivery.bgp != nil }.flatMap(\.virtualAddresses))
+    let gone: [VirtualAddress] = former.filter { $0.delivery.bgp != nil }.flatMap(\.virtualAddresses).filter {
       !routed.contains($0)
     }
     if !gone.isEmpty { outbox.effects.append(.withdrawRoutes(gone)) }

@@ -11,9 +11,13 @@ import Settings
 
 /// Both roles of one node in a group's ride-through.
 struct RideThrough: Hashable, Codable, Sendable {
-  var standIn = StandIn()
+  private var standIn = StandIn()
   /// Whether this node keeps its sockets and wants the group back.
   private(set) var awaitsReturn = false
+
+  /// The old master that this node stands in for, or has barred.
+  var displaced: Displacement? { standIn.displaced }
+  var isProvisional: Bool { standIn.isProvisional }
 
   // MARK: As the old master
 
@@ -34,7 +38,7 @@ struct RideThrough: Hashable, Codable, Sendable {
 
   /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in
   /// time.
-  mutating func reviewReturn(
+  private mutating func reviewReturn(
     _ ineligibility: Ineligibility?,
     _ settings: GroupSettings,
     _ peers: PeerTable,
@@ -53,7 +57,57 @@ struct RideThrough: Hashable, Codable, Sendable {
     outbox.isDirty = true
   }
 
+  // MARK: As the successor
+
+  mutating func noteTakeover(
+    from oldMaster: Int?,
+    _ handovers: Handovers,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    // A node that waits for the group itself has the older connections.
+    guard !awaitsReturn else { return }
+    standIn.begin(after: oldMaster, wasPreemptionHeld: handovers.isPreemptionHeld, settings, peers, context, &outbox)
+  }
+
+  /// Whether the failback was held before this node stood in, and is to be held again.
+  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) -> Bool
+  {
+    standIn.handedOver(to: node, settings, context, &outbox)
+  }
+
   // MARK: In either role
+
+  /// Ends a provisional takeover, or the wait for one's end, when the move has become final.
+  ///
+  /// - Parameter ineligibility: Needed only while `awaitsReturn`.
+  mutating func review(
+    isMaster: Bool,
+    keepsAddresses: Bool,
+    _ ineligibility: Ineligibility?,
+    _ handovers: inout Handovers,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    if isMaster {
+      let successor: Int? = handovers.current?.phase == .offer ? handovers.current?.peer : nil
+      standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
+    } else {
+      if standIn.wasPreemptionHeld { handovers.isPreemptionHeld = true }
+      standIn.end(.moved, settings, &outbox)
+      if let master = peers.incumbent(context) {
+        standIn.observe(peers[master].record?.displaced, settings, at: context.now)
+      }
+      if awaitsReturn { reviewReturn(ineligibility, settings, peers, context, &outbox) }
+    }
+    if !keepsAddresses { standIn.stopHolding(settings, &outbox) }
+    standIn.reviewBar(isMaster: isMaster, context, &alarms, &outbox)
+  }
 
   /// This node is master, and the kernel has been asked for the addresses.
   mutating func notePromotion(

@@ -1,0 +1,80 @@
+// When a group may drain on a link, or overlap with its successor under BGP. Docs/Design/Election.md, "Drain".
+
+import Base
+import Settings
+
+/// The facts about a group that decide on a drain, as they are at one moment.
+struct DrainRules {
+  let id: WireID
+  let settings: GroupSettings
+  let state: GroupState
+  let handover: Handover?
+  let peers: PeerTable
+  let servable: [VirtualAddress]
+  let context: Context
+  private let term: UInt64
+  private let isSuperseded: Bool
+  private let unfitness: Ineligibility?
+
+  init(_ group: Group, _ context: Context) {
+    (id, state, handover, peers, servable) = (group.id, group.publicState, group.handover, group.peers, group.servable)
+    (term, isSuperseded, unfitness) = (group.terms.current, group.supersededBy != nil, group.unfitness(context))
+    (settings, self.context) = (group.settings, context)
+  }
+
+  var time: Duration? { settings.delivery.drainOrOverlap }
+
+  /// Whether routers bring the old master its packets, so that the successor forwards nothing.
+  var isOverlap: Bool { settings.delivery.isRouted }
+
+  /// Whether two hosts may serve the group, each its own connections.
+  var allowsTwoHosts: Bool { settings.safety == .available && settings.vrrp == nil }
+
+  /// Why this node cannot drain, or go on with that; nil when it can.
+  var obstacle: String? {
+    if time == nil || !allowsTwoHosts { return "the configuration has no drain for the group" }
+    if isSuperseded { return "its database is superseded" }
+    if !context.isGated { return "this host has no gate" }
+    if context.isHurried { return "the agent was asked to stop a second time" }
+    if isOverlap, context.routedFamilies.isEmpty { return "this host has no BGP session" }
+    guard let unfitness else { return nil }
+    if case .heldElsewhere = unfitness { return unfitness.description }
+    return unfitness.isFault ? unfitness.description : nil
+  }
+
+  /// Why the other nodes must not wait for this one while there is no master; nil when they should.
+  var obstacleToTakingBack: String? {
+    if let unfitness, unfitness != .holdDown { return unfitness.description }
+    let unaware: Int? = peers.indices.first {
+      peers.eligibleRank(of: $0, context) != nil && !context.peers[$0].knowsDrains
+    }
+    return unaware.map { "there is no master, and \(context.names[$0]) runs a version that does not wait for a drain" }
+  }
+
+  /// Whether the packets of old connections still arrive here once that node is master.
+  func isReached(beside master: Int) -> Bool { isOverlap || peers[master].record?.forwards == true }
+
+  /// The drain that this master would begin now; nil if it would begin none.
+  func plan(for cause: HandoverCause, notAfter limit: Instant?) -> Drain? {
+    guard let time, cause != .probe, obstacle == nil, let links else { return nil }
+    let deadline: Instant = min(context.now + time, limit ?? context.now + time)
+    guard deadline > context.now else { return nil }
+    return Drain(term: term, cause: cause, settings, kept: servable, links: links, from: context.now, until: deadline)
+  }
+
+  /// Where the successor forwards frames to; nil if that cannot be said.
+  private var links: [DrainRecord.Link]? { isOverlap ? [] : DrainRecord.links(for: servable, context) }
+
+  var whyNoneIsPlanned: String {
+    if let obstacle { return obstacle }
+    if links != nil { return DrainEnd.deadline.description }
+    return "the VIPs are on an interface without a MAC address, or on more than \(DrainRecord.mostLinks) interfaces"
+  }
+
+  func whyNothingIsForwarded(by successor: Int) -> String {
+    let name: String = context.names[successor]
+    guard context.peers[successor].knowsDrains else { return "\(name) runs a version that cannot forward; upgrade it" }
+    let detail: String = peers[successor].record?.forwardingFault.map { ": \($0.text)" } ?? "; see the log on \(name)"
+    return "\(name) cannot forward to \(context.names[context.here])\(detail)"
+  }
+}
