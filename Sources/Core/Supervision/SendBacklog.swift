@@ -15,12 +15,12 @@ package struct SendBacklog: Hashable, Sendable {
   /// Takes a look before more is sent.
   ///
   /// - Parameters:
-  ///   - isDrained: Whether everything that was sent has been read.
+  ///   - isAllRead: Whether everything that was sent has been read.
   ///   - addresses: How many the other end may be removing just now, for a millisecond each.
   /// - Returns: Whether the timeout has passed, so that the other end is to be replaced. It is asked for once each
   ///   time.
-  package mutating func isLost(isDrained: Bool, addresses: Int = 0, at now: Instant) -> Bool {
-    guard !isDrained else {
+  package mutating func isLost(isAllRead: Bool, addresses: Int = 0, at now: Instant) -> Bool {
+    guard !isAllRead else {
       unreadSince = nil
       return false
     }

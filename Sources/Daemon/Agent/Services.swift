@@ -76,7 +76,7 @@ final class Services: Sendable {
     journal = JournalService(writer, archive, on: eventLoop)
     store = StateStore(state, on: eventLoop, write: writer.save(_:completion:))
     hooks = HookService(on: threads.hooks, note: journal.note)
-    balancing = BalancingService(state.drains, on: eventLoop, keep: store.keepDrains) { [journal, hooks] in
+    balancing = BalancingService(state.drains, on: eventLoop, keep: store.keepQuiesced) { [journal, hooks] in
       journal.note(.service($0))
       hooks.notify($0)
     }
@@ -119,7 +119,7 @@ final class Services: Sendable {
 
   /// Lets hooks end, and has everything written that is still to be written. Waits for both.
   func close() throws {
-    for close in [hooks.close, store.close, journal.close, writer.drain] {
+    for close in [hooks.close, store.close, journal.close, writer.flush] {
       let isClosed = eventLoop.makePromise(of: Void.self)
       close { isClosed.succeed() }
       try isClosed.futureResult.wait()

@@ -31,8 +31,8 @@ package protocol BalancerAccess: Sendable {
     _ completion: @escaping @Sendable (ServicesReport) -> Void
   )
   /// Begins or ends the drain of a server.
-  func drain(
-    _ request: DrainRequest,
+  func quiesce(
+    _ request: QuiesceRequest,
     _ status: StatusReport,
     refusals: [RoutingEntry: Errno],
     _ reply: @escaping @Sendable (Response) -> Void

@@ -78,7 +78,7 @@ package final class RequestRouter: ControlHandler {
       }
     case .drain(let request):
       look(at: request.group, reply) { [balancing] report, refusals in
-        balancing.drain(request, report, refusals: refusals, reply)
+        balancing.quiesce(request, report, refusals: refusals, reply)
       }
     case .maintenance(let on, let seconds):
       ask(reply) { node in
@@ -159,7 +159,7 @@ package final class RequestRouter: ControlHandler {
     guard case .maintenance(let outcome) = answer else { return reply(answer) }
     eventLoop.execute { [journal, eventLoop] in
       let isWritten = eventLoop.makePromise(of: Void.self)
-      journal.writer.drain { isWritten.succeed() }
+      journal.writer.flush { isWritten.succeed() }
       eventLoop.scheduleTask(in: Self.diskTimeout) { isWritten.succeed() }
       isWritten.futureResult.whenComplete { _ in
         var outcome = outcome

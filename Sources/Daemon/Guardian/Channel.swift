@@ -98,7 +98,7 @@ package final class Channel: Sendable {
   }
 
   /// Whether everything that was sent has been read (SIOCOUTQ, unix(7)).
-  package var isDrained: Bool {
+  package var isAllRead: Bool {
     var unread: Int32 = 0
     return ioctl(descriptor, UInt(SIOCOUTQ), &unread) != 0 || unread == 0
   }

@@ -76,7 +76,7 @@ package final class DiskWriter: Sendable {
   package var stateProblem: String? { refusal.withLock(\.self) }
 
   /// Calls back, on the writer's thread, when all that was asked before is written.
-  package func drain(_ completion: @escaping @Sendable () -> Void) {
+  package func flush(_ completion: @escaping @Sendable () -> Void) {
     thread.submit { _ in completion() }
   }
 }

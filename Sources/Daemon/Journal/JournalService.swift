@@ -52,7 +52,7 @@ package final class JournalService: Sendable {
     eventLoop.execute { [self] in
       state.value.hasLeft = true
       archive.markAlive(hasLeft: true)
-      archive.drain(completion)
+      archive.flush(completion)
     }
   }
 

@@ -44,7 +44,7 @@ package enum Command: Hashable, Sendable {
   /// How the virtual services of all groups, or of one, stand.
   case services(group: String?)
   /// Give a server of a virtual service no new connections, or end that.
-  case drain(DrainRequest)
+  case drain(QuiesceRequest)
   /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
   case reload(check: Bool, all: Bool)
 
@@ -100,7 +100,7 @@ package enum Command: Hashable, Sendable {
 }
 
 /// What is wanted of one server of a virtual service.
-package struct DrainRequest: Hashable, Sendable {
+package struct QuiesceRequest: Hashable, Sendable {
   /// The service, and its group where several have one of this name.
   package var service: String
   package var group: String?
@@ -205,7 +205,7 @@ package struct Request: Hashable, Sendable {
       case "services": .services(group: body.group)
       case "drain":
         .drain(
-          DrainRequest(
+          QuiesceRequest(
             service: try Self.require(body.service, "service"),
             group: body.group,
             server: try Self.require(body.server, "server"),

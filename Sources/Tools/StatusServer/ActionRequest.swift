@@ -78,7 +78,13 @@ struct ActionQuery {
     case .drain:
       let (service, server): (String, String) = (try required("service"), try required("server"))
       return .drain(
-        DrainRequest(service: service, group: values["group"], server: server, isOn: try isOn(), seconds: try seconds())
+        QuiesceRequest(
+          service: service,
+          group: values["group"],
+          server: server,
+          isOn: try isOn(),
+          seconds: try seconds()
+        )
       )
     }
   }

@@ -94,7 +94,7 @@ final class ArchiveTests {
 
   private func wait() {
     let isDone = DispatchSemaphore(value: 0)
-    archive.drain { isDone.signal() }
+    archive.flush { isDone.signal() }
     isDone.wait()
   }
 

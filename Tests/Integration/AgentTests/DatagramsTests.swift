@@ -47,11 +47,12 @@ struct DatagramsTests {
 
     init() throws {
       let loop = channel.embeddedEventLoop
-      let drain = DatagramDrain(clock: { Instant(nanoseconds: Int64(loop.now.uptimeNanoseconds)) }) { [unowned self] in
+      let reader = PendingDatagramReader(clock: { Instant(nanoseconds: Int64(loop.now.uptimeNanoseconds)) }) {
+        [unowned self] in
         drains += 1
         return waiting
       }
-      try channel.pipeline.syncOperations.addHandlers(self, drain)
+      try channel.pipeline.syncOperations.addHandlers(self, reader)
       try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 7112)).wait()
     }
 

@@ -19,7 +19,7 @@ final class RecordingHost: EffectHandler {
   /// What has arrived, and has not been read.
   var unread: [Input] = []
 
-  func drain(into driver: NodeDriver) {
+  func readPending(into driver: NodeDriver) {
     while !unread.isEmpty { driver.handle(unread.removeFirst()) }
   }
 

@@ -89,7 +89,7 @@ struct HeartbeatSocketTests {
     var count = 0
     for _ in 0..<200 where count == 0 {
       usleep(10_000)
-      socket.drain { _ in count += 1 }
+      socket.readPending { _ in count += 1 }
     }
     return count
   }

@@ -49,7 +49,7 @@ extension DiskWriter {
   /// Writes all that it was given, and returns.
   func finish() {
     let isDone = DispatchSemaphore(value: 0)
-    drain { isDone.signal() }
+    flush { isDone.signal() }
     #expect(isDone.wait(timeout: .now() + 10) == .success)
   }
 }

@@ -12,7 +12,7 @@ struct KeptNameTests {
     "status": StatusReport.self, "handover": HandoverReport.self, "maintenance": MaintenanceOutcome.self,
     "events": EventRecord.self, "record": RecordingReport.self, "report": AvailabilityReport.self,
     "why": WhyReport.self, "stats": StatsReport.self, "spans": SpansReport.self, "probes": ProbesReport.self,
-    "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": DrainReport.self,
+    "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": QuiesceReport.self,
     "failure": Failure.self, "hook": HookMessage.self, "reload": ReloadReport.self,
   ]
 
@@ -36,7 +36,7 @@ struct KeptNameTests {
       .status(group: "web", watch: true), .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
       .events(since: 1, limit: 1, follow: true, matching: filter), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
-      .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .events(since: nil, limit: 1, follow: false, matching: earlier), .reload(check: true, all: true),
     ]
     let coded: [String] = try commands.flatMap { command in

@@ -74,7 +74,7 @@ private let hostEvents: [HostEvent] =
     .heartbeats(from: address, to: address, .ended(count: 1)),
     service(.serverDown(server, .refused)),
     service(.quorumRegained(weight: 1, of: 1)),
-    service(.drainBegan(server, for: nil)),
+    service(.quiesced(server, for: nil)),
     .shortage("EMFILE"),
     .started(version: "0.1.0", after: FormerRun(aliveUntil: time, end: .inOrder)),
     .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Line framing")
 struct LineFramerTests {
-  private static func drain(_ framer: inout LineFramer) throws -> [String] {
+  private static func readPending(_ framer: inout LineFramer) throws -> [String] {
     var lines: [String] = []
     while let line = try framer.next() { lines.append(String(decoding: line, as: UTF8.self)) }
     return lines
@@ -16,12 +16,12 @@ struct LineFramerTests {
     let bytes = Array("one\n\ntwo\r\nthirteen bytes\n\r\nfour\nrest".utf8)
     for start in stride(from: 0, to: bytes.count, by: size) {
       framer.append(bytes[start..<min(start + size, bytes.count)])
-      lines += try Self.drain(&framer)
+      lines += try Self.readPending(&framer)
     }
     #expect(lines == ["one", "two", "thirteen bytes", "four"])
     #expect(framer.hasPartialLine)
     framer.append([UInt8(ascii: "\n")])
-    #expect(try Self.drain(&framer) == ["rest"])
+    #expect(try Self.readPending(&framer) == ["rest"])
     #expect(!framer.hasPartialLine)
   }
 
@@ -29,7 +29,7 @@ struct LineFramerTests {
   func limit() throws {
     var framer = LineFramer(limit: 8)
     framer.append("12345678\n".utf8)
-    #expect(try Self.drain(&framer) == ["12345678"])
+    #expect(try Self.readPending(&framer) == ["12345678"])
     framer.append("123456789\n".utf8)
     #expect(throws: ProtocolError.lineTooLong(limit: 8)) { try framer.next() }
   }

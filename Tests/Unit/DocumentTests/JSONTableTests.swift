@@ -39,7 +39,9 @@ struct JSONTableTests {
     try compare("json-services", ServicesReport.self, describedElsewhere: ["groups[].services[].servers[].counted"])
   }
 
-  @Test func drain() throws { try compare("json-drain", DrainReport.self, describedElsewhere: ["service", "server"]) }
+  @Test func drain() throws {
+    try compare("json-drain", QuiesceReport.self, describedElsewhere: ["service", "server"])
+  }
 
   @Test func failure() throws { try compare("json-failure", Failure.self) }
 
@@ -61,7 +63,7 @@ struct JSONTableTests {
         )
       ), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
-      .drain(DrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .reload(check: true, all: true),
     ]
     #expect(commands.map(\.name) == Command.names)

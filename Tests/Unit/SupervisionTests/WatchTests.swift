@@ -339,9 +339,9 @@ struct BackoffTests {
 @Suite("Attention")
 struct AttentionTests {
   /// What looks at these milliseconds conclude of an end that has read everything, or has not.
-  private func looks(_ looks: [(at: Int, isDrained: Bool)]) -> [Bool] {
+  private func looks(_ looks: [(at: Int, isAllRead: Bool)]) -> [Bool] {
     var attention = SendBacklog()
-    return looks.map { attention.isLost(isDrained: $0.isDrained, at: Instant(nanoseconds: Int64($0.at) * 1_000_000)) }
+    return looks.map { attention.isLost(isAllRead: $0.isAllRead, at: Instant(nanoseconds: Int64($0.at) * 1_000_000)) }
   }
 
   @Test("Whoever leaves unread what it was sent is given up after a second, and asked for once each time")
@@ -354,7 +354,7 @@ struct AttentionTests {
   func busy() {
     var attention = SendBacklog()
     let found = [0, 11_000, 11_001].map {
-      attention.isLost(isDrained: false, addresses: 10_000, at: Instant(nanoseconds: $0 * 1_000_000))
+      attention.isLost(isAllRead: false, addresses: 10_000, at: Instant(nanoseconds: $0 * 1_000_000))
     }
     #expect(found == [false, false, true])
   }

@@ -33,7 +33,7 @@ final class BalancingService: BalancerAccess {
     var sync: ServiceSync?
     var timer: RepeatedTask?
     /// What an earlier incarnation was told, until its services are configured.
-    var remembered: [DrainMemory]
+    var remembered: [QuiescedServer]
     /// The callback of `watchVerdicts`, and the groups last reported to it.
     var whenProbed: (@Sendable (Set<WireID>) -> Void)?
     var probed: Set<WireID> = []
@@ -42,7 +42,7 @@ final class BalancingService: BalancerAccess {
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
   private let note: @Sendable (ServiceEvent) -> Void
-  private let keep: @Sendable ([DrainMemory]) -> Void
+  private let keep: @Sendable ([QuiescedServer]) -> Void
 
   /// How often the kernel's services are reconciled. An entry removed externally is back within a second.
   private static let interval: TimeAmount = .milliseconds(500)
@@ -52,13 +52,13 @@ final class BalancingService: BalancerAccess {
   ///   - keep: Keeps the drains for the next one.
   ///   - note: Takes what happened.
   init(
-    _ drains: [DrainMemory],
+    _ quiescedServers: [QuiescedServer],
     on eventLoop: any EventLoop,
-    keep: @escaping @Sendable ([DrainMemory]) -> Void,
+    keep: @escaping @Sendable ([QuiescedServer]) -> Void,
     note: @escaping @Sendable (ServiceEvent) -> Void
   ) {
     (self.eventLoop, self.keep, self.note) = (eventLoop, keep, note)
-    state = .makeBoxSendingValue(State(remembered: drains), eventLoop: eventLoop)
+    state = .makeBoxSendingValue(State(remembered: quiescedServers), eventLoop: eventLoop)
   }
 
   func connect(_ kernel: any ServiceTable) {
@@ -82,8 +82,8 @@ final class BalancingService: BalancerAccess {
     eventLoop.execute { [self] in
       let now = BootClock.now
       var events = state.value.services.configure(settings, at: now)
-      for drain in state.value.remembered {
-        events += state.value.services.change(drain.name) { drain.restore(in: &$0, at: now) }
+      for quiescence in state.value.remembered {
+        events += state.value.services.change(quiescence.name) { quiescence.restore(in: &$0, at: now) }
       }
       state.value.remembered = []
       if settings.serviceSync != state.value.sync { state.value.kernel?.synchronize(settings.serviceSync) }
@@ -107,7 +107,9 @@ final class BalancingService: BalancerAccess {
   /// Tells everybody what is new.
   private func settle(_ events: [ServiceEvent]) {
     events.forEach(note)
-    if events.contains(where: \.change.isOfDrain) { keep(state.value.services.drains(at: BootClock.now)) }
+    if events.contains(where: \.change.changesQuiescence) {
+      keep(state.value.services.quiescedServers(at: BootClock.now))
+    }
     guard let kernel = state.value.kernel, !state.value.services.isEmpty || state.value.timer != nil else { return }
     kernel.balance(state.value.services.table(at: BootClock.now))
     // The kernel's thread works in order, so it has this table before the addresses of a group that waited for it.
@@ -126,7 +128,7 @@ final class BalancingService: BalancerAccess {
       state.value.timer = eventLoop.scheduleRepeatedTask(initialDelay: Self.interval, delay: Self.interval) {
         [self] _ in
         settle(state.value.services.advance(to: BootClock.now))
-        if state.value.services.isDraining { count { _ in } }
+        if state.value.services.isQuiescing { count { _ in } }
       }
     }
   }
@@ -158,8 +160,8 @@ final class BalancingService: BalancerAccess {
   }
 
   /// Gives a server no new connections, or again.
-  func drain(
-    _ request: DrainRequest,
+  func quiesce(
+    _ request: QuiesceRequest,
     _ status: StatusReport,
     refusals: [RoutingEntry: Errno],
     _ reply: @escaping @Sendable (Response) -> Void
@@ -169,14 +171,14 @@ final class BalancingService: BalancerAccess {
       let now = BootClock.now
       let events = state.value.services.change(name) { service in
         request.isOn
-          ? service.drain(server, for: request.seconds.map { .seconds($0) }, at: now)
-          : service.endDrain(of: server, at: now)
+          ? service.quiesce(server, for: request.seconds.map { .seconds($0) }, at: now)
+          : service.resume(of: server, at: now)
       }
       settle(events)
       // A drain that only ends at another time is no event.
-      if events.isEmpty { keep(state.value.services.drains(at: now)) }
+      if events.isEmpty { keep(state.value.services.quiescedServers(at: now)) }
       report(status, refusals: refusals) { report in
-        guard let answer = DrainReport(report, name, server) else {
+        guard let answer = QuiesceReport(report, name, server) else {
           return reply(.failure(Failure(.refused, "\(name) was just removed from the configuration")))
         }
         reply(.drain(answer))

@@ -59,11 +59,11 @@ struct RateMeter {
 
 /// Reads the remaining datagrams once NIO has read the first. A flooded socket is polled instead, as in NAPI: a wake-up
 /// costs at least as much as refusing a datagram.
-final class DatagramDrain: ChannelDuplexHandler {
+final class PendingDatagramReader: ChannelDuplexHandler {
   typealias InboundIn = NIOAny
   typealias OutboundIn = NIOAny
 
-  private let drain: () -> Int
+  private let readPending: () -> Int
   private let clock: () -> Instant
   private var rate = RateMeter()
   /// How many readings in a row have left something behind.
@@ -72,12 +72,12 @@ final class DatagramDrain: ChannelDuplexHandler {
   /// How long a datagram may wait in a flood: the shortest time between two challenges.
   private static let pause = TimeAmount.milliseconds(1)
 
-  /// - Parameter drain: Hands on what has arrived, and says how many datagrams that was.
-  init(clock: @escaping () -> Instant = { BootClock.now }, drain: @escaping () -> Int) {
-    (self.clock, self.drain) = (clock, drain)
+  /// - Parameter readPending: Hands on what has arrived, and says how many datagrams that was.
+  init(clock: @escaping () -> Instant = { BootClock.now }, readPending: @escaping () -> Int) {
+    (self.clock, self.readPending) = (clock, readPending)
   }
 
-  func channelReadComplete(context: ChannelHandlerContext) { take(drain(), besides: 1) }
+  func channelReadComplete(context: ChannelHandlerContext) { take(readPending(), besides: 1) }
 
   /// NIO asks here whether it is to watch the socket again.
   func read(context: ChannelHandlerContext) {
@@ -85,7 +85,7 @@ final class DatagramDrain: ChannelDuplexHandler {
     context.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
       // The descriptor of a socket that was closed may be another's by now.
       guard context.channel.isActive else { return }
-      take(drain())
+      take(readPending())
       read(context: context)
     }
   }

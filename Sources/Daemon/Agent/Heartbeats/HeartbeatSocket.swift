@@ -105,7 +105,7 @@ struct HeartbeatSocket: Sendable {
         channel.eventLoop.makeCompletedFuture {
           try channel.pipeline.syncOperations.addHandlers(
             DatagramReceiver(receive),
-            DatagramDrain(drain: { drain(receive) })
+            PendingDatagramReader(readPending: { readPending(receive) })
           )
         }
       }
@@ -116,7 +116,7 @@ struct HeartbeatSocket: Sendable {
 
   /// Reads what has arrived: the node is to have it before its timer speaks. How many datagrams that was.
   @discardableResult
-  func drain(_ receive: (UnsafeRawBufferPointer) -> Void) -> Int {
+  func readPending(_ receive: (UnsafeRawBufferPointer) -> Void) -> Int {
     readDatagrams(from: descriptor, upTo: Self.largestDatagram) { datagram, _ in receive(datagram) }
   }
 }

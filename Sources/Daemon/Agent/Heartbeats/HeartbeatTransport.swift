@@ -101,9 +101,9 @@ final class HeartbeatTransport {
   }
 
   /// Reads now what has arrived.
-  func drain(into receiver: any HeartbeatReceiver) {
+  func readPending(into receiver: any HeartbeatReceiver) {
     for path in paths {
-      path.socket.drain { datagram in
+      path.socket.readPending { datagram in
         if let shared { shared.take(datagram, from: path.endpoint) } else { take(datagram, for: receiver) }
       }
     }

@@ -91,7 +91,7 @@ final class HookService: Sendable {
     switch event.change {
     case .serverUp(let well): (hook, server) = (.serverUp, well)
     case .serverDown(let failed, _): (hook, server) = (.serverDown, failed)
-    case .quorumLost, .quorumRegained, .drainBegan, .drained, .drainEnded: return
+    case .quorumLost, .quorumRegained, .quiesced, .becameIdle, .resumed: return
     }
     let time = Timestamp.now
     eventLoop.execute { [self] in

@@ -86,7 +86,7 @@ package final class GuardianLink: Sendable {
       state.beat.removeAll(keepingCapacity: true)
       Message.encodeBeat(holds, due, obituaries, into: &state.beat)
       guard let channel = state.channel else { return }
-      if state.backlog.isLost(isDrained: channel.isDrained, addresses: state.addresses, at: BootClock.now) {
+      if state.backlog.isLost(isAllRead: channel.isAllRead, addresses: state.addresses, at: BootClock.now) {
         state.guardian.signal(SIGKILL)
       }
       _ = channel.send(state.beat)

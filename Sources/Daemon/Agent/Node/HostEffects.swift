@@ -121,9 +121,9 @@ final class HostEffects {
     return nil
   }
 
-  func drain(into driver: NodeDriver) {
-    routers.drain()
-    pinger.drain(into: driver)
+  func readPending(into driver: NodeDriver) {
+    routers.readPending()
+    pinger.readPending(into: driver)
   }
 
   /// Begins to track connections, and to receive the peers' lists of theirs.

@@ -24,7 +24,7 @@ protocol EffectHandler: AnyObject {
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss?
 
   /// Hands the driver the heartbeats and advertisements that have arrived.
-  func drain(into driver: NodeDriver)
+  func readPending(into driver: NodeDriver)
 
   /// The node has handled its inputs, and none of their effects has been carried out yet.
   func didDecide(_ driver: NodeDriver)
@@ -202,7 +202,7 @@ final class NodeDriver: HeartbeatReceiver {
     timer = nil
     lateness.note(clock() - deadline)
     // NIO reads no socket while a timer is due, so an overloaded node would otherwise declare its peers dead.
-    host.drain(into: self)
+    host.readPending(into: self)
     handle(.timer)
   }
 

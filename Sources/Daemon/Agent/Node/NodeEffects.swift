@@ -77,9 +77,9 @@ final class NodeEffects: EffectHandler {
 
   func didDecide(_ driver: NodeDriver) { host?.healthPorts.follow(driver) }
 
-  func drain(into driver: NodeDriver) {
-    transport.drain(into: driver)
-    host?.drain(into: driver)
+  func readPending(into driver: NodeDriver) {
+    transport.readPending(into: driver)
+    host?.readPending(into: driver)
   }
 
   private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {

@@ -157,7 +157,7 @@ final class VIPPinger {
   var unansweredEchoes: [String: [String]] { survey.unanswered }
 
   /// Hands the node the answers that have arrived, and goes on with the survey.
-  func drain(into driver: NodeDriver) {
+  func readPending(into driver: NodeDriver) {
     read(into: driver)
     let now: Instant = BootClock.now
     guard survey.isDue(at: now) else { return }

@@ -130,8 +130,8 @@ final class RouterSocket {
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestPacket))
       .channelInitializer { [place] channel in
         channel.eventLoop.makeCompletedFuture {
-          let drain = DatagramDrain(drain: { bound.value.drain(receive) })
-          try channel.pipeline.syncOperations.addHandlers(PacketReceiver(place, receive), drain)
+          let reader = PendingDatagramReader(readPending: { bound.value.readPending(receive) })
+          try channel.pipeline.syncOperations.addHandlers(PacketReceiver(place, receive), reader)
         }
       }
       .withBoundSocket(fcntl(descriptor, F_DUPFD_CLOEXEC, 0))
@@ -147,7 +147,7 @@ final class RouterSocket {
 
   /// Reads now what has arrived. How many packets that was.
   @discardableResult
-  func drain(_ receive: (Packet) -> Void) -> Int {
+  func readPending(_ receive: (Packet) -> Void) -> Int {
     guard !isClosed else { return 0 }
     return readDatagrams(from: descriptor, upTo: Self.largestPacket) { bytes, sender in
       if let packet = place.packet(in: Array(bytes), from: sender) { receive(packet) }

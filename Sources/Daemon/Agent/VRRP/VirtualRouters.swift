@@ -241,8 +241,8 @@ final class VirtualRouters {
   // MARK: Receiving
 
   /// Reads now what has arrived.
-  func drain() {
-    for (place, link) in links { link.socket.drain { take($0, at: place) } }
+  func readPending() {
+    for (place, link) in links { link.socket.readPending { take($0, at: place) } }
   }
 
   private func take(_ packet: RouterSocket.Packet, at place: RouterSocket.Place) {

@@ -95,7 +95,7 @@ package final class Archive: Sendable {
   }
 
   /// Calls back when all that was asked before is done.
-  func drain(_ completion: @escaping @Sendable () -> Void) { thread.submit { _ in completion() } }
+  func flush(_ completion: @escaping @Sendable () -> Void) { thread.submit { _ in completion() } }
 
   // MARK: Reading
 

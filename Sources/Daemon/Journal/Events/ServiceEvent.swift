@@ -27,7 +27,7 @@ extension ServiceEvent {
   var level: EventRecord.Level {
     switch change {
     case .serverDown, .quorumLost: .warning
-    case .serverUp, .quorumRegained, .drainBegan, .drained, .drainEnded: .info
+    case .serverUp, .quorumRegained, .quiesced, .becameIdle, .resumed: .info
     }
   }
 
@@ -35,7 +35,7 @@ extension ServiceEvent {
   package var kind: String {
     switch change {
     case .serverUp, .serverDown: "server"
-    case .drainBegan, .drained, .drainEnded: "drain"
+    case .quiesced, .becameIdle, .resumed: "drain"
     case .quorumLost, .quorumRegained: "service"
     }
   }
@@ -56,11 +56,11 @@ extension ServiceEvent {
     case .quorumLost(let weight, let quorum, nil):
       "\(service) has a total weight of \(weight), below the minimum of \(quorum)"
     case .quorumRegained(let weight, _): "\(service) has enough servers again, with a weight of \(weight)"
-    case .drainBegan(let server, let span):
+    case .quiesced(let server, let span):
       "server \(server.name) of \(service) gets no new connections" + (span.map { " for \($0.readable)" } ?? "")
-    case .drained(let server, let span):
+    case .becameIdle(let server, let span):
       "server \(server.name) of \(service) has drained after \(span.readable)"
-    case .drainEnded(let server): "server \(server.name) of \(service) gets new connections again"
+    case .resumed(let server): "server \(server.name) of \(service) gets new connections again"
     }
   }
 
@@ -73,9 +73,9 @@ extension ServiceEvent {
       (fields["server"], fields["verdict"], fields["outcome"]) = (server.name, "failing", "\(outcome)")
     case .quorumLost(let weight, let quorum, _), .quorumRegained(let weight, let quorum):
       (fields["weight"], fields["quorum"]) = ("\(weight)", "\(quorum)")
-    case .drainBegan(let server, _): (fields["server"], fields["drain"]) = (server.name, "began")
-    case .drained(let server, _): (fields["server"], fields["drain"]) = (server.name, "done")
-    case .drainEnded(let server): (fields["server"], fields["drain"]) = (server.name, "ended")
+    case .quiesced(let server, _): (fields["server"], fields["drain"]) = (server.name, "began")
+    case .becameIdle(let server, _): (fields["server"], fields["drain"]) = (server.name, "done")
+    case .resumed(let server): (fields["server"], fields["drain"]) = (server.name, "ended")
     }
     return fields
   }

@@ -27,7 +27,7 @@ package struct StateFile: Codable, Equatable {
   /// The last agent.
   var agent: Agent?
   /// The servers that an operator keeps without new connections.
-  package var drains: [DrainMemory] = []
+  package var drains: [QuiescedServer] = []
   /// The nodes on which all had last agreed.
   var voters: [String]?
   /// The past of the databases that groups follow, by group name.
@@ -87,8 +87,8 @@ package struct StateFile: Codable, Equatable {
   private static let maximumSize = ConfigurationText.maximumSize * 8
 }
 
-/// A drain as the state file has it.
-package struct DrainMemory: Codable, Hashable, Sendable {
+/// A real server that `baton drain` has taken out.
+package struct QuiescedServer: Codable, Hashable, Sendable {
   package var group: String
   package var service: String
   /// Its address and port.

@@ -110,7 +110,7 @@ package final class StateStore: Sendable {
   }
 
   /// Keeps which servers are to get no new connections.
-  package func keepDrains(_ drains: [DrainMemory]) {
+  package func keepQuiesced(_ drains: [QuiescedServer]) {
     change(at: .now) { state in
       guard drains != state.file.drains else { return false }
       state.file.drains = drains

@@ -66,7 +66,7 @@ extension World {
     let beat = Guardian.Beat(due: ends + Timing.kernelTick, obituaries: agent.obituaries)
     agent.lastBeat = beat
     guard let guardian = hosts[host].guardian else { return }
-    if agent.attention.isLost(isDrained: guardian.mail.isEmpty, at: hosts[host].clock.time(at: now)) {
+    if agent.attention.isLost(isAllRead: guardian.mail.isEmpty, at: hosts[host].clock.time(at: now)) {
       note("the agent kills a guardian that does not read", of: host)
       return crashGuardian(host)
     }

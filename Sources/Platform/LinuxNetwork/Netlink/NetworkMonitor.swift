@@ -62,7 +62,7 @@ package struct NetworkMonitor: ~Copyable, Sendable {
         case .failure(let error) where error.code == EAGAIN:
           return isAboutLink ? withHeldBackLinks(events) : events
         case .failure(let error) where error.code == ENOBUFS:
-          drain()
+          discardPending()
           // An interface whose name cannot be refreshed now is still told by the events to come.
           if let links = Self.links(from: &tables) { decoder = NetworkEventDecoder(links: links) }
           return [.overflow]
@@ -94,12 +94,12 @@ package struct NetworkMonitor: ~Copyable, Sendable {
   /// No event comes near this size.
   private static let largestDatagram = 65_536
   private static let datagramsAtOnce = 256
-  /// More than any receive buffer holds, so that draining ends even while events keep coming.
-  private static let datagramsDrained = 65_536
+  /// More than any receive buffer holds, so that discarding ends even while events keep coming.
+  private static let mostDiscarded = 65_536
 
   /// Drops everything that waits, further notices of loss included.
-  private mutating func drain() {
-    for _ in 0..<Self.datagramsDrained {
+  private mutating func discardPending() {
+    for _ in 0..<Self.mostDiscarded {
       if case .failure(let error) = receiveNetlink(socket.number, into: &buffer), error.code != ENOBUFS { return }
     }
   }

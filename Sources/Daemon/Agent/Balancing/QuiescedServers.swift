@@ -1,35 +1,35 @@
-// Drains outlive the agent, since a server is often drained for longer than a host needs for an upgrade of Baton.
+// Quiescence outlives the agent, since a server is often out for longer than a host needs for an upgrade of Baton.
 
 import Balancing
 import Base
 import Control
 import Journal
 
-extension DrainMemory {
+extension QuiescedServer {
   var name: ServiceName { ServiceName(group: group, service: service) }
 
-  /// Begins the drain again, if it is not over.
+  /// Quiesces the server again, unless its time is up.
   func restore(in balancer: inout Balancer, at now: Instant) -> [BalanceEvent] {
     let left = until.map { $0 - .now }
     guard left.map({ $0 > .zero }) ?? true, let server = balancer.servers.first(where: { $0.server.name == server })
     else {
       return []
     }
-    return balancer.drain(server.server.endpoint, for: left, at: now)
+    return balancer.quiesce(server.server.endpoint, for: left, at: now)
   }
 }
 
 extension BalancedGroups {
-  func drains(at now: Instant) -> [DrainMemory] {
+  func quiescedServers(at now: Instant) -> [QuiescedServer] {
     groups.flatMap { group in
       group.services.flatMap { service in
         service.servers.compactMap { server in
-          server.drain.map { drain in
-            DrainMemory(
+          server.quiescence.map { quiescence in
+            QuiescedServer(
               group: group.settings.name,
               service: service.specification.name,
               server: server.server.name,
-              until: drain.until.map { Timestamp.now + ($0 - now) }
+              until: quiescence.until.map { Timestamp.now + ($0 - now) }
             )
           }
         }
@@ -37,7 +37,7 @@ extension BalancedGroups {
     }
   }
 
-  func find(_ request: DrainRequest) throws(Failure) -> (service: ServiceName, server: Endpoint) {
+  func find(_ request: QuiesceRequest) throws(Failure) -> (service: ServiceName, server: Endpoint) {
     let found = names.filter { $0.service == request.service && (request.group ?? $0.group) == $0.group }
     guard let name = found.first, let service = service(name) else {
       let known = names.prefix(20).map(\.description).joined(separator: ", ")
@@ -65,11 +65,11 @@ extension BalancedGroups {
 }
 
 extension BalanceEvent {
-  /// Whether it began or ended a drain.
-  var isOfDrain: Bool {
+  /// Whether it quiesced or resumed a server.
+  var changesQuiescence: Bool {
     switch self {
-    case .drainBegan, .drainEnded: true
-    case .drained, .serverUp, .serverDown, .quorumLost, .quorumRegained: false
+    case .quiesced, .resumed: true
+    case .becameIdle, .serverUp, .serverDown, .quorumLost, .quorumRegained: false
     }
   }
 }
