@@ -30,9 +30,9 @@ package struct BalancedServer: Hashable, Sendable {
 
   package var server: RealServer { specification.server }
   /// Whether its probe has nothing against it.
-  package var isWell: Bool { judgement.state != .failing }
+  package var isHealthy: Bool { judgement.state != .failing }
   /// Whether it may get new connections.
-  package var isFit: Bool { isWell && quiescence == nil && server.weight > 0 }
+  package var isFit: Bool { isHealthy && quiescence == nil && server.weight > 0 }
 
   /// Takes on a changed configuration; the verdict stays as long as there is a probe.
   mutating func reconfigure(_ new: ServerSpecification) {

@@ -32,7 +32,7 @@ package struct Balancer: Hashable, Sendable {
   /// Whether the sorry server gets all new connections.
   package var isSorry: Bool { !hasQuorum && specification.sorryServer != nil }
   /// Whether failed servers get connections, because no other server is left.
-  package var isDesperate: Bool { !isSorry && !servers.contains(where: \.isFit) }
+  package var isFailingOpen: Bool { !isSorry && !servers.contains(where: \.isFit) }
 
   // MARK: Inputs
 
@@ -77,7 +77,7 @@ package struct Balancer: Hashable, Sendable {
     guard let index = index(of: server), servers[index].quiescence != nil else { return [] }
     servers[index].quiescence = nil
     // Most were quiesced to be restarted.
-    servers[index].growsSince = servers[index].isWell ? growthBegin(now) : nil
+    servers[index].growsSince = servers[index].isHealthy ? growthBegin(now) : nil
     return [.resumed(servers[index].server)] + reviewQuorum()
   }
 
@@ -158,9 +158,9 @@ package struct Balancer: Hashable, Sendable {
 
   private func entry(of server: BalancedServer, at now: Instant) -> RealServer? {
     var entry = server.server
-    if server.quiescence == nil, server.isWell ? !isSorry : isDesperate {
+    if server.quiescence == nil, server.isHealthy ? !isSorry : isFailingOpen {
       entry.weight = weight(of: server, at: now)
-    } else if server.isWell || specification.onFailure == .drain {
+    } else if server.isHealthy || specification.onFailure == .drain {
       entry.weight = 0
     } else {
       return nil

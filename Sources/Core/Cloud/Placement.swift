@@ -20,9 +20,9 @@ struct Placement: Sendable {
   /// The looks besides the regular ones, in order.
   private var looks: [Instant] = []
   /// When another master was last met, until a run that began afterwards has succeeded.
-  private var doubtedAt: Instant?
+  private var invalidatedAt: Instant?
   /// Repairs since the cloud was last found to point here.
-  private var fruitlessRepairs: Int = 0
+  private var failedRepairs: Int = 0
 
   /// A peer that flaps must not use up the API's quota.
   private static let spacing: Duration = .milliseconds(500)
@@ -30,7 +30,7 @@ struct Placement: Sendable {
   init(at now: Instant) { move = Move(since: now, isRepair: false) }
 
   /// Whether the cloud points here, and nothing has happened since that could have changed it.
-  var isConfirmed: Bool { view == .here && doubtedAt == nil }
+  var isConfirmed: Bool { view == .here && invalidatedAt == nil }
 
   func next(_ settings: ProviderSettings) -> (action: ProviderAction, at: Instant)? {
     if let move { return (.move, retries.notBefore ?? move.since) }
@@ -39,34 +39,34 @@ struct Placement: Sendable {
     return (.locate, retries.notBefore ?? min(looks.first ?? regular, regular))
   }
 
-  mutating func doubt(_ settings: ProviderSettings, at now: Instant) {
-    doubtedAt = now
+  mutating func invalidate(_ settings: ProviderSettings, at now: Instant) {
+    invalidatedAt = now
     looks = [max(now, seenAt.map { $0 + Self.spacing } ?? now)] + laterLooks(settings, from: now)
   }
 
   /// - Parameter begun: When the run began.
   mutating func noteMoved(_ settings: ProviderSettings, begun: Instant, at now: Instant) {
-    if move?.isRepair == true { fruitlessRepairs += 1 }
+    if move?.isRepair == true { failedRepairs += 1 }
     move = nil
     note(.here, begun: begun, at: now)
-    looks = (doubtedAt == nil ? [] : [now]) + laterLooks(settings, from: now)
+    looks = (invalidatedAt == nil ? [] : [now]) + laterLooks(settings, from: now)
   }
 
   mutating func noteLocated(_ found: CloudView, begun: Instant, at now: Instant) {
     note(found, begun: begun, at: now)
     looks.removeAll { $0 <= begun }
-    if found == .here { fruitlessRepairs = 0 } else { move = Move(since: now, isRepair: true) }
+    if found == .here { failedRepairs = 0 } else { move = Move(since: now, isRepair: true) }
   }
 
   private mutating func note(_ found: CloudView, begun: Instant, at now: Instant) {
     (view, seenAt) = (found, now)
-    if let doubt = doubtedAt, doubt <= begun { doubtedAt = nil }
+    if let invalidated = invalidatedAt, invalidated <= begun { invalidatedAt = nil }
   }
 
   /// Repairs that do not last are checked later each time: a request may be charged for, and the opponent may be a
   /// program.
   private func laterLooks(_ settings: ProviderSettings, from now: Instant) -> [Instant] {
-    let first = Duration.seconds(2).doubled(max(fruitlessRepairs - 1, 0), atMost: .seconds(8192))
+    let first = Duration.seconds(2).doubled(max(failedRepairs - 1, 0), atMost: .seconds(8192))
     return ([first] + [.seconds(10), settings.timeout].filter { $0 > first }.sorted()).map { now + $0 }
   }
 }

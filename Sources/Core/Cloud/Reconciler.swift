@@ -54,7 +54,7 @@ package struct Reconciler: Sendable {
   }
 
   /// Records that another node is or may have been master too.
-  package mutating func noteMeeting(at now: Instant) { placement?.doubt(settings, at: now) }
+  package mutating func noteMeeting(at now: Instant) { placement?.invalidate(settings, at: now) }
 
   /// Takes the end of the run.
   ///

@@ -191,10 +191,10 @@ package struct ConnectionTracker {
 
   private mutating func abort(_ host: some ConnectionHost) {
     guard releases.isAborting else { return }
-    let doomed: ArraySlice<LocalConnection> = releases.nextDoomed(atMost: Self.slice)
-    for connection in host.abort(doomed) { count(ResetCount(aborted: 1), for: connection.address) }
+    let pendingAborts: ArraySlice<LocalConnection> = releases.nextAborts(atMost: Self.slice)
+    for connection in host.abort(pendingAborts) { count(ResetCount(aborted: 1), for: connection.address) }
     // Any host may send the tickle: the client's answer goes to the new holder, whose kernel resets it.
-    let served: ConnectionList = Array(doomed).served
+    let served: ConnectionList = Array(pendingAborts).served
     let holders: [String: Holder] = host.holders(of: plan.groups(of: served.keys))
     for (address, flows) in served where plan.targets[address].flatMap({ holders[$0.group] }) == .elsewhereWithoutList {
       takeovers.queue.add(flows, of: address, pauses: TickleQueue.pauses)
@@ -204,7 +204,7 @@ package struct ConnectionTracker {
 
   private mutating func tickle(_ host: some ConnectionHost) {
     // These are counted with their tickles.
-    let clients: ArraySlice<LocalConnection> = takeovers.nextDoomed(atMost: Self.slice)
+    let clients: ArraySlice<LocalConnection> = takeovers.nextAborts(atMost: Self.slice)
     if !clients.isEmpty { _ = host.abort(clients) }
     var room: Int = Self.slice
     while room > 0, let slice = takeovers.queue.next(atMost: room, at: host.now) {

@@ -21,7 +21,7 @@ struct Releases {
   /// The groups that may come back after a hiccup, and whether another master has been seen meanwhile.
   private var spared: [String: Bool] = [:]
   /// What is to be ended.
-  private var doomed: ArraySlice<LocalConnection> = []
+  private var pendingAborts: ArraySlice<LocalConnection> = []
 
   /// How long the listing leaves the processor to the move.
   static let listingDelay: Duration = .milliseconds(5)
@@ -34,7 +34,7 @@ struct Releases {
   static let retention: Duration = .seconds(10)
 
   var deadline: Instant? { [listAt, askAt, taken.values.min()].compactMap(\.self).min() }
-  var isAborting: Bool { !doomed.isEmpty }
+  var isAborting: Bool { !pendingAborts.isEmpty }
 
   /// - Parameter wasHeld: Whether this incarnation had it.
   mutating func release(_ address: IPAddress, wasHeld: Bool, at now: Instant) {
@@ -93,9 +93,9 @@ struct Releases {
   }
 
   /// The next connections to be ended, at most so many.
-  mutating func nextDoomed(atMost count: Int) -> ArraySlice<LocalConnection> {
-    defer { doomed = doomed.count > count ? doomed.dropFirst(count) : [] }
-    return doomed.prefix(count)
+  mutating func nextAborts(atMost count: Int) -> ArraySlice<LocalConnection> {
+    defer { pendingAborts = pendingAborts.count > count ? pendingAborts.dropFirst(count) : [] }
+    return pendingAborts.prefix(count)
   }
 
   private mutating func list(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
@@ -137,7 +137,7 @@ struct Releases {
   }
 
   private mutating func take(_ address: IPAddress, at now: Instant) {
-    doomed += untaken.removeValue(forKey: address)?.leftovers ?? []
+    pendingAborts += untaken.removeValue(forKey: address)?.leftovers ?? []
     taken[address] = now + Self.retention
   }
 

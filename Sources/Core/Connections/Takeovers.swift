@@ -15,7 +15,7 @@ struct Takeovers {
   private var localClients: [IPAddress: [LocalConnection]] = [:]
   /// The local clients that a peer has served. A tickle does not end an IPv6 one, which goes on using its route to the
   /// old holder.
-  private var doomed: ArraySlice<LocalConnection> = []
+  private var pendingAborts: ArraySlice<LocalConnection> = []
   /// The VIPs that may have connections to be tickled.
   private var pending: Set<IPAddress> = []
   /// The VIPs for which another host has answered at the last look. One silence after that may be a fault of the link.
@@ -40,12 +40,12 @@ struct Takeovers {
 
   var deadline: Instant? { [reviewAt, queue.nextRound].compactMap(\.self).min() }
 
-  var isBusy: Bool { queue.isBusy || !doomed.isEmpty }
+  var isBusy: Bool { queue.isBusy || !pendingAborts.isEmpty }
 
   /// The next local clients to be aborted, at most so many.
-  mutating func nextDoomed(atMost count: Int) -> ArraySlice<LocalConnection> {
-    defer { doomed = doomed.count > count ? doomed.dropFirst(count) : [] }
-    return doomed.prefix(count)
+  mutating func nextAborts(atMost count: Int) -> ArraySlice<LocalConnection> {
+    defer { pendingAborts = pendingAborts.count > count ? pendingAborts.dropFirst(count) : [] }
+    return pendingAborts.prefix(count)
   }
 
   mutating func serve(_ addresses: [IPAddress], at now: Instant) {
@@ -114,16 +114,16 @@ struct Takeovers {
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
     // No host answers ARP for a routed VIP. Its clients are reset only if the routers send them here. A cloud answers
     // for any host.
-    let doubtful: [IPAddress] = fresh.keys.filter {
+    let unverified: [IPAddress] = fresh.keys.filter {
       holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil && plan.targets[$0]?.isMovedByProvider != true
     }
-    let before: Set<IPAddress> = answered.intersection(doubtful)
-    answered = doubtful.isEmpty ? [] : host.answeredElsewhere(doubtful)
+    let before: Set<IPAddress> = answered.intersection(unverified)
+    answered = unverified.isEmpty ? [] : host.answeredElsewhere(unverified)
     pending = answered.union(before)
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
     for (address, flows) in fresh where !pending.contains(address) {
       guard let target = plan.targets[address], [.here, .hereUnverified].contains(holder(address)) else { continue }
-      doomed += localClients[address]?.filter(isListed) ?? []
+      pendingAborts += localClients[address]?.filter(isListed) ?? []
       localClients[address]?.removeAll(where: isListed)
       guard !flows.isEmpty else { continue }
       tickled[address, default: []].formUnion(flows)

@@ -85,8 +85,8 @@ package struct Claimant: Hashable, Sendable {
   private static let mostAtOnce = 64
   private static let longestPause: Duration = .milliseconds(200)
   /// How often the store is read: while another node has what is claimed here, and otherwise, to know that it answers.
-  private static let haste: Duration = .milliseconds(50)
-  private static let leisure: Duration = .seconds(1)
+  private static let contendedInterval: Duration = .milliseconds(50)
+  private static let idleInterval: Duration = .seconds(1)
 
   // MARK: Facts
 
@@ -162,7 +162,7 @@ package struct Claimant: Hashable, Sendable {
       if !isAsking(for: .lease) { keepLease(now, &orders) }
       if !isAsking(for: .read), readAt.map({ now - $0 >= rhythm }) ?? true {
         readAt = now
-        let isTrial = triedAt.map { now - $0 >= Self.leisure } ?? true
+        let isTrial = triedAt.map { now - $0 >= Self.idleInterval } ?? true
         if isTrial { triedAt = now }
         order(.read(prefix: identity.prefix, ifWritable: isTrial), .read, &orders)
       }
@@ -187,7 +187,7 @@ package struct Claimant: Hashable, Sendable {
 
   private var rhythm: Duration {
     let isWaiting = told.values.contains { if case .withheld = $0 { true } else { false } }
-    return isWaiting ? Self.haste : Self.leisure
+    return isWaiting ? Self.contendedInterval : Self.idleInterval
   }
 
   private mutating func order(_ request: StoreRequest, _ task: Task, _ orders: inout [Order]) {

@@ -16,7 +16,7 @@ package protocol Dialogue {
   /// Whether a further question can be asked on the same connection after a complete answer.
   var canGoOn: Bool { get }
   /// The bytes to send before closing, after a complete answer.
-  var farewell: [UInt8] { get }
+  var closingBytes: [UInt8] { get }
   /// What a database has said of its role in the answer just completed.
   var evidence: RoleEvidence? { get }
   /// What the service would not say, though that is no failure.

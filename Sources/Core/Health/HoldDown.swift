@@ -25,7 +25,7 @@ package struct HoldDown: Hashable, Codable, Sendable {
   /// Since when the verdict is passing.
   private var passingSince: Duration?
   /// When the successes under way began.
-  private var wellSince: Duration?
+  private var succeedingSince: Duration?
 
   /// How long successes must last to be believed.
   package func span(_ limits: Limits?) -> Duration {
@@ -35,12 +35,12 @@ package struct HoldDown: Hashable, Codable, Sendable {
 
   /// How much longer the successes under way must last; zero when nothing holds them down.
   package func remaining(_ limits: Limits?, at now: Duration) -> Duration {
-    max(span(limits) - (wellSince.map { now - $0 } ?? .zero), .zero)
+    max(span(limits) - (succeedingSince.map { now - $0 } ?? .zero), .zero)
   }
 
   /// Takes note of a result before it is judged.
   mutating func note(isSuccess: Bool, at now: Duration) {
-    wellSince = isSuccess ? wellSince ?? now : nil
+    succeedingSince = isSuccess ? succeedingSince ?? now : nil
   }
 
   /// Takes note that the verdict has changed.
@@ -48,8 +48,8 @@ package struct HoldDown: Hashable, Codable, Sendable {
     if isPassing {
       passingSince = now
     } else {
-      let isForgiven = passingSince.map { now - $0 >= limits?.longest ?? .zero } ?? true
-      failures = isForgiven ? 1 : failures + 1
+      let hasRecovered = passingSince.map { now - $0 >= limits?.longest ?? .zero } ?? true
+      failures = hasRecovered ? 1 : failures + 1
       passingSince = nil
     }
   }

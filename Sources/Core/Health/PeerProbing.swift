@@ -24,12 +24,12 @@ package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {
     let said = reports.filter { $0 != .unknown }
     guard own != .unknown, !said.isEmpty else { return own }
     let isReached = said.contains(.passed)
-    let isSick =
+    let isUnhealthy =
       switch self {
       case .both: own == .failing && !isReached
       case .either: own == .failing || !isReached
       }
-    return isSick ? .failing : .passing
+    return isUnhealthy ? .failing : .passing
   }
 }
 

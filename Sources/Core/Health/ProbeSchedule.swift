@@ -27,7 +27,7 @@ package struct ProbeSchedule: Hashable, Sendable {
   private let origin: Duration
   /// How many results of the same kind came in a row, and which.
   private var run = 0
-  private var isWell = false
+  private var isHealthy = false
 
   /// - Parameters:
   ///   - start: The time of the first attempt, which is made at once.
@@ -45,11 +45,11 @@ package struct ProbeSchedule: Hashable, Sendable {
   static func jitter(of probe: ProbeSpecification) -> Double { probe.kind.asksRole ? 0 : jitter }
 
   /// Whether the latest results do not amount to a verdict, or to its confirmation, yet.
-  package var isChanging: Bool { run > 0 && run < (isWell ? rise : fall) }
+  package var isChanging: Bool { run > 0 && run < (isHealthy ? rise : fall) }
 
   package mutating func note(isSuccess: Bool) {
-    run = run > 0 && isWell == isSuccess ? run + 1 : 1
-    isWell = isSuccess
+    run = run > 0 && isHealthy == isSuccess ? run + 1 : 1
+    isHealthy = isSuccess
   }
 
   /// The time of the attempt that belongs to the next line. Lines that have passed are left out, not caught up with.

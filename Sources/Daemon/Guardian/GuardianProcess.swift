@@ -96,7 +96,7 @@ package final class GuardianProcess {
   private func run() -> Int32 {
     while true {
       for command in signals.take() { handle(command == .stop ? .stop : .reload) }
-      readMail()
+      readMessages()
       // Only now: what the agent has said counts before the clock does.
       handle(.timer)
       if let exitStatus {
@@ -131,7 +131,7 @@ package final class GuardianProcess {
 
   // MARK: Mail
 
-  private func readMail() {
+  private func readMessages() {
     while let channel {
       switch channel.receive(into: buffer) {
       case .message(let count): read(UnsafeRawBufferPointer(rebasing: buffer[..<count]))

@@ -35,7 +35,7 @@ package enum Separation {
   }
 
   /// The files that batond creates there and reopens. An earlier run as root may have left them.
-  private static let belongings = ["batond.pid", "control.lock", "state.json", "journal", "flights"]
+  private static let ownedFiles = ["batond.pid", "control.lock", "state.json", "journal", "flights"]
 
   /// Switches user, keeping by default the capabilities for network changes, raw frames and real-time work.
   ///
@@ -53,7 +53,7 @@ package enum Separation {
       guard chown(directory, identity.user.id, identity.user.group) == 0 else {
         throw .last("give \(directory) to \(name)")
       }
-      for path in belongings.map({ "\(directory)/\($0)" }) where access(path, F_OK) == 0 {
+      for path in ownedFiles.map({ "\(directory)/\($0)" }) where access(path, F_OK) == 0 {
         try Directories.give(path, to: identity.user.id, identity.user.group)
       }
     }

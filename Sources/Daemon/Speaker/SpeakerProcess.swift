@@ -60,7 +60,7 @@ package final class SpeakerProcess {
       polls.wait(until: links.compactMap(\.session.deadline).reduce(latest, min))
       // Before anything that could replace a socket.
       for (link, poll) in zip(links, polls.dropFirst(2)) where poll.revents != 0 { link.advance() }
-      if polls[0].revents != 0, let farewell = obey() { return tellAll(.stop(farewell)) }
+      if polls[0].revents != 0, let shutdownMessage = obey() { return tellAll(.stop(shutdownMessage)) }
       followLease()
       for link in links where link.session.deadline.map({ $0 <= BootClock.now }) ?? false { link.handle(.timer) }
       report()

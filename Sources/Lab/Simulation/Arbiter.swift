@@ -32,7 +32,7 @@ struct Arbiter {
   static let longestPromise: Duration = .milliseconds(2100)
 
   /// Whether all reach it, and it answers soon.
-  func isWell(at now: Int64) -> Bool {
+  func isHealthy(at now: Int64) -> Bool {
     cutFrom.isEmpty && lateness.isEmpty && delay == Self.usualDelay && silentUntil <= now
   }
 

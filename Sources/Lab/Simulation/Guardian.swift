@@ -7,7 +7,7 @@ import Supervision
 /// A guardian's process.
 struct Guardian {
   /// Input that the agent has not read yet.
-  enum Mail {
+  enum Incoming {
     case input(Watch.Input)
     case beat(Beat)
   }
@@ -34,7 +34,7 @@ struct Guardian {
   /// When it was started, in the world's time.
   let began: Int64
   var isStopped = false
-  var mail: [Mail] = []
+  var inbox: [Incoming] = []
   var obituaries: [Obituary] = []
   /// The deadline that its timer is set to.
   var armed: Instant?
@@ -44,5 +44,5 @@ struct Guardian {
   }
 
   /// The most messages that its channel holds.
-  static let mailLimit = 200
+  static let inboxLimit = 200
 }

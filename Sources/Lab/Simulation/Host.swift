@@ -8,7 +8,7 @@ import Supervision
 /// An agent's process: the real node in an event loop that can be held up at any point.
 final class Agent {
   /// Something that has reached the process and that it has not looked at.
-  enum Mail {
+  enum Incoming {
     case datagram(Datagram)
     case input(Input)
   }
@@ -28,7 +28,7 @@ final class Agent {
   /// The one that is being carried out.
   var underWay: Effect?
   /// What waits to be read; what does not fit is lost.
-  var inbox: [Mail] = []
+  var inbox: [Incoming] = []
   /// The timer fired while the process could not look.
   var isTimerDue = false
   /// The deadline that the timer is set to, and which timer it is.
@@ -108,7 +108,7 @@ struct LocalService {
   var state = Command.Service.well
   var seen: [Int: Command.Service] = [:]
   /// What probes find while it flaps, and how many more of them find the same.
-  var run = (isWell: true, rest: 0)
+  var run = (isHealthy: true, rest: 0)
 }
 
 /// One host.

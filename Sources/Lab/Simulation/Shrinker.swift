@@ -100,7 +100,7 @@ private struct Shrinker {
   /// or the last time that passes before it.
   private var loose: Int {
     guard Self.expectations.contains(violation.check) else { return best.commands.count }
-    return best.commands.firstIndex(of: .calm) ?? best.commands.lastIndex { $0.isDeed }.map { $0 + 1 } ?? 0
+    return best.commands.firstIndex(of: .calm) ?? best.commands.lastIndex { $0.isAction }.map { $0 + 1 } ?? 0
   }
 
   /// What an expectation that is not met is called.
@@ -166,7 +166,7 @@ private struct Shrinker {
 
 extension Command {
   /// Whether it does something, other than to wait and to look.
-  fileprivate var isDeed: Bool {
+  fileprivate var isAction: Bool {
     switch self {
     case .advance, .skip, .mark, .expect, .await: false
     default: true

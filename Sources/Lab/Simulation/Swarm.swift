@@ -242,7 +242,7 @@ package struct Swarm {
     if climate == .anycast { AnycastDraw.mix(into: &scenario) }
     drawCalm(size)
     if climate == .drain { scenario.commands += drains.peace() }
-    drawSickness()
+    drawServiceFailures()
     scenario.commands += FinalFault.commands(after: scenario)
     BlockedHeartbeats.draw(into: &scenario)
     if climate != .hostile, climate != .divided { HiccupDraw.draw(into: &scenario) }
@@ -331,7 +331,7 @@ package struct Swarm {
   }
 
   /// At the end, when all has come right, a service may fail on one host after the other; drawn as hooks are.
-  private mutating func drawSickness() {
+  private mutating func drawServiceFailures() {
     var own = Dice(seed: scenario.seed, for: "sickness")
     guard plan.hasProbes, own.chance(0.06) else { return }
     let group = own.number(0...plan.groups - 1)

@@ -11,6 +11,6 @@ struct Serve: ParsableCommand {
   @Argument(help: "While this file exists, /health answers 500.") var sickness: String
 
   func run() throws {
-    try WebServer.serve(name: name, sickness: sickness)
+    try WebServer.serve(name: name, failureFile: sickness)
   }
 }

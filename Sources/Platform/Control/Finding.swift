@@ -4,23 +4,23 @@ import Base
 
 /// Something that is not as it should be.
 package struct Finding: Hashable, Sendable {
-  package enum Gravity: Int, Comparable, Sendable {
+  package enum Severity: Int, Comparable, Sendable {
     /// The service runs; its safety is less than was meant.
     case warning
     /// Clients may get no answer, or two.
     case bad
 
-    package static func < (a: Gravity, b: Gravity) -> Bool { a.rawValue < b.rawValue }
+    package static func < (a: Severity, b: Severity) -> Bool { a.rawValue < b.rawValue }
   }
 
-  package var gravity: Gravity
+  package var severity: Severity
   /// What is wrong, in words.
   package var text: String
   /// The groups that it concerns; none when it concerns the hosts.
   package var groups: [String] = []
 
-  package init(gravity: Gravity, text: String, groups: [String] = []) {
-    (self.gravity, self.text, self.groups) = (gravity, text, groups)
+  package init(severity: Severity, text: String, groups: [String] = []) {
+    (self.severity, self.text, self.groups) = (severity, text, groups)
   }
 }
 
@@ -35,11 +35,11 @@ extension StatusReport {
           findings[place].groups.append(group.name)
         } else {
           places[finding] = findings.count
-          findings.append(Finding(gravity: finding.gravity, text: finding.text, groups: [group.name]))
+          findings.append(Finding(severity: finding.severity, text: finding.text, groups: [group.name]))
         }
       }
     }
-    return findings.filter { $0.gravity == .bad } + findings.filter { $0.gravity == .warning }
+    return findings.filter { $0.severity == .bad } + findings.filter { $0.severity == .warning }
   }
 
   private var hostFindings: [Finding] {
@@ -47,38 +47,38 @@ extension StatusReport {
     for node in nodes where !node.isHere {
       let isServing: Bool = groups.contains { $0.heartbeatsBlocked == true && $0.master == node.name }
       if let text = isServing ? "no heartbeats from \(node.name)" : node.trouble(at: time) {
-        findings.append(Finding(gravity: .warning, text: text))
+        findings.append(Finding(severity: .warning, text: text))
       }
       for path in node.paths where node.state == .alive {
         let name = "path \(path.index) to \(node.name)"
         if let problem = path.problem {
-          findings.append(Finding(gravity: .warning, text: "\(name): \(problem)"))
+          findings.append(Finding(severity: .warning, text: "\(name): \(problem)"))
         } else if path.state == .down || path.state == .unknown {
-          findings.append(Finding(gravity: .warning, text: "\(name): no heartbeats received"))
+          findings.append(Finding(severity: .warning, text: "\(name): no heartbeats received"))
         }
       }
     }
     findings += [unappliedFile?.note, maintenanceNote, disagreementNote, stateNote, journal?.note].compactMap(\.self)
-      .map { Finding(gravity: .warning, text: $0) }
-    findings += (nodeNotes + (bgp?.notes ?? [])).map { Finding(gravity: .warning, text: $0) }
+      .map { Finding(severity: .warning, text: $0) }
+    findings += (nodeNotes + (bgp?.notes ?? [])).map { Finding(severity: .warning, text: $0) }
     // A witness answers for nothing.
     guard let lease, !isOfWitness else { return findings }
     switch lease.gate {
     case .on: break
     case .off:
       findings.append(
-        Finding(gravity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
+        Finding(severity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
       )
     case .unavailable:
       findings.append(
         Finding(
-          gravity: .warning,
+          severity: .warning,
           text: "the gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")"
         )
       )
     }
     if lease.guardian == nil {
-      findings.append(Finding(gravity: .warning, text: "the guardian (watchdog process) is not running on \(node)"))
+      findings.append(Finding(severity: .warning, text: "the guardian (watchdog process) is not running on \(node)"))
     }
     return findings
   }
@@ -112,7 +112,7 @@ extension NodeReport {
 
 extension GroupReport {
   /// The probe that forbids the reporting node to hold it, in the journal's words; nil when none does.
-  private var sickness: String? {
+  private var probeFailure: String? {
     probes.first { $0.verdict == .failing && $0.consequence == "ineligible" }
       .map { "probe \($0.name) fails\($0.lastOutcome.map { ": \($0)" } ?? "")" }
   }
@@ -124,7 +124,7 @@ extension GroupReport {
     if servers.count > 1, !isAnycast {
       bad.insert("split brain: \(servers.joined(separator: " and ")) are master", at: 0)
     }
-    var warnings = [sicknessNote].compactMap(\.self) + disagreementNotes + self.warnings
+    var warnings = [allUnhealthyNote].compactMap(\.self) + disagreementNotes + self.warnings
     if hasNoOtherNode { warnings.insert(lastNodeNote, at: 0) }
     if isAnycast {
       warnings += nodes.filter { $0.state == .fault && $0.node != node }.map {
@@ -132,11 +132,11 @@ extension GroupReport {
       }
     }
     if state == .fault, otherRole(of: node) == nil {
-      warnings.append("\(node) is in fault state: \(sickness ?? reason)")
+      warnings.append("\(node) is in fault state: \(probeFailure ?? reason)")
     }
     warnings += probes.compactMap { probe in probe.warning.map { "probe \(probe.name): \($0)" } }
-    return bad.map { Finding(gravity: .bad, text: $0) } + primaryFindings + [pendingFinding].compactMap(\.self)
+    return bad.map { Finding(severity: .bad, text: $0) } + primaryFindings + [pendingFinding].compactMap(\.self)
       + routeFindings
-      + providerFindings(on: node) + warnings.map { Finding(gravity: .warning, text: $0) }
+      + providerFindings(on: node) + warnings.map { Finding(severity: .warning, text: $0) }
   }
 }

@@ -29,7 +29,7 @@ extension GroupReport {
   }
 
   /// Reports that the service is unhealthy on every node, and the effect; nil while a live node is eligible.
-  package var sicknessNote: String? {
+  package var allUnhealthyNote: String? {
     let live = nodes.filter { $0.eligible != nil }
     guard !live.isEmpty, manualStandbys.isEmpty, live.allSatisfy({ $0.eligible == false }) else { return nil }
     let holder = live.first { $0.state == .master }

@@ -22,7 +22,7 @@ extension GroupReport {
   package func providerFindings(on node: String) -> [Finding] {
     guard let provider else { return [] }
     let others: [Finding] = nodes.filter { $0.providerFails == true && $0.node != node }.map {
-      Finding(gravity: .warning, text: "the provider fails on \($0.node); `baton status` there says how")
+      Finding(severity: .warning, text: "the provider fails on \($0.node); `baton status` there says how")
     }
     let failure: String? = provider.failure.map {
       "provider \($0.action) \($0.kind == "throttled" ? "is throttled" : "fails") on \(node): \($0.cause)"
@@ -35,7 +35,7 @@ extension GroupReport {
       case .here, .unknown: nil
       }
     let own: [Finding?] = [
-      misplacement.map { Finding(gravity: .bad, text: $0) }, failure.map { Finding(gravity: .warning, text: $0) },
+      misplacement.map { Finding(severity: .bad, text: $0) }, failure.map { Finding(severity: .warning, text: $0) },
     ]
     return own.compactMap(\.self) + others
   }

@@ -23,11 +23,11 @@ extension GroupReport {
           ? "still has the VIPs, which `baton handover \(name)` moves for good" : "does not get the VIPs")
         + "; make it a replica, make the other replicate from it, or run `baton handover \(name) --to \(node.node) --force`"
     }
-    guard primaryConflict == true, let primaries else { return notes.map { Finding(gravity: .warning, text: $0) } }
+    guard primaryConflict == true, let primaries else { return notes.map { Finding(severity: .warning, text: $0) } }
     let unknown: String =
       "nothing shows which was promoted later; make one a replica, "
       + "or name the true primary with `baton handover \(name) --to NODE --force`"
     let texts: [String] = [Self.conflictNote(primaries)] + (notes.isEmpty ? [unknown] : notes)
-    return [Finding(gravity: .bad, text: texts.joined(separator: "; "))]
+    return [Finding(severity: .bad, text: texts.joined(separator: "; "))]
   }
 }

@@ -55,15 +55,15 @@ extension GroupReport {
       guard let count = node.unrouted, count > 0 else { return nil }
       let (some, text): (Bool, String) = (count < virtualAddresses.count, "\(node.node) has no BGP session")
       let lack: String = some ? "\(text) for \(counted(count, "VIP"))" : text
-      guard node.state == .master, reachableServers.isEmpty else { return Finding(gravity: .warning, text: lack) }
-      return Finding(gravity: .bad, text: "\(lack), so the routers do not send clients there")
+      guard node.state == .master, reachableServers.isEmpty else { return Finding(severity: .warning, text: lack) }
+      return Finding(severity: .bad, text: "\(lack), so the routers do not send clients there")
     }
   }
 
   /// The move that waits for the operator, if clients suffer meanwhile.
   package var pendingFinding: Finding? {
     guard let move = pendingMove, move.isUrgent else { return nil }
-    return Finding(gravity: move.cause == .noMaster ? .bad : .warning, text: move.note(group: name))
+    return Finding(severity: move.cause == .noMaster ? .bad : .warning, text: move.note(group: name))
   }
 
   /// What is said of a group that one more failure takes down.

@@ -17,7 +17,7 @@ extension ServicesOfGroup {
   ///
   /// - Parameter node: The reporting one.
   /// - Returns: The text, and how grave that is; nil when all is as it should be.
-  package func note(on service: ServiceReport, by node: String) -> (text: String, gravity: Finding.Gravity?) {
+  package func note(on service: ServiceReport, by node: String) -> (text: String, severity: Finding.Severity?) {
     if let problem = service.problem { return (problem, .bad) }
     if service.state == .sorry, let sorryServer = service.sorryServer {
       return ("new connections go to \(sorryServer)", .bad)
@@ -30,8 +30,8 @@ extension ServicesOfGroup {
 
 extension ServicesOfGroup {
   /// How grave it is how a service stands; nil when it serves as it should.
-  package func gravity(of service: ServiceReport, by node: String) -> Finding.Gravity? {
-    service.state == .serving ? note(on: service, by: node).gravity : .bad
+  package func severity(of service: ServiceReport, by node: String) -> Finding.Severity? {
+    service.state == .serving ? note(on: service, by: node).severity : .bad
   }
 }
 
@@ -42,14 +42,14 @@ extension ServicesReport {
     var places: [String: Int] = [:]
     for group in groups {
       for service in group.services {
-        guard let gravity = group.gravity(of: service, by: node) else { continue }
+        guard let severity = group.severity(of: service, by: node) else { continue }
         let words = service.state == .desperate ? service.state.words : group.note(on: service, by: node).text
         let text = "services: \(words)"
         if let index = places[text] {
           if findings[index].groups.last != group.name { findings[index].groups.append(group.name) }
         } else {
           places[text] = findings.count
-          findings.append(Finding(gravity: gravity, text: text, groups: [group.name]))
+          findings.append(Finding(severity: severity, text: text, groups: [group.name]))
         }
       }
     }

@@ -51,7 +51,7 @@ package struct Program: Sendable {
   ///   first one connects it with its parent.
   /// - Returns: Its process id.
   package func start(as role: Role, _ descriptors: Int32...) throws(SystemError) -> pid_t {
-    let descriptors: [Int32] = descriptors + (role == .agent || role == .guardian ? heritage : [])
+    let descriptors: [Int32] = descriptors + (role == .agent || role == .guardian ? inheritedDescriptors : [])
     let code = Result { () throws(Failure) -> pid_t in try spawn(path, role, descriptors) }
     switch code {
     case .success(let pid): return pid
@@ -64,7 +64,7 @@ package struct Program: Sendable {
   }
 
   /// What agent and guardian hand on. Each is found by its position, so a missing one leaves a gap.
-  private var heritage: [Int32] {
+  private var inheritedDescriptors: [Int32] {
     guard let lifeline else { return memory.map { [$0] } ?? [] }
     return [memory ?? -1, lifeline]
   }

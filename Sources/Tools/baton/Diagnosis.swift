@@ -36,7 +36,7 @@ struct Diagnosis {
     let lastNodeNotes = Set<String>(status.groups.map(\.lastNodeNote))
     for finding in status.findings where finding.text != over && !lastNodeNotes.contains(finding.text) {
       let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
-      add(finding.gravity == .bad ? .bad : .warning, groups + finding.text)
+      add(finding.severity == .bad ? .bad : .warning, groups + finding.text)
     }
     for session in status.bgp?.sessions ?? [] where session.isUp {
       add(.good, "BGP session with \(session.title) is established, \(session.announcedText) announced")

@@ -153,9 +153,9 @@ struct SpeakerTests {
   @Test func `a session that cannot take the withdrawal ends with the lease, before the others`() throws {
     let reports = Reports()
     try begin { if case .sessions(let all) = $0 { reports.all.withLock { $0.append(all) } } }
-    let deaf = try FakeRouter(isNarrow: true)
-    configure([router, deaf])
-    try deaf.establish()
+    let unresponsive = try FakeRouter(isNarrow: true)
+    configure([router, unresponsive])
+    try unresponsive.establish()
     link.change { wishes in
       // Each route has its own preference, and so its own UPDATE.
       for number: UInt32 in 1..<400 {

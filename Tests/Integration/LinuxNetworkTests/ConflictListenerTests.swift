@@ -20,8 +20,8 @@ extension KernelTests {
 
     @Test(arguments: [[], (0..<300).map { IPAddress(v4: 0x0a00_0100 + UInt32($0)) }])
     func whoHasAnAddressAnswersTheQuestionForIt(others: [IPAddress]) throws {
-      let (ears, announcer) = try pair.host.run { (try Ears(), try Announcer()) }
-      try ears.listener.listen(for: [v4.address, v6.address] + others)
+      let (box, announcer) = try pair.host.run { (try ListenerBox(), try Announcer()) }
+      try box.listener.listen(for: [v4.address, v6.address] + others)
       // Neither the peer's own address nor a question from it is of interest.
       try pair.peer.command("ping -c 1 -W 5 10.0.0.1")
       try pair.peer.ip(["addr add 10.0.0.5/24 dev p0", "addr add 2001:db8::5/64 dev p0 nodad"])
@@ -32,7 +32,7 @@ extension KernelTests {
           var targets = AnnouncementTargets(announcer: announcer)
           announcer.ask(about: [v4, v6], on: [], &targets)
         }
-        heard.formUnion(ears.listener.wait(atMost: 200))
+        heard.formUnion(box.listener.wait(atMost: 200))
       }
       #expect(Set(heard.map(\.address)) == [v4.address, v6.address])
       #expect(Set(heard.map { "\($0.hardwareAddress)" }) == ["02:00:00:00:00:0d"])
@@ -41,15 +41,15 @@ extension KernelTests {
     }
 
     @Test func whatIsSaidToOtherHostsIsNotHeard() throws {
-      let ears = try pair.host.run { try Ears() }
-      try ears.listener.listen(for: [v4.address])
+      let box = try pair.host.run { try ListenerBox() }
+      try box.listener.listen(for: [v4.address])
       let here = try #require(HardwareAddress(bytes: [2, 0, 0, 0, 0, 1]))
       let elsewhere = try #require(HardwareAddress(bytes: [2, 0, 0, 0, 0, 2]))
       for (owner, listener) in [(elsewhere, elsewhere), (here, HardwareAddress.broadcast)] {
         let frame = try #require(ARPFrame.gratuitous(.reply, for: v4.address, at: owner))
         try pair.peer.run { try Capture.send(listener.bytes + frame.dropFirst(6), interface: "p0") }
       }
-      #expect(ears.listener.wait() == [ConflictListener.Binding(address: v4.address, hardwareAddress: here)])
+      #expect(box.listener.wait() == [ConflictListener.Binding(address: v4.address, hardwareAddress: here)])
     }
 
     @Test func whoHasNotAnsweredIsAskedAnew() throws {
@@ -75,7 +75,7 @@ extension KernelTests {
 }
 
 /// Carries a listener out of a namespace.
-private final class Ears: Sendable {
+private final class ListenerBox: Sendable {
   let listener: ConflictListener
 
   init() throws { listener = try ConflictListener() }

@@ -13,10 +13,12 @@ extension BatonTests {
     func diagnosis() throws {
       try DaemonPair.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
-        let well = try pair.diagnose(on: alpha)
-        #expect(well.status == 0, "\(well.output)")
-        #expect(well.output.contains("is valid and loaded") && well.output.contains("beta is reachable on 1 of 1 path"))
-        #expect(well.output.contains("web: if alpha fails now, beta takes over within"))
+        let healthy = try pair.diagnose(on: alpha)
+        #expect(healthy.status == 0, "\(healthy.output)")
+        #expect(
+          healthy.output.contains("is valid and loaded") && healthy.output.contains("beta is reachable on 1 of 1 path")
+        )
+        #expect(healthy.output.contains("web: if alpha fails now, beta takes over within"))
 
         let other = try pair.diagnose(on: alpha, "--compare", pair.configurationPath(on: beta))
         #expect(other.output.contains("is equivalent"), "\(other.output)")

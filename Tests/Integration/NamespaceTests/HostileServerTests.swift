@@ -40,7 +40,7 @@ extension BatonTests {
         try pair.wait(for: "all to have been asked") {
           let reports = pair.group(on: alpha)?.probes ?? []
           return reports.count == HostileServer.attacks.count + 1 && reports.allSatisfy { $0.lastOutcome != nil }
-            && isGoodServerWell(reports)
+            && isGoodServerHealthy(reports)
         }
         // Some more, so that what every attempt needs is in use.
         MonotonicClock.sleep(for: Self.patience)
@@ -48,25 +48,25 @@ extension BatonTests {
         let before = ProcessTable.memory(of: agent).resident
         server.signal(SIGUSR1)
         var most = before
-        var wasGoodServerWell = true
+        var wasGoodServerHealthy = true
         var unknown = HostileServer.attacks.map(\.name)
         // Each is asked again and again, also after it was found out.
         let least = MonotonicClock.now + Self.patience * 2
         try pair.wait(for: "all to be found out", atMost: Self.patience * 10) {
           most = max(most, ProcessTable.memory(of: agent).resident)
           let reports = pair.group(on: alpha)?.probes ?? []
-          wasGoodServerWell = wasGoodServerWell && isGoodServerWell(reports)
+          wasGoodServerHealthy = wasGoodServerHealthy && isGoodServerHealthy(reports)
           unknown.removeAll { isFoundOut($0, reports) }
           return unknown.isEmpty && MonotonicClock.now > least
         }
-        #expect(wasGoodServerWell)
+        #expect(wasGoodServerHealthy)
         // What they send without end would be hundreds of megabytes; some pages are the allocator's in any case.
         if Self.isSanitized { return }
         #expect(most - before <= 4096, "\(before) KiB before, \(most) KiB at most")
       }
     }
 
-    private func isGoodServerWell(_ reports: [ProbeReport]) -> Bool {
+    private func isGoodServerHealthy(_ reports: [ProbeReport]) -> Bool {
       reports.first { $0.name == "good" }?.verdict == .passing
     }
 

@@ -49,7 +49,7 @@ struct Course {
 }
 
 /// The probe never passed, so the service's failure cannot be timed.
-private struct NeverWell: Error {
+private struct NeverHealthy: Error {
   let last: ProbeResult?
 }
 
@@ -59,7 +59,7 @@ func course(
   of strike: (Nginx) -> Void
 ) async throws -> (probe: ProbeSpecification, course: Course) {
   for _ in 0..<2 {
-    do { return try await courseOnce(probe, of: strike) } catch is NeverWell {}
+    do { return try await courseOnce(probe, of: strike) } catch is NeverHealthy {}
   }
   return try await courseOnce(probe, of: strike)
 }
@@ -101,7 +101,7 @@ func course(
       run = result.outcome.isSuccess ? run + 1 : 0
       _ = judgement.record(result, at: .zero)
     }
-    guard judgement.state == .passing else { throw NeverWell(last: last) }
+    guard judgement.state == .passing else { throw NeverHealthy(last: last) }
     let metronome = try Metronome()
     try strike()
     let start = clock.now

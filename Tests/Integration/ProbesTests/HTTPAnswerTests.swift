@@ -331,7 +331,7 @@ extension ProbeTests {
     }
 
     @Test func nobodyListensIsRefused() async throws {
-      let port = try DeafPort()
+      let port = try RefusingPort()
       try await withProbes([httpProbe(endpoint(port.number))]) { _, results in
         let result = try await results.next()
         #expect(result == ProbeResult(outcome: .refused))

@@ -71,7 +71,7 @@ func withProbes(
 let watchesNothing: WatchClients = { _, _, _, _ in preconditionFailure("these tests ask; none watches") }
 
 /// A port of 127.0.0.1 that is taken, so that no one else gets it, and on which nobody listens.
-final class DeafPort {
+final class RefusingPort {
   let number: Int
   private let descriptor: CInt
   private var address = sockaddr_in()

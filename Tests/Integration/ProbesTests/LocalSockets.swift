@@ -62,7 +62,7 @@ struct LocalAddress {
 }
 
 /// A path that is bound, and on which nobody listens.
-final class DeafSocket {
+final class RefusingSocket {
   let path: String
   private let descriptor: CInt
 

@@ -61,7 +61,7 @@ extension ProbeTests {
     }
 
     @Test func whatEndsTogetherIsReportedTogether() async throws {
-      let port = try DeafPort()
+      let port = try RefusingPort()
       let (stream, continuation) = AsyncStream.makeStream(of: [ProbeKey].self)
       let runner = ProbeRunner(watching: watchesNothing) { continuation.yield($0.map(\.key)) }
       let probes = try (0..<20).map { number in

@@ -45,7 +45,7 @@ extension ProbeTests {
       )
       defer { runner.stop() }
       // Nothing connects to it: that would be the prober's job.
-      let port = try DeafPort()
+      let port = try RefusingPort()
       runner.update(
         keyed([tcpProbe(try endpoint(port.number), interval: .milliseconds(20), timeout: .milliseconds(10))])
       )

@@ -86,20 +86,20 @@ extension ProbeTests {
     }
 
     @Test func aSickServerThatClosesItsConnectionsIsJudgedByTheInterval() async throws {
-      let sick = try await TestServer { $0.request > 0 ? [.send(answer("503 Service Unavailable")), .close] : [] }
-      let well = try await TestServer { $0.request > 0 ? [.send(answer())] : [] }
+      let unhealthy = try await TestServer { $0.request > 0 ? [.send(answer("503 Service Unavailable")), .close] : [] }
+      let healthy = try await TestServer { $0.request > 0 ? [.send(answer())] : [] }
       let probes = [
-        httpProbe(sick.endpoint, name: "sick"),
-        httpProbe(well.endpoint, name: "clock", interval: Self.often),
+        httpProbe(unhealthy.endpoint, name: "sick"),
+        httpProbe(healthy.endpoint, name: "clock", interval: Self.often),
       ]
       try await withProbes(probes) { _, results in
         let result = try await results.next(of: key("sick"))
         #expect(result == ProbeResult(outcome: .wrongStatus(503)))
         for _ in 0..<5 { try await results.nextPasses(of: key("clock")) }
-        #expect(sick.requests == 1)
+        #expect(unhealthy.requests == 1)
       }
-      await sick.stop()
-      await well.stop()
+      await unhealthy.stop()
+      await healthy.stop()
     }
 
     @Test func aServerThatAnswersALittleLongerWhileGoingDownIsFollowedToItsEnd() async throws {

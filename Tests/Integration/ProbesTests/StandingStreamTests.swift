@@ -9,7 +9,7 @@ extension ProbeTests {
   /// What stands between two questions.
   @Suite struct StandingStreamTests {
     /// The probe kinds that hold a connection open, with or without further requests on it.
-    enum Stander: String, CaseIterable, Sendable {
+    enum StandingKind: String, CaseIterable, Sendable {
       case tcp, tcpWithText, redis
 
       func kind(_ target: Target) -> ProbeSpecification.Kind {
@@ -35,15 +35,15 @@ extension ProbeTests {
       func sight(_ connection: Int) -> Reading { self == .redis ? .asked(connection) : .accepted(connection) }
     }
 
-    @Test(arguments: Stander.allCases, [false, true])
-    func aDeadServiceIsADecisiveVerdictAtOnce(_ stander: Stander, isLocal: Bool) async throws {
+    @Test(arguments: StandingKind.allCases, [false, true])
+    func aDeadServiceIsADecisiveVerdictAtOnce(_ standing: StandingKind, isLocal: Bool) async throws {
       let directory = try TemporaryDirectory()
       let path = isLocal ? directory["server"] : nil
-      let server = try await stander.server(path: path)
+      let server = try await standing.server(path: path)
       let target = path.map { Target.socket(path: $0) } ?? .endpoint(server.endpoint)
-      try await withProbes([probe(stander.kind(target))]) { _, results in
+      try await withProbes([probe(standing.kind(target))]) { _, results in
         try await results.nextPasses()
-        #expect(await server.sights.wait(for: stander.sight(1)))
+        #expect(await server.sights.wait(for: standing.sight(1)))
         try await server.die()
         let result = try await results.next()
         #expect(result == ProbeResult(outcome: .refused, isDecisive: true))
@@ -51,16 +51,16 @@ extension ProbeTests {
       await server.stop()
     }
 
-    @Test(arguments: Stander.allCases, [true, false])
-    func aServerThatClosesOrResetsAnIdleConnectionIsNotSick(_ stander: Stander, politely: Bool) async throws {
-      let server = try await stander.server()
-      try await withProbes([probe(stander.kind(.endpoint(server.endpoint)))]) { _, results in
+    @Test(arguments: StandingKind.allCases, [true, false])
+    func aServerThatClosesOrResetsAnIdleConnectionIsNotSick(_ standing: StandingKind, politely: Bool) async throws {
+      let server = try await standing.server()
+      try await withProbes([probe(standing.kind(.endpoint(server.endpoint)))]) { _, results in
         try await results.nextPasses()
         // The handshake is the kernel's; the server may not know yet.
-        #expect(await server.sights.wait(for: stander.sight(1)))
+        #expect(await server.sights.wait(for: standing.sight(1)))
         for round in 2...4 {
           try await politely ? server.closeConnections() : server.resetConnections()
-          #expect(await server.sights.wait(for: stander.sight(round)))
+          #expect(await server.sights.wait(for: standing.sight(round)))
         }
         try await server.die()
         let result = try await results.next()
@@ -69,13 +69,13 @@ extension ProbeTests {
       await server.stop()
     }
 
-    @Test(arguments: Stander.allCases)
-    func aPeerThatVanishedWithoutAWordIsMissedByTheKernel(_ stander: Stander) async throws {
-      let server = try await stander.server()
-      let probe = probe(stander.kind(.endpoint(server.endpoint)), timeout: .milliseconds(500))
+    @Test(arguments: StandingKind.allCases)
+    func aPeerThatVanishedWithoutAWordIsMissedByTheKernel(_ standing: StandingKind) async throws {
+      let server = try await standing.server()
+      let probe = probe(standing.kind(.endpoint(server.endpoint)), timeout: .milliseconds(500))
       try await withProbes([probe]) { _, results in
         try await results.nextPasses()
-        #expect(await server.sights.wait(for: stander.sight(1)))
+        #expect(await server.sights.wait(for: standing.sight(1)))
         try await server.vanish()
         // A minute before the next attempt.
         let result = try await results.next()
@@ -84,13 +84,13 @@ extension ProbeTests {
       await server.stop()
     }
 
-    @Test(arguments: Stander.allCases)
-    func aPeerThatFellSilentAndTakesNoNewConnectionIsADecisiveVerdict(_ stander: Stander) async throws {
-      let server = try await stander.server()
-      let probe = probe(stander.kind(.endpoint(server.endpoint)), timeout: .milliseconds(500))
+    @Test(arguments: StandingKind.allCases)
+    func aPeerThatFellSilentAndTakesNoNewConnectionIsADecisiveVerdict(_ standing: StandingKind) async throws {
+      let server = try await standing.server()
+      let probe = probe(standing.kind(.endpoint(server.endpoint)), timeout: .milliseconds(500))
       try await withProbes([probe]) { _, results in
         try await results.nextPasses()
-        #expect(await server.sights.wait(for: stander.sight(1)))
+        #expect(await server.sights.wait(for: standing.sight(1)))
         try await server.deafen()
         // A minute before the next attempt.
         let result = try await results.next()
@@ -100,13 +100,13 @@ extension ProbeTests {
     }
 
     @Test func redisIsAskedOverOneConnectionAndTCPOverANewOneEachTime() async throws {
-      for stander in Stander.allCases {
-        let server = try await stander.server()
-        let probe = probe(stander.kind(.endpoint(server.endpoint)), interval: .milliseconds(20))
+      for standing in StandingKind.allCases {
+        let server = try await standing.server()
+        let probe = probe(standing.kind(.endpoint(server.endpoint)), interval: .milliseconds(20))
         try await withProbes([probe]) { _, results in
           for _ in 0..<5 { try await results.nextPasses() }
-          let isAnotherOne = stander == .redis ? false : await server.sights.wait(for: .accepted(5))
-          #expect(stander == .redis ? server.connections == 1 : isAnotherOne)
+          let isAnotherOne = standing == .redis ? false : await server.sights.wait(for: .accepted(5))
+          #expect(standing == .redis ? server.connections == 1 : isAnotherOne)
         }
         await server.stop()
       }

@@ -178,18 +178,18 @@ extension ProbeTests {
         #expect(result.outcome == .refused)
       }
       // What is left when a process dies: a path on which nobody listens.
-      let deaf = try DeafSocket(path: directory["deaf"])
-      try await withProbes([probe(talker.kind(.socket(path: deaf.path)))]) { _, results in
+      let unresponsive = try RefusingSocket(path: directory["deaf"])
+      try await withProbes([probe(talker.kind(.socket(path: unresponsive.path)))]) { _, results in
         let found = try await results.next().outcome
         #expect(found == .refused, "nobody listens")
       }
       // And one that hangs, with room for one.
-      try deaf.listen(backlog: 0)
-      let crowd = (0..<8).compactMap { _ in try? deaf.connect() }
+      try unresponsive.listen(backlog: 0)
+      let crowd = (0..<8).compactMap { _ in try? unresponsive.connect() }
       #expect(crowd.count < 8, "the backlog never filled up")
-      try await withProbes([probe(talker.kind(.socket(path: deaf.path)))]) { _, results in
+      try await withProbes([probe(talker.kind(.socket(path: unresponsive.path)))]) { _, results in
         let outcome = try await results.next().outcome
-        #expect(outcome == .unreachable("connect to unix:\(deaf.path): its listen backlog is full"))
+        #expect(outcome == .unreachable("connect to unix:\(unresponsive.path): its listen backlog is full"))
       }
       for descriptor in crowd { close(descriptor) }
       await server.stop()

@@ -54,7 +54,7 @@ extension ProbeTests {
     }
 
     @Test func nobodyListensIsRefused() async throws {
-      let port = try DeafPort()
+      let port = try RefusingPort()
       try await withProbes([tcpProbe(endpoint(port.number))]) { _, results in
         let result = try await results.next()
         #expect(result == ProbeResult(outcome: .refused))
@@ -127,7 +127,7 @@ extension ProbeTests {
     }
 
     @Test func aSocketConnectedToItselfIsSeenThrough() async throws {
-      let port = try DeafPort()
+      let port = try RefusingPort()
       let descriptor = try port.connectToItself()
       let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
         .withConnectedSocket(descriptor).get()

@@ -40,8 +40,8 @@ private let probe = ProbeSpecification(
 
 extension Balancer {
   /// Has a server pass or fail its probe so often that it counts.
-  fileprivate mutating func find(_ number: UInt32, well: Bool, at now: Instant = start) -> [BalanceEvent] {
-    let result = ProbeResult(outcome: well ? .passed(.milliseconds(1)) : .refused)
+  fileprivate mutating func find(_ number: UInt32, healthy: Bool, at now: Instant = start) -> [BalanceEvent] {
+    let result = ProbeResult(outcome: healthy ? .passed(.milliseconds(1)) : .refused)
     return (1...3).flatMap { _ in record(result, of: server(number).endpoint, at: now) }
   }
 
@@ -63,36 +63,36 @@ struct BalancerTests {
 
   @Test func `a server that fails leaves, and comes back when it is well`() {
     var balancer = service(1, 1)
-    #expect(balancer.find(1, well: true) == [])
-    #expect(balancer.find(1, well: false) == [.serverDown(server(1), .refused)])
+    #expect(balancer.find(1, healthy: true) == [])
+    #expect(balancer.find(1, healthy: false) == [.serverDown(server(1), .refused)])
     #expect(balancer.weights() == [2: 1])
-    #expect(balancer.find(1, well: true) == [.serverUp(server(1))])
+    #expect(balancer.find(1, healthy: true) == [.serverUp(server(1))])
     #expect(balancer.weights() == [1: 1, 2: 1])
   }
 
   @Test func `a server can keep its connections when it fails`() {
     var balancer = service(1, 1) { $0.onFailure = .drain }
-    _ = balancer.find(1, well: false)
+    _ = balancer.find(1, healthy: false)
     #expect(balancer.weights() == [1: 0, 2: 1])
   }
 
   @Test func `one lost answer changes nothing`() {
     var balancer = service(1, 1)
-    _ = balancer.find(1, well: true)
+    _ = balancer.find(1, healthy: true)
     #expect(balancer.record(ProbeResult(outcome: .refused), of: server(1).endpoint, at: start) == [])
     #expect(balancer.weights() == [1: 1, 2: 1])
   }
 
   @Test func `when all have failed, all go on`() {
     var balancer = service(1, 1)
-    _ = balancer.find(1, well: false)
+    _ = balancer.find(1, healthy: false)
     #expect(
-      balancer.find(2, well: false) == [
+      balancer.find(2, healthy: false) == [
         .serverDown(server(2), .refused), .quorumLost(weight: 0, of: 1, sorryServer: nil),
       ]
     )
-    #expect(balancer.isDesperate && balancer.weights() == [1: 1, 2: 1])
-    #expect(balancer.find(2, well: true) == [.serverUp(server(2)), .quorumRegained(weight: 1, of: 1)])
+    #expect(balancer.isFailingOpen && balancer.weights() == [1: 1, 2: 1])
+    #expect(balancer.find(2, healthy: true) == [.serverUp(server(2)), .quorumRegained(weight: 1, of: 1)])
     #expect(balancer.weights() == [2: 1])
   }
 
@@ -103,14 +103,14 @@ struct BalancerTests {
       $0.sorryServer = server(9)
     }
     #expect(balancer.weights() == [1: 1, 2: 1, 3: 1, 9: 0])
-    _ = balancer.find(1, well: false)
+    _ = balancer.find(1, healthy: false)
     #expect(balancer.weights() == [2: 1, 3: 1, 9: 0])
-    #expect(balancer.find(2, well: false).last == .quorumLost(weight: 1, of: 2, sorryServer: server(9)))
+    #expect(balancer.find(2, healthy: false).last == .quorumLost(weight: 1, of: 2, sorryServer: server(9)))
     // What the third has begun it finishes.
     #expect(balancer.weights() == [3: 0, 9: 1])
-    #expect(balancer.find(2, well: true) == [.serverUp(server(2))])
+    #expect(balancer.find(2, healthy: true) == [.serverUp(server(2))])
     #expect(balancer.isSorry && balancer.weights() == [2: 0, 3: 0, 9: 1])
-    #expect(balancer.find(1, well: true).last == .quorumRegained(weight: 3, of: 2))
+    #expect(balancer.find(1, healthy: true).last == .quorumRegained(weight: 3, of: 2))
     #expect(balancer.weights() == [1: 1, 2: 1, 3: 1, 9: 0])
   }
 
@@ -125,8 +125,8 @@ struct BalancerTests {
   @Test func `a server that returns gets its share step by step`() {
     var balancer = service(1, 2) { $0.slowStart = .seconds(100) }
     #expect(balancer.weights() == [1: 10, 2: 20])
-    _ = balancer.find(2, well: false)
-    _ = balancer.find(2, well: true)
+    _ = balancer.find(2, healthy: false)
+    _ = balancer.find(2, healthy: true)
     var (now, weights) = (start, [UInt16]())
     while balancer.isGrowing {
       weights.append(balancer.weights(at: now)[2] ?? 0)
@@ -139,8 +139,8 @@ struct BalancerTests {
 
   @Test func `a heavy server grows without being scaled`() {
     var balancer = service(60_000) { $0.slowStart = .seconds(10) }
-    _ = balancer.find(1, well: false)
-    _ = balancer.find(1, well: true)
+    _ = balancer.find(1, healthy: false)
+    _ = balancer.find(1, healthy: true)
     #expect(balancer.weights() == [1: 6000] && balancer.weights(at: start + .seconds(10)) == [1: 60_000])
   }
 
@@ -175,7 +175,7 @@ struct BalancerTests {
 
   @Test func `a new configuration leaves what has not changed as it is`() {
     var balancer = service(1, 1, 1)
-    _ = balancer.find(1, well: false)
+    _ = balancer.find(1, healthy: false)
     _ = balancer.quiesce(server(2).endpoint, for: nil, at: start)
     var new = balancer.specification
     new.scheduler = .rr

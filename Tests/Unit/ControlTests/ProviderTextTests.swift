@@ -32,9 +32,9 @@ struct ProviderTextTests {
 
   @Test func `a cloud that points elsewhere is bad, and an API that is away a warning`() {
     let misplaced: StatusReport = status { ($0.view, $0.holder, $0.moving) = (.elsewhere, "i-2", true) }
-    #expect(findings(misplaced) == [Finding(gravity: .bad, text: "the cloud points at i-2, not at master alpha")])
+    #expect(findings(misplaced) == [Finding(severity: .bad, text: "the cloud points at i-2, not at master alpha")])
     let away: StatusReport = status { $0.failure = .init(action: "locate", kind: "unreachable", cause: "timeout") }
-    #expect(findings(away) == [Finding(gravity: .warning, text: "provider locate fails on alpha: timeout")])
+    #expect(findings(away) == [Finding(severity: .warning, text: "provider locate fails on alpha: timeout")])
     #expect(statusText(away, on: Canvas()).contains("provider locate fails"))
   }
 

@@ -57,7 +57,7 @@ struct RoutedTextTests {
     status.bgp?.sessions[0].state = .connect
     status.groups[0].nodes[0].unrouted = 1
     let cause: String = "BGP session with 192.0.2.1 (AS 65000) is down: the router has AS 65002"
-    #expect(status.findings.map(\.gravity) == [.bad, .warning] && status.findings.last?.text == cause)
+    #expect(status.findings.map(\.severity) == [.bad, .warning] && status.findings.last?.text == cause)
     #expect(statusText(status, on: Canvas(width: 40)).contains(cause))
     #expect(metrics(status).contains(#"baton_bgp_session_error{cluster="shop",router="192.0.2.1",error="wrongAS"} 1"#))
   }

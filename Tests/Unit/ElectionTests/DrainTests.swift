@@ -132,9 +132,9 @@ struct DrainTests {
   }
 
   @Test func `does not follow a failed probe, and ends with one`() throws {
-    var sick: SmallCluster = try .make { $0.hasProbes = true }
-    sick.probe("http", on: 0, .refused)
-    #expect(sick.masters == [1] && sick[0].did("drainGate").isEmpty && sick[0].skips.isEmpty)
+    var unhealthy: SmallCluster = try .make { $0.hasProbes = true }
+    unhealthy.probe("http", on: 0, .refused)
+    #expect(unhealthy.masters == [1] && unhealthy[0].did("drainGate").isEmpty && unhealthy[0].skips.isEmpty)
 
     var cluster: SmallCluster = try .make { $0.hasProbes = true }
     cluster.tell(0, .leave)

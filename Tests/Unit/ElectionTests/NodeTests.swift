@@ -53,7 +53,7 @@ struct NodeTests {
     "Who has no address of its own gives way to whoever has the group's, since that may be a node",
     arguments: [true, false]
   )
-  func deafMaster(isReachable: Bool) throws {
+  func oneWayMaster(isReachable: Bool) throws {
     var node = try LoneNode(settings())
     _ = node.handle(.start)
     _ = node.handle(.reach(isReachable, through: isReachable ? ["eth0"] : []))

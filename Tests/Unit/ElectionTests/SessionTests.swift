@@ -167,13 +167,13 @@ final class SessionTests {
   @Test("a peer that is heard again after it was given up is deaf from then on, and not from before")
   func deafness() {
     admit()
-    #expect(session.report?.deafSince == at(.seconds(1)))
+    #expect(session.report?.oneWaySince == at(.seconds(1)))
     _ = receive(heartbeat(2, sentAt: .milliseconds(1100)), at: .milliseconds(1100))
-    #expect(session.report?.deafSince == at(.seconds(1)))
+    #expect(session.report?.oneWaySince == at(.seconds(1)))
     while let deadline = session.nextDeadline { _ = session.judge(at: deadline) }
     #expect(!session.isAlive)
     _ = receive(heartbeat(3, sentAt: .seconds(4)), at: .seconds(4))
-    #expect(session.report?.deafSince == at(.seconds(4)))
+    #expect(session.report?.oneWaySince == at(.seconds(4)))
   }
 
   @Test("a silent peer whose host was set back counts anew, and is heard once it has proven itself")
@@ -198,7 +198,7 @@ final class SessionTests {
   }
 
   @Test("nothing that follows a farewell brings a peer back, but its next incarnation does")
-  func farewell() {
+  func shutdownNotice() {
     admit()
     _ = receive(heartbeat(3, sentAt: .milliseconds(1100)), at: .milliseconds(1100))
     session.left(at: at(.milliseconds(1100)))
@@ -211,7 +211,7 @@ final class SessionTests {
   }
 
   @Test("one that goes on after its farewell has to answer for itself")
-  func farewellTakenBack() {
+  func shutdownNoticeRevoked() {
     admit()
     session.left(at: at(.milliseconds(1100)))
     #expect(receive(heartbeat(2, sentAt: .milliseconds(1200)), at: .milliseconds(1200)) == .unadmitted)

@@ -157,7 +157,7 @@ struct VirtualRouterTests {
 
   @Test("A sick service costs the group, or points in the advertisements")
   func probes() {
-    func sick(_ consequence: ProbeSpecification.Consequence) -> [String] {
+    func unhealthy(_ consequence: ProbeSpecification.Consequence) -> [String] {
       let probe = ProbeSpecification(
         name: "http",
         kind: .tcp(TCPProbe(target: .endpoint(Endpoint(address: IPAddress(v4: 0x7f00_0001), port: 80)))),
@@ -174,8 +174,8 @@ struct VirtualRouterTests {
       return deeds(node.handle(.probe(group: Self.group, name: "http", result: ProbeResult(outcome: .refused))))
         + deeds(node.run(for: .seconds(10))).prefix(1)
     }
-    #expect(sick(.ineligible) == ["remove", "say 0"])
-    #expect(sick(.weight(60)) == ["say 40"])
+    #expect(unhealthy(.ineligible) == ["remove", "say 0"])
+    #expect(unhealthy(.weight(60)) == ["say 40"])
   }
 
   @Test("A handover gives the group to whoever takes it, and is answered then")

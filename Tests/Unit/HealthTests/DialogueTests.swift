@@ -181,9 +181,9 @@ private func hear(_ bytes: [UInt8], by dialogue: inout some Dialogue, portion: I
 
   @Test func itTakesLeaveOnlyWhereItWasLetIn() {
     var dialogue = PostgresDialogue(Self.probe)
-    #expect(dialogue.farewell == [])
+    #expect(dialogue.closingBytes == [])
     _ = dialogue.hear(Self.message("R", [0, 0, 0, 0]))
-    #expect(dialogue.farewell == [0x58, 0, 0, 0, 4])
+    #expect(dialogue.closingBytes == [0x58, 0, 0, 0, 4])
   }
 
   @Test func endlessNoticesAreNotKept() {

@@ -94,19 +94,19 @@ struct ReconfigurationTests {
   }
 
   @Test("a host that kept a sick group and is well again says so, also in maintenance")
-  func keptInSickness() throws {
+  func keptWhileUnhealthy() throws {
     let world = try world("nodes 3\nprobes on\n")
     for host in [1, 2, 0] { world.apply(.probe(host, group: 0, name: "http", .ill, by: nil)) }
     world.run(for: .seconds(2))
     let reason = { world.hosts[0].agent?.node.groups[0].reason }
-    guard case .keptThough(let sickness)? = reason() else {
+    guard case .keptThough(let probeFailure)? = reason() else {
       Issue.record("\(world.transcript.lines.joined(separator: "\n"))")
       return
     }
     world.apply(.maintenance(0, on: true, nil))
     world.apply(.probe(0, group: 0, name: "http", .well, by: nil))
     world.run(for: .seconds(1))
-    #expect(reason() == .recovered(from: sickness))
+    #expect(reason() == .recovered(from: probeFailure))
     try expect("web on a", of: world)
   }
 

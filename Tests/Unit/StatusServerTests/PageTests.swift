@@ -25,10 +25,10 @@ struct PageTests {
     status.nodes[1].state = .dead
     #expect(
       status.findings == [
-        Finding(gravity: .bad, text: "10.0.0.100 on eth0 is missing", groups: ["mail"]),
-        Finding(gravity: .warning, text: "beta is dead"),
-        Finding(gravity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs"),
-        Finding(gravity: .warning, text: "no standby", groups: ["web", "mail"]),
+        Finding(severity: .bad, text: "10.0.0.100 on eth0 is missing", groups: ["mail"]),
+        Finding(severity: .warning, text: "beta is dead"),
+        Finding(severity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs"),
+        Finding(severity: .warning, text: "no standby", groups: ["web", "mail"]),
       ]
     )
     #expect(page(status).contains("<h1>Critical</h1>"))
@@ -37,7 +37,9 @@ struct PageTests {
   @Test func `two masters are a breakdown`() {
     var group = Sample.group()
     group.nodes[1].state = .master
-    #expect(group.findings(on: "alpha").first == Finding(gravity: .bad, text: "split brain: alpha and beta are master"))
+    #expect(
+      group.findings(on: "alpha").first == Finding(severity: .bad, text: "split brain: alpha and beta are master")
+    )
   }
 
   @Test func `an old report says how old it is`() {
@@ -80,10 +82,10 @@ struct PageTests {
     groups[149].master = nil
     let text = page(Sample.status(groups))
     #expect(text.contains("<summary>199 healthy groups</summary>"))
-    let (sick, fold) = (
+    let (unhealthy, fold) = (
       try #require(text.range(of: "id=\"group-web150\"")), try #require(text.range(of: "<details id=\"well\""))
     )
-    #expect(sick.lowerBound < fold.lowerBound)
+    #expect(unhealthy.lowerBound < fold.lowerBound)
   }
 
   @Test func `each service stands there with its servers`() throws {

@@ -36,7 +36,7 @@ struct Repairs: Hashable, Codable, Sendable {
   /// Notes that an address is gone, and returns the delay before it is put back: none the first time, and a growing one
   /// if another program keeps deleting it.
   mutating func pause(after loss: VirtualAddress, at now: Instant) -> Duration {
-    guard let former = fights[loss], now - former.repairedAt < Self.peace else {
+    guard let former = fights[loss], now - former.repairedAt < Self.quietPeriod else {
       fights[loss] = Fight(repairedAt: now)
       return .zero
     }
@@ -48,5 +48,5 @@ struct Repairs: Hashable, Codable, Sendable {
   private static let firstPause: Duration = .milliseconds(20)
   private static let longestPause: Duration = .seconds(2)
   /// How long an address must have stayed for its next loss to be the first one.
-  private static let peace: Duration = .seconds(5)
+  private static let quietPeriod: Duration = .seconds(5)
 }

@@ -84,7 +84,7 @@ struct StandIn: Hashable, Codable, Sendable {
 
   /// Whether nothing shows that a node has given the group up.
   private static func mayReturn(_ node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
-    guard context.peers[node].knowsRideThrough, context.peers[node].death != .farewell else { return false }
+    guard context.peers[node].knowsRideThrough, context.peers[node].death != .shutdownNotice else { return false }
     return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
   }
 

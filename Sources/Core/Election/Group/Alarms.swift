@@ -14,7 +14,7 @@ package enum Alarm: Hashable, Codable, Sendable {
   // Before a promotion.
   case promotionHook, promotionPause
   // As master.
-  case announcement, repair, removalRetry, kernel, deafRival, successorPause, masterHook, session, recheck
+  case announcement, repair, removalRetry, kernel, oneWayRival, successorPause, masterHook, session, recheck
   // In a fault.
   case addressPause, foreignOwner
   // In a handover.

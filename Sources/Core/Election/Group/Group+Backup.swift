@@ -159,7 +159,7 @@ extension Group {
     let timeout = Timing.handoverTimeout + context.roundTrip * 2
     let status = context.peers[former]
     // A master that shut down has already handed over, if it could.
-    guard status.isAlive else { return status.death == .farewell ? timeout : .zero }
+    guard status.isAlive else { return status.death == .shutdownNotice ? timeout : .zero }
     // A release names the next term; a master that gives way in another manner keeps its own.
     return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? timeout : .zero
   }

@@ -237,7 +237,7 @@ extension Group {
       let records: [GroupRecord?] = peers.indices.map {
         $0 == context.here ? record(context) : peers.report(of: $0, context)
       }
-      move = PendingMove(records, isVacant: doubtOfVacancy(context) == nil, settings, context)
+      move = PendingMove(records, isVacant: evidenceOfMaster(context) == nil, settings, context)
     }
     handovers.manual.note(move, of: settings.name, context, &alarms, &outbox)
   }

@@ -177,10 +177,11 @@ extension Group {
   /// Takes back a released group that no node accepted, once all peers are unhealthy too: the last may have failed
   /// while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were asked
   /// for anything else end with a fault.
-  mutating func reclaimWhileUnhealthy(_ sickness: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool {
+  mutating func reclaimWhileUnhealthy(_ probeFailure: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool
+  {
     guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
       peers.incumbent(context) == nil,
-      mayStay(though: sickness, context)
+      mayStay(though: probeFailure, context)
     else {
       promotion.permits.drop(&outbox)
       return false

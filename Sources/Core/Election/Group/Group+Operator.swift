@@ -108,11 +108,11 @@ extension Group {
     if let obstacle = obstacle(to: target, context) { return obstacle }
     // Voters know better than their last reports: a witness notices a death late.
     if needsMajority, isElectable(context) { return nil }
-    return doubtOfVacancy(context).map { "\(context.names[target]) cannot take \(name) over: \($0)" }
+    return evidenceOfMaster(context).map { "\(context.names[target]) cannot take \(name) over: \($0)" }
   }
 
   /// Why the group may have a master though this node hears none; nil when nothing suggests that.
-  func doubtOfVacancy(_ context: Context) -> String? {
+  func evidenceOfMaster(_ context: Context) -> String? {
     if let witness = peers.indices.first(where: { peers.report(of: $0, context)?.hearsMaster == true }) {
       return "\(context.names[witness]) still hears a master; repair the heartbeat path, or stop that master"
     }
@@ -180,11 +180,11 @@ extension Group {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
         // The master's addresses may have been heard only since the request.
         let loss: String? = peers.incumbent(context).flatMap { self.loss(on: request.target, inPlaceOf: $0, context) }
-        let doubt: String? =
+        let evidence: String? =
           isManual(request.target, context) && !isMaster && peers.incumbent(context) == nil
-          ? doubtOfVacancy(context) : nil
+          ? evidenceOfMaster(context) : nil
         let timeout: String = "\(target) did not take \(settings.name) over within \(time)"
-        handovers.answer(.refused(loss ?? doubt.map { "\(timeout): \($0)" } ?? timeout), &outbox)
+        handovers.answer(.refused(loss ?? evidence.map { "\(timeout): \($0)" } ?? timeout), &outbox)
       }
     case .vrrp(let vrrp):
       if state.holding?.isReleaseRequested == true { return }

@@ -153,9 +153,9 @@ extension Group {
     let count: Voting.Count = voting.count(since: start, peers, quorum, context)
     if count.isMajority { return true }
     if count.open > 0 { peers.request.send(context, &alarms, &outbox) }
-    if quorum.arbiterVotes > 0, count.isHopeless { askArbiter(in: term) }
+    if quorum.arbiterVotes > 0, count.isUnwinnable { askArbiter(in: term) }
     promotion.permits.isRefused = count.isRefused
-    if count.isRefused, count.isHopeless { withdraw(requestOf: start, context, &outbox) }
+    if count.isRefused, count.isUnwinnable { withdraw(requestOf: start, context, &outbox) }
     return false
   }
 

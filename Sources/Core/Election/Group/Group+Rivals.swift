@@ -57,9 +57,9 @@ extension Group {
   private mutating func reasonToYield(to rival: Int, _ context: Context) -> Reason? {
     // A rival that does not hear us can never learn that it should yield, so we do; but not on the first heartbeat,
     // for after a partition each side's first ones were written before it heard the other.
-    if let deafSince = context.peers[rival].deafSince {
-      let end = deafSince + context.timing.detectionTime()
-      return alarms.wait(for: .deafRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
+    if let oneWaySince = context.peers[rival].oneWaySince {
+      let end = oneWaySince + context.timing.detectionTime()
+      return alarms.wait(for: .oneWayRival, until: end, context) ? nil : .yieldedUnheard(node: context.names[rival])
     }
     let name = context.names[rival]
     if let prevails = primary.prevails(over: rival, peers, context) {

@@ -69,7 +69,7 @@ extension Reason {
       switch death {
       case .silence(let silence, let challenges): .masterDead(node: node, silence: silence, challenges: challenges)
       case .obituary: .masterDied(node: node)
-      case .farewell: .masterReleased(node: node)
+      case .shutdownNotice: .masterReleased(node: node)
       }
   }
 }

@@ -136,7 +136,9 @@ extension Node {
     guard status != before else { return }
     let node = sessions[index].node
     if status.isAlive, !before.isAlive { turn.outbox.journal(.peerAlive(node: name(of: sessions[index]))) }
-    if before.isAlive, status.death == .farewell { turn.outbox.journal(.peerLeft(node: name(of: sessions[index]))) }
+    if before.isAlive, status.death == .shutdownNotice {
+      turn.outbox.journal(.peerLeft(node: name(of: sessions[index])))
+    }
     if !status.isAlive { forgetAssignment(of: sessions[index], &turn) }
     if status.fingerprint != before.fingerprint,
       status.fingerprint != settingsIndex.fingerprint || !reconciliation.isComplete

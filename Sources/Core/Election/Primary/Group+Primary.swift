@@ -33,10 +33,10 @@ extension Group {
     }
     let isHolder: Bool = isMaster
     let hasMaster: Bool = !peers.masters(context).isEmpty || election.ping?.isBlocked == true
-    let (isSick, settings) = (probes.fault != nil, settings)
+    let (isUnhealthy, settings) = (probes.fault != nil, settings)
     primary.refusal.review(
       isMaster: isHolder,
-      isSick: isSick,
+      isUnhealthy: isUnhealthy,
       hasMaster: hasMaster,
       settings,
       context,

@@ -18,7 +18,7 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
 
   mutating func review(
     isMaster: Bool,
-    isSick: Bool,
+    isUnhealthy: Bool,
     hasMaster: Bool,
     _ settings: GroupSettings,
     _ context: Context,
@@ -27,7 +27,7 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
   ) {
     defer { wasMaster = isMaster }
     if isMaster || context.isLeaving { return end(&outbox) }
-    if wasMaster, isSick, settings.supports(.announce), settings.vrrp == nil {
+    if wasMaster, isUnhealthy, settings.supports(.announce), settings.vrrp == nil {
       (refused, endsAt) = (settings.virtualAddresses, nil)
       outbox.effects.append(.refuseClients(refused, for: Self.limit))
     }

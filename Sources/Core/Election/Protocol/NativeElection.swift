@@ -22,7 +22,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     // A master's notice of release is trusted. But a node that cannot take over now may miss its unheard return.
     guard let former, ping?.vacantSince == nil else { return true }
     let status: PeerStatus = context.peers[former]
-    return !status.isAlive && status.death != .farewell && status.death != .obituary
+    return !status.isAlive && status.death != .shutdownNotice && status.death != .obituary
   }
 
   /// Begins the pings or goes on with them, and ends their waits.

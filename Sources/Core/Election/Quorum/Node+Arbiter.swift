@@ -106,7 +106,7 @@ extension Node {
     guard let incarnation = session.bootID else { return nil }
     switch PeerStatus(session).death {
     case .silence: return nil
-    case .farewell: return Release(incarnation: incarnation, term: .max)
+    case .shutdownNotice: return Release(incarnation: incarnation, term: .max)
     case .obituary: return Release(incarnation: incarnation, term: Terms.after(group.terms.ofMasters))
     case nil:
       guard session.isAlive, let record = group.peers[session.node].record, record.state != .master, !record.isClaiming

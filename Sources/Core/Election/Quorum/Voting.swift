@@ -133,8 +133,8 @@ struct Voting: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) -> Bool {
     guard vote.node != context.here else { return false }
-    let isDeaf: Bool = context.peers[vote.node].deafSince != nil
-    let ends: Instant? = isDeaf ? vote.ends ?? quorum.leaseEnds[vote.node] ?? context.now : nil
+    let isOneWay: Bool = context.peers[vote.node].oneWaySince != nil
+    let ends: Instant? = isOneWay ? vote.ends ?? quorum.leaseEnds[vote.node] ?? context.now : nil
     if ends != vote.ends {
       self.vote?.ends = ends
       outbox.isDirty = true
@@ -171,7 +171,7 @@ struct Voting: Hashable, Codable, Sendable {
     /// How many voters that are heard have not answered yet.
     let open: Int
     /// Whether the nodes are no majority even with those.
-    let isHopeless: Bool
+    let isUnwinnable: Bool
     /// Whether any has answered no.
     let isRefused: Bool
   }
@@ -196,7 +196,7 @@ struct Voting: Hashable, Codable, Sendable {
     return Count(
       isMajority: votes + (isArbitrated == true ? quorum.arbiterVotes : 0) >= quorum.majority,
       open: open,
-      isHopeless: votes + open < quorum.majority,
+      isUnwinnable: votes + open < quorum.majority,
       isRefused: answered.contains { peers[$0].record?.grants == false }
     )
   }

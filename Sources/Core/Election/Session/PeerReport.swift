@@ -14,7 +14,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
   /// When its maintenance ends by itself, by our clock.
   package let maintenanceEnd: Instant?
   /// Since when the peer has said that it does not hear us; nil while it does.
-  package let deafSince: Instant?
+  package let oneWaySince: Instant?
   /// When it said all this, in nanoseconds of its own clock.
   var writtenAt: Int64
 
@@ -30,7 +30,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
     let end: Instant? = heartbeat.host?.maintenanceEnd
     let known: Instant? = former?.host?.maintenanceEnd == end ? former?.maintenanceEnd : nil
     maintenanceEnd = known ?? end.map { now + max($0 - Instant(nanoseconds: heartbeat.sentAt), .zero) }
-    deafSince = hearsUs ? nil : former?.deafSince ?? now
+    oneWaySince = hearsUs ? nil : former?.oneWaySince ?? now
     writtenAt = heartbeat.sentAt
   }
 }

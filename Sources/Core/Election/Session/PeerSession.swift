@@ -26,7 +26,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     /// Its silence, and so many unanswered challenges.
     case silence(challenges: Int)
     /// Its shutdown notice: nothing of this incarnation is heard any more.
-    case farewell
+    case shutdownNotice
     /// Its guardian. An agent that had only hung may speak again.
     case obituary
   }
@@ -310,7 +310,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   /// Whether the peer hears us; nil while nothing of it arrives. It takes a moment to do so after either has started.
   package func hearsUs(at now: Instant) -> Bool? {
-    if isAlive { return report?.deafSince.map { now - $0 < detectionTime } ?? true }
+    if isAlive { return report?.oneWaySince.map { now - $0 < detectionTime } ?? true }
     // A peer that has not heard us since it started cannot answer our challenge, and so is never admitted.
     guard isChallenged(at: now), let first = admission.firstAttempt, now - first > detectionTime else { return nil }
     return false

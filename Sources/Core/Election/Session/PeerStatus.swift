@@ -9,7 +9,7 @@ package struct PeerStatus: Hashable, Sendable {
   /// Alive, and hearing us.
   package let isTwoWay: Bool
   /// Since when it says that it does not hear us.
-  package let deafSince: Instant?
+  package let oneWaySince: Instant?
   /// The fingerprint of its configuration; nil before it has said anything.
   package let fingerprint: UInt64?
   /// Whether its version forwards to a draining node, and lets one take the group back.
@@ -23,14 +23,14 @@ package struct PeerStatus: Hashable, Sendable {
 
   package enum Death: Hashable, Codable, Sendable {
     case silence(Duration, challenges: Int)
-    case farewell
+    case shutdownNotice
     case obituary
   }
 
   package init(_ session: PeerSession) {
     isAlive = session.isAlive
     isTwoWay = session.isTwoWay
-    deafSince = session.isAlive ? session.report?.deafSince : nil
+    oneWaySince = session.isAlive ? session.report?.oneWaySince : nil
     fingerprint = session.report?.fingerprint
     knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
     knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
@@ -41,13 +41,13 @@ package struct PeerStatus: Hashable, Sendable {
     self.death =
       switch death {
       case .silence(let challenges): .silence(since - lastHeard, challenges: challenges)
-      case .farewell: .farewell
+      case .shutdownNotice: .shutdownNotice
       case .obituary: .obituary
       }
   }
 
   private init() {
-    (isAlive, isTwoWay, deafSince, fingerprint, death) = (false, false, nil, nil, nil)
+    (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
     (knowsDrains, knowsRideThrough) = (false, false)
   }
 

@@ -43,13 +43,13 @@ extension PeerSession {
 
   /// Whether the peer has sent its shutdown notice.
   var hasLeft: Bool {
-    if case .dead(_, _, .farewell) = liveness { true } else { false }
+    if case .dead(_, _, .shutdownNotice) = liveness { true } else { false }
   }
 
   /// Handles a shutdown notice: the peer is dead at once.
   package mutating func left(at now: Instant) {
     guard let lastHeard else { return }
-    liveness = .dead(lastHeard: lastHeard, since: now, .farewell)
+    liveness = .dead(lastHeard: lastHeard, since: now, .shutdownNotice)
   }
 
   // MARK: How certain a verdict is

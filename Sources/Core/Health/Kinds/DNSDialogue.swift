@@ -7,7 +7,7 @@ package struct DNSDialogue: Dialogue {
   private let probe: DNSProbe
   private let query: DNSQuery
   private var bytes: [UInt8] = []
-  package let farewell: [UInt8] = []
+  package let closingBytes: [UInt8] = []
 
   package init(_ probe: DNSProbe, id: UInt16) {
     self.probe = probe

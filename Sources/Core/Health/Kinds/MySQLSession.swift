@@ -46,7 +46,7 @@ package struct MySQLSession: Dialogue {
   }
 
   /// Without it the server logs an aborted connection.
-  package var farewell: [UInt8] {
+  package var closingBytes: [UInt8] {
     if case .loggingIn = state { [] } else { MySQLPacket.quit.bytes }
   }
 

@@ -50,7 +50,7 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
 package struct PostgresDialogue: Dialogue {
   private let probe: PostgresProbe
   private var reader = PostgresReader()
-  package private(set) var farewell: [UInt8] = []
+  package private(set) var closingBytes: [UInt8] = []
 
   package init(_ probe: PostgresProbe) { self.probe = probe }
 
@@ -65,7 +65,7 @@ package struct PostgresDialogue: Dialogue {
     case .malformed(let bytes): return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
     case .authentication(.ok):
       // It lets us in as we are, so we take leave: Terminate.
-      farewell = PostgresRequest.terminate
+      closingBytes = PostgresRequest.terminate
       return .complete(fault: nil, said: "accepts the connection without authentication")
     case .authentication: return .complete(fault: nil, said: "requests authentication")
     case .error(let code, let message): return Self.verdict(onError: code, message)
@@ -96,7 +96,7 @@ package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
 
   package var faultSoFar: ProbeOutcome? { inner.faultSoFar }
   package var canGoOn: Bool { isAgreed && inner.canGoOn }
-  package var farewell: [UInt8] { inner.farewell }
+  package var closingBytes: [UInt8] { inner.closingBytes }
   package var evidence: RoleEvidence? { inner.evidence }
   package var warning: String? { inner.warning }
 

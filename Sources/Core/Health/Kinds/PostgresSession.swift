@@ -46,7 +46,7 @@ package struct PostgresSession: Dialogue {
   }
 
   /// In place of a password, the server would log it as a violation of the protocol.
-  package var farewell: [UInt8] {
+  package var closingBytes: [UInt8] {
     if case .loggingIn = state { [] } else { PostgresRequest.terminate }
   }
 

@@ -62,7 +62,7 @@ package struct RedisDialogue: Dialogue {
     login = password.map { [Array("AUTH".utf8)] + (user.map { [Array($0.utf8)] } ?? []) + [$0] }
   }
 
-  package let farewell: [UInt8] = []
+  package let closingBytes: [UInt8] = []
 
   package var evidence: RoleEvidence? { replication?.evidence(with: details?.info) }
 

@@ -42,7 +42,7 @@ package struct ExchangeDialogue: Dialogue {
     check = BodyCheck(exchange.expect)
   }
 
-  package let farewell: [UInt8] = []
+  package let closingBytes: [UInt8] = []
 
   package mutating func question() -> [UInt8] { exchange.send }
 

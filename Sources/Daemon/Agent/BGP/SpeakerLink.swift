@@ -25,7 +25,7 @@ final class SpeakerLink: Sendable {
     /// Counts up when the lease had expired, and `routes` are those of the new one.
     var resumptions: Int = 0
     /// The shutdown message sent to the routers when the plan is removed.
-    var farewell: String = "the peer was removed"
+    var shutdownMessage: String = "the peer was removed"
   }
 
   enum News: Sendable {
@@ -61,7 +61,7 @@ final class SpeakerLink: Sendable {
 
   /// Has the sessions ended with a Cease, and waits for that for a second at most.
   func finish() {
-    change { ($0.plan, $0.farewell) = (nil, "Baton is stopping") }
+    change { ($0.plan, $0.shutdownMessage) = (nil, "Baton is stopping") }
     for _ in 0..<1000 where isSpeaking.load(ordering: .sequentiallyConsistent) { usleep(1000) }
   }
 
@@ -136,7 +136,7 @@ private struct Briefing {
     guard !isOver else { return [] }
     guard let new = wanted.plan else {
       isOver = true
-      return [.stop(wanted.farewell)]
+      return [.stop(wanted.shutdownMessage)]
     }
     var orders: [SpeakerOrder] = []
     if wanted.routesVersion != routesVersion { orders.append(.routes(Array(wanted.routes.values))) }

@@ -114,7 +114,7 @@ extension ServiceReport {
       name: service.name,
       traffic: service.traffic.map(\.readable),
       scheduler: service.scheduler.rawValue,
-      state: balancer.isSorry ? .sorry : balancer.isDesperate ? .desperate : .serving,
+      state: balancer.isSorry ? .sorry : balancer.isFailingOpen ? .desperate : .serving,
       weight: balancer.fitWeight,
       quorum: service.quorum,
       sorryServer: service.sorryServer?.name,
@@ -149,7 +149,7 @@ extension ServerReport {
       weight: Int(server.server.weight),
       share: share,
       verdict: isAsked ? ProbeReport.Verdict(server.judgement.state) : .passing,
-      failure: server.isWell ? nil : server.judgement.lastFailure.map { "\($0)" },
+      failure: server.isHealthy ? nil : server.judgement.lastFailure.map { "\($0)" },
       drain: server.quiescence.map { quiescence in
         QuiesceState(
           since: .now + (quiescence.since - now),

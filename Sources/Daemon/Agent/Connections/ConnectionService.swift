@@ -34,7 +34,7 @@ final class ConnectionService: Sendable {
     /// Whether the peers or the configuration may have changed.
     var hasChanged: Bool = false
     /// Fulfilled when the last work is done.
-    var farewell: EventLoopPromise<Void>?
+    var shutdown: EventLoopPromise<Void>?
     var isSignalled: Bool = false
   }
 
@@ -46,7 +46,7 @@ final class ConnectionService: Sendable {
   /// Room for the windows of many peers. Only a flood fills it.
   private static let mostDatagrams: Int = 1024
   /// The longest that a stop waits for the last list to be acknowledged, and for the aborts.
-  private static let farewellTimeout: Duration = .seconds(3)
+  private static let shutdownTimeout: Duration = .seconds(3)
   /// How old the view of the node may be. The groups in force change without an event while the nodes' files differ.
   private static let viewLifetime: Duration = .seconds(1)
 
@@ -116,8 +116,8 @@ final class ConnectionService: Sendable {
   func finish(on loop: any EventLoop) {
     guard isRunning.exchange(false, ordering: .relaxed) else { return }
     let done: EventLoopPromise<Void> = loop.makePromise()
-    let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(Self.farewellTimeout)) { done.succeed() }
-    post { $0.farewell = done }
+    let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(Self.shutdownTimeout)) { done.succeed() }
+    post { $0.shutdown = done }
     try? done.futureResult.wait()
     timer.cancel()
   }
@@ -127,7 +127,7 @@ final class ConnectionService: Sendable {
   private func run(_ host: KernelConnections, _ journal: JournalService) {
     var tracker = ConnectionTracker()
     var viewedAt: Instant?
-    var farewell: EventLoopPromise<Void>?
+    var shutdown: EventLoopPromise<Void>?
     while true {
       let news: Inbox = inbox.withLock { exchange(&$0, with: Inbox()) }
       if news.hasChanged || viewedAt.map({ host.now - $0 >= Self.viewLifetime }) ?? true {
@@ -136,8 +136,8 @@ final class ConnectionService: Sendable {
       }
       tracker.follow(news.notices, at: host.now)
       for datagram in news.datagrams { receive(datagram, &tracker, host) }
-      if let promise = news.farewell {
-        farewell = promise
+      if let promise = news.shutdown {
+        shutdown = promise
         tracker.leave(host)
       }
       let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
@@ -145,14 +145,14 @@ final class ConnectionService: Sendable {
       if !tracker.isTickling { host.exemption.remove() }
       // Only now, so that the list is under way before the drain can end.
       for (census, count) in zip(news.censuses, counts) { census.answer(count) }
-      let resets: [String: ResetCount] = tracker.takeResets(at: farewell != nil && tracker.isFinished ? nil : host.now)
+      let resets: [String: ResetCount] = tracker.takeResets(at: shutdown != nil && tracker.isFinished ? nil : host.now)
       publish(resets, tracker.listed, drained: news.drained, journal)
       if tracker.hasOverflowed {
         host.warn(
           "more than \(ConnectionList.limit) connections are open; clients beyond that are not reset after a move"
         )
       }
-      if let farewell, tracker.isFinished { return farewell.succeed() }
+      if let shutdown, tracker.isFinished { return shutdown.succeed() }
       wait(until: deadline)
     }
   }

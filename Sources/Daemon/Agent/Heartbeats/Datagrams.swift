@@ -67,7 +67,7 @@ final class PendingDatagramReader: ChannelDuplexHandler {
   private let clock: () -> Instant
   private var rate = RateMeter()
   /// How many readings in a row have left something behind.
-  private var arrears = 0
+  private var incompleteReads = 0
 
   /// How long a datagram may wait in a flood: the shortest time between two challenges.
   private static let pause = TimeAmount.milliseconds(1)
@@ -81,7 +81,7 @@ final class PendingDatagramReader: ChannelDuplexHandler {
 
   /// NIO asks here whether it is to watch the socket again.
   func read(context: ChannelHandlerContext) {
-    guard rate.isFlood, arrears == 0 else { return context.read() }
+    guard rate.isFlood, incompleteReads == 0 else { return context.read() }
     context.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
       // The descriptor of a socket that was closed may be another's by now.
       guard context.channel.isActive else { return }
@@ -94,10 +94,10 @@ final class PendingDatagramReader: ChannelDuplexHandler {
   func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 
   private func take(_ count: Int, besides first: Int = 0) {
-    arrears = count < datagramsAtOnce ? 0 : arrears + 1
+    incompleteReads = count < datagramsAtOnce ? 0 : incompleteReads + 1
     // A real-time thread that never sleeps is killed (`Realtime.longestRun`). Sleep only now and then: getting the CPU
     // back may take long enough to delay a heartbeat.
-    if arrears % 64 == 63 { usleep(50) }
+    if incompleteReads % 64 == 63 { usleep(50) }
     rate.note(first + count, at: clock())
   }
 }

@@ -89,7 +89,7 @@ final class HookService: Sendable {
   func notify(_ event: ServiceEvent) {
     let (hook, server): (Hook, RealServer)
     switch event.change {
-    case .serverUp(let well): (hook, server) = (.serverUp, well)
+    case .serverUp(let healthy): (hook, server) = (.serverUp, healthy)
     case .serverDown(let failed, _): (hook, server) = (.serverDown, failed)
     case .quorumLost, .quorumRegained, .quiesced, .becameIdle, .resumed: return
     }

@@ -42,7 +42,7 @@ extension Snapshot {
     case .unheard: .unknown
     case .alive: .alive
     case .suspect: .suspect
-    case .dead(_, _, .farewell): .leaving
+    case .dead(_, _, .shutdownNotice): .leaving
     case .dead: .dead
     }
   }

@@ -139,8 +139,8 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     state = .over
     guard let channel else { return }
     gate.reset()
-    if let farewell = dialogue?.farewell, !farewell.isEmpty {
-      channel.pipeline.syncOperations.writeAndFlush(NIOAny(ByteBuffer(bytes: farewell)), promise: nil)
+    if let closingBytes = dialogue?.closingBytes, !closingBytes.isEmpty {
+      channel.pipeline.syncOperations.writeAndFlush(NIOAny(ByteBuffer(bytes: closingBytes)), promise: nil)
     }
     channel.close(mode: .output, promise: nil)
     let deadline = channel.eventLoop.scheduleTask(in: Connecting.lingerTime) { channel.close(promise: nil) }

@@ -18,7 +18,7 @@ final class ProcessClient: ProbeClient {
   private var poller: BlockingPoller<ProcessLook.Reading>?
   private var running: [Int32: Running] = [:]
   /// Whether what counts is that all run.
-  private var isWell = false
+  private var isHealthy = false
   /// The end of the time in which what is missing may be made up for.
   private var settling: Scheduled<Void>?
 
@@ -92,10 +92,10 @@ final class ProcessClient: ProbeClient {
     guard let fault else {
       settling?.cancel()
       settling = nil
-      isWell = true
+      isHealthy = true
       return nil
     }
-    guard isWell, watch.debounce > .zero else { return fault }
+    guard isHealthy, watch.debounce > .zero else { return fault }
     if settling == nil {
       settling = loop.assumeIsolated().scheduleTask(in: TimeAmount(watch.debounce)) { [weak self] in self?.settle() }
     }
@@ -104,7 +104,7 @@ final class ProcessClient: ProbeClient {
 
   private func settle() {
     settling = nil
-    isWell = false
+    isHealthy = false
     poller?.news()
   }
 

@@ -172,7 +172,7 @@ package struct QuorumMeasurement: Sendable {
       MonotonicClock.sleep(for: duration)
     case .handover: try agent.handOver(from: alpha, to: beta)
     case .stop: bench.agents[alpha.number].signal(SIGTERM)
-    case .failedProbe: try bench.services[alpha.number].fallSick()
+    case .failedProbe: try bench.services[alpha.number].failHealthCheck()
     case .etcdAway: return try outlastEtcd(bench)
     case .leaderDies, .leaderHangs, .slowEtcd:
       guard let etcd else { return }

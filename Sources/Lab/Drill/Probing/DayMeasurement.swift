@@ -64,7 +64,7 @@ struct DayMeasurement {
     narrate("services: a day of \(attempts) attempts each: \(kinds.map(\.title).joined(separator: "; "))")
     let stand = try ProbeTestbed(agent: agent, plan: plan, workspace: workspace)
     defer { stand.tearDown() }
-    try stand.waitUntilWell(plan.questions.map { $0.question(on: stand.host).name })
+    try stand.waitUntilHealthy(plan.questions.map { $0.question(on: stand.host).name })
     let before = try tallies(of: kinds, stand)
     let begin = MonotonicClock.now
     var now = before

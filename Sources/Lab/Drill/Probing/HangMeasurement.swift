@@ -34,7 +34,7 @@ struct HangMeasurement {
     defer { try? tap.stop() }
     var times: [ProbeKind: [(request: Duration, hang: Duration)]] = [:]
     for number in 0..<runs {
-      try stand.waitUntilWell(kinds.map(\.rawValue))
+      try stand.waitUntilHealthy(kinds.map(\.rawValue))
       // Each hang begins at another moment of the interval.
       MonotonicClock.sleep(for: .milliseconds(Int64.random(in: 0..<1_000)))
       narrate("services: SIGSTOP (\(number + 1) of \(runs))")

@@ -95,16 +95,16 @@ package final class ProbeTestbed {
   /// Waits until probes pass.
   ///
   /// - Throws: When they do not come to: there is nothing to judge then.
-  package func waitUntilWell(_ names: some Collection<String>) throws(DrillError) {
-    var sick: [String] = []
-    let isWell = MonotonicClock.wait(atMost: .seconds(20), every: .milliseconds(50)) {
+  package func waitUntilHealthy(_ names: some Collection<String>) throws(DrillError) {
+    var unhealthy: [String] = []
+    let isHealthy = MonotonicClock.wait(atMost: .seconds(20), every: .milliseconds(50)) {
       let probes = self.probes
-      sick = names.filter { probes[$0]?.verdict != .passing }
-      return sick.isEmpty
+      unhealthy = names.filter { probes[$0]?.verdict != .passing }
+      return unhealthy.isEmpty
     }
-    guard isWell else {
+    guard isHealthy else {
       let words = probes
-      let said = sick.map { "\($0) (\(words[$0]?.lastOutcome ?? "not asked"))" }.joined(separator: ", ")
+      let said = unhealthy.map { "\($0) (\(words[$0]?.lastOutcome ?? "not asked"))" }.joined(separator: ", ")
       throw DrillError("wait for", "the probes to pass", "\(said)\n\(Self.logTail(agent, lab))")
     }
   }

@@ -48,7 +48,7 @@ struct WordsMeasurement {
     defer { stand.tearDown() }
     let bounds = try agent.printedBounds(on: stand.host)
     let names = plan.questions.map { $0.question(on: stand.host).name }
-    try stand.waitUntilWell(names)
+    try stand.waitUntilHealthy(names)
     let sightings = try withoutActuallyEscaping(narrate) { (narrate) throws(DrillError) in
       var stage = Stage(stand: stand, bounds: bounds, narrate: narrate)
       try stage.play(kinds, hostile: hostile)
@@ -116,7 +116,7 @@ private struct Stage {
     if kinds.contains(.http) {
       narrate("services: /health answers 500")
       let moment = MonotonicClock.now
-      try stand.service(.nginx).fallSick()
+      try stand.service(.nginx).failHealthCheck()
       sight(.wrongStatus, .http, since: moment)
       try stand.service(.nginx).recover()
     }
@@ -142,7 +142,7 @@ private struct Stage {
     let hung = try strike(servers) { $0.hang() }
     for kind in lasting where kind.asksTheProcess { sight(.hang, kind, since: hung[kind.server]) }
     for server in servers { try stand.service(server).resume() }
-    try stand.waitUntilWell(lasting.map(\.rawValue))
+    try stand.waitUntilHealthy(lasting.map(\.rawValue))
     narrate("services: kill -9")
     let killed = try strike(servers) { service in
       defer { service.crash() }
@@ -150,7 +150,7 @@ private struct Stage {
     }
     for kind in lasting { sight(.kill, kind, since: killed[kind.server]) }
     try stand.restart(servers)
-    try stand.waitUntilWell(lasting.map(\.rawValue))
+    try stand.waitUntilHealthy(lasting.map(\.rawValue))
     narrate("services: stop")
     let stopped = try strike(servers) { service in
       defer { service.stop() }
@@ -193,14 +193,14 @@ private struct Stage {
     let deadline = max(moment, MonotonicClock.now) + bound + .seconds(5)
     let change = stand.verdicts.wait(for: probe, isPassing: false, since: moment, until: deadline)
     let elapsed = change.map { $0.time - moment }
-    let isWellSaid = change?.outcome.hasPrefix(phrase) ?? false
+    let hasPhrase = change?.outcome.hasPrefix(phrase) ?? false
     let finding = Finding(
       subject: "\(mode.rawValue): \(title)",
-      measured: change.map { "\(($0.time - moment).readable): \($0.outcome)\(isWellSaid ? "" : ", not \(phrase)")" }
+      measured: change.map { "\(($0.time - moment).readable): \($0.outcome)\(hasPhrase ? "" : ", not \(phrase)")" }
         ?? "no verdict",
       budget: "≤ \(bound.readable)",
-      passed: isWellSaid && (elapsed ?? .zero) <= bound,
-      figures: ["bound": bound.milliseconds, "rightWords": isWellSaid ? 1 : 0]
+      passed: hasPhrase && (elapsed ?? .zero) <= bound,
+      figures: ["bound": bound.milliseconds, "rightWords": hasPhrase ? 1 : 0]
         .merging(elapsed.map { ["elapsed": $0.milliseconds] } ?? [:]) { $1 }
     )
     narrate("  \(finding.subject): \(finding.measured)")

@@ -32,7 +32,7 @@ package struct RoutedPlan: Sendable {
   /// More lines of the group, such as `drain: 1s`.
   package var group: [String] = []
 
-  /// A line of `group`: a probe that fails soon after `Service.fallSick`.
+  /// A line of `group`: a probe that fails soon after `Service.failHealthCheck`.
   package static let probe: String =
     "probes: { http: { http: \"http://127.0.0.1/health\", interval: 200ms, timeout: 200ms, rise: 1, fall: 2 } }"
 

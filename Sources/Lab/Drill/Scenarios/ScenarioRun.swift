@@ -184,7 +184,7 @@ package struct ScenarioRun {
       bench.expect([beta])
     case .failedProbe:
       narrate("/health answers 500 on alpha")
-      try bench.services[alpha.number].fallSick()
+      try bench.services[alpha.number].failHealthCheck()
       bench.expect([beta])
     case .cable, .cableOfTwo:
       narrate("pulling alpha's cable to the clients")

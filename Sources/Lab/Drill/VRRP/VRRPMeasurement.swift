@@ -122,7 +122,7 @@ package struct VRRPMeasurement: Sendable {
       bench.agents[alpha.number].signal(SIGTERM)
       bench.expect([beta])
     case .priority:
-      try bench.services[alpha.number].fallSick()
+      try bench.services[alpha.number].failHealthCheck()
       bench.expect([beta])
     case .powerOff:
       try bench.lab.inject(.powerOff(alpha))

@@ -44,7 +44,7 @@ final class AnycastCheck {
   }
 
   /// Why a group has not settled although all faults are over; nil if it has.
-  func complaintOfUnrest(_ group: Int, _ world: World) -> String? {
+  func unsettledReason(_ group: Int, _ world: World) -> String? {
     let name: String = Plan.groupName(group)
     for host in world.hosts.indices where world.plan.priority(of: host) > 0 {
       guard let node = world.hosts[host].agent?.node, !node.isLeaving, !node.isMoving else {

@@ -22,7 +22,7 @@ final class BlockedCheck {
     let plan: Plan = world.plan
     guard plan.pingsVIP, !plan.isRouted, plan.hasGate, !plan.hasQuorum(group), plan.strangers.isEmpty,
       world.now - disturbedAt >= Self.quiet(at: world.intervals.upperBound).nanoseconds,
-      world.hosts.allSatisfy({ isWell($0, world) })
+      world.hosts.allSatisfy({ isHealthy($0, world) })
     else { return }
     for other in world.hosts.indices where other != host {
       let isSeen: Bool = world.addresses(of: group).allSatisfy { address in
@@ -36,7 +36,7 @@ final class BlockedCheck {
     }
   }
 
-  private func isWell(_ host: Host, _ world: World) -> Bool {
+  private func isHealthy(_ host: Host, _ world: World) -> Bool {
     host.isPrompt && !host.isHeldUp && host.hasAddresses && host.linksDown.isEmpty && host.plan == world.plan
       && max(host.lastUnattended, host.wokeAt, host.floodEnds) <= disturbedAt
   }

@@ -20,7 +20,7 @@ struct Checks {
   let wire: WireLog
   let terms: TermCheck
   let reasons = ReasonCheck()
-  let sickness = SicknessCheck()
+  let allUnhealthy = AllUnhealthyCheck()
   let blocked = BlockedCheck()
   let drains = DrainCheck()
   let routes = RouteCheck()
@@ -49,7 +49,7 @@ struct Checks {
     handovers.willApply(command, world)
     answers.willApply(command, world)
     wire.willApply(command, world)
-    sickness.disturb(command, world)
+    allUnhealthy.disturb(command, world)
     blocked.willApply(command, world)
     manual.willApply(command, world)
   }

@@ -171,15 +171,15 @@ final class HandoverCheck {
 
   private func isExcused(_ group: Int, by host: Int, began: Int64, since: Int64, _ world: World) -> Bool {
     let state = world.hosts[host]
-    let doubt = Timing(interval: world.intervals.upperBound).detectionTime().nanoseconds * 2
+    let margin = Timing(interval: world.intervals.upperBound).detectionTime().nanoseconds * 2
     let verdict = world.plan.hasProbes ? (world.plan.probeInterval * 5).nanoseconds : 0
-    let isLate = state.lastUnattended >= began - doubt || !state.isPrompt
-    let isWell = state.services[group].allSatisfy { $0.state == .well && $0.seen.isEmpty }
+    let isLate = state.lastUnattended >= began - margin || !state.isPrompt
+    let isHealthy = state.services[group].allSatisfy { $0.state == .well && $0.seen.isEmpty }
     let isTroubled =
-      !world.arbiter.isWell(at: world.now) || world.arbiter.troubledAt + Arbiter.recovery.nanoseconds >= began
+      !world.arbiter.isHealthy(at: world.now) || world.arbiter.troubledAt + Arbiter.recovery.nanoseconds >= began
     if world.plan.arbiterLoss != nil, isTroubled { return true }
     if world.plan.hasQuorum, !hasMajorityOfVoters(world) { return true }
-    return touchedAt[host] >= began - verdict || refusedAt[host] >= began || isLate || !isWell
+    return touchedAt[host] >= began - verdict || refusedAt[host] >= began || isLate || !isHealthy
       || attempts[Place(host: host, group: group)]?.since != began || state.linksDown.contains("eth0")
       || (world.plan.hasHooks && !state.hooks.isQuick) || world.hosts.contains { $0.clock.ppm.magnitude > 5000 }
       || masters.contains { $0.key.group == group && $0.key.host != host && $0.value >= since }

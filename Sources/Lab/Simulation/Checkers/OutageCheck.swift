@@ -191,7 +191,7 @@ final class OutageCheck {
   /// Whether the bounds apply: every host is healthy or long dead, and at least two are alive.
   private func isCalm(_ group: Int, since: Int64, _ world: World) -> Bool {
     let living = world.hosts.filter { $0.agent != nil && $0.isPowered }
-    return living.count > 1 && world.plan.strangers.isEmpty && world.arbiter.isWell(at: world.now)
+    return living.count > 1 && world.plan.strangers.isEmpty && world.arbiter.isHealthy(at: world.now)
       && !world.plan.isAnycast && world.plan.manual.isEmpty && world.routers.speakers.allSatisfy(\.isAccepted)
       && living.allSatisfy { host in
         guard let agent = host.agent, agent.isRunning, !host.isAsleep, host.lastUnattended <= since,

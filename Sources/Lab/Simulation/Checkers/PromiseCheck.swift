@@ -4,7 +4,7 @@
 // - A failure in a calm cluster costs no more than `baton check` prints (`OutageCheck`).
 // - A handover that fails leaves a host that answers (I5, `HandoverCheck`).
 // - A host that begins to answer announces it to the neighbours.
-// - A group whose service is unhealthy everywhere comes to rest (`SicknessCheck`).
+// - A group whose service is unhealthy everywhere comes to rest (`AllUnhealthyCheck`).
 
 import Base
 import Election
@@ -15,7 +15,7 @@ enum Promise {
   case outage(trial: Int)
   case service(group: Int, by: Int, began: Int64, since: Int64, handover: String)
   case announcement(host: Int, group: Int, since: Int64, within: Duration)
-  case sickness(group: Int, since: Int64, answering: [Int]?)
+  case allUnhealthy(group: Int, since: Int64, answering: [Int]?)
 }
 
 /// Keeps what was promised.
@@ -112,8 +112,8 @@ final class PromiseCheck {
     case .outage(let trial): world.checks.outages.due(trial, world)
     case .service(let group, let host, let began, let since, let handover):
       world.checks.handovers.due(group, by: host, began: began, since: since, handover, world)
-    case .sickness(let group, let since, let answering):
-      world.checks.sickness.due(group, since: since, answering: answering, world)
+    case .allUnhealthy(let group, let since, let answering):
+      world.checks.allUnhealthy.due(group, since: since, answering: answering, world)
     case .announcement(let host, let group, let since, let span):
       let state = world.hosts[host]
       // A link that came back or a host that woke up only goes on, and a refusal leaves half of it undone.

@@ -11,7 +11,7 @@ import Settings
 /// Compares reasons with the world.
 final class ReasonCheck {
   /// The terms of the releases that each agent has taken in its present incarnation.
-  private var taken: [WireLog.Ear: UInt64] = [:]
+  private var taken: [WireLog.PeerKey: UInt64] = [:]
   /// Since when each agent has been a backup.
   private var backupSince: [WireLog.Place: Int64] = [:]
 
@@ -57,8 +57,8 @@ final class ReasonCheck {
       guard reason == .noMaster else { return "that is no reason to take a group" }
       return words.knowsMaster.contains(place) ? "it has heard of a master" : nil
     }
-    let ear = WireLog.Ear(host: host, group: group, other: other)
-    let back = WireLog.Ear(host: other, group: group, other: host)
+    let peerKey = WireLog.PeerKey(host: host, group: group, other: other)
+    let back = WireLog.PeerKey(host: other, group: group, other: host)
     let saidMaster = ([group] + origin(of: group, on: host, with: other, world)).lazy
       .compactMap { words.saidMaster[WireLog.Place(host: other, group: $0)] }.first
     let startedAt = world.hosts[host].startedAt
@@ -78,18 +78,18 @@ final class ReasonCheck {
       }
       return world.hosts[other].startedAt >= startedAt ? nil : "that was before this agent began"
     case .masterReleased:
-      if words.saidFarewell[other].map({ $0 >= startedAt }) ?? false { return nil }
-      guard saidMaster != nil, let record = words.believed[ear] else { return "it has heard nothing of that one" }
+      if words.sentShutdownNotice[other].map({ $0 >= startedAt }) ?? false { return nil }
+      guard saidMaster != nil, let record = words.believed[peerKey] else { return "it has heard nothing of that one" }
       return record.state == .master ? "what it has heard last is that it still has it" : nil
     case .handedOverBy(_, let cause):
       guard let release = words.releases[back], release.cause == cause else { return "that was never said" }
       guard release.term <= term else { return "its term is not the released one, \(release.term)" }
-      guard taken[ear].map({ $0 < release.term }) ?? true else { return "it has taken that release before" }
-      taken[ear] = release.term
+      guard taken[peerKey].map({ $0 < release.term }) ?? true else { return "it has taken that release before" }
+      taken[peerKey] = release.term
       return nil
     case .successorFailed:
-      guard words.gaveTo.contains(ear) else { return "nothing was ever released to that one" }
-      guard let record = words.believed[ear], record.state == .master, let release = words.releases[ear],
+      guard words.gaveTo.contains(peerKey) else { return "nothing was ever released to that one" }
+      guard let record = words.believed[peerKey], record.state == .master, let release = words.releases[peerKey],
         record.term >= release.term, words.verdicts[host][other] == nil
       else { return nil }
       return "it has heard that it is master"
@@ -125,8 +125,8 @@ final class ReasonCheck {
       guard other != host, let peer = world.hosts[other].agent?.node,
         let position = node.settings.nodes.firstIndex(where: { $0.name == Plan.names[other] })
       else { return false }
-      let ear = WireLog.Ear(host: host, group: group, other: other)
-      guard let informant = world.checks.wire.informants[ear], world.checks.wire.believed[ear] == nil else {
+      let peerKey = WireLog.PeerKey(host: host, group: group, other: other)
+      guard let informant = world.checks.wire.informants[peerKey], world.checks.wire.believed[peerKey] == nil else {
         return false
       }
       return node.isTwoWay(with: position) && informant.incarnation == peer.bootID
@@ -158,12 +158,12 @@ final class ReasonCheck {
       let shortest = Timing(interval: world.intervals.lowerBound).detectionTime()
       return state.clock.time(at: world.now) - agent.born >= shortest ? nil : "it has not had the time"
     case .handedOverTo:
-      guard let other, words.saidReady.contains(WireLog.Ear(host: other, group: group, other: host)) else {
+      guard let other, words.saidReady.contains(WireLog.PeerKey(host: other, group: group, other: host)) else {
         return "that one was never ready"
       }
       return nil
     case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedUnheard:
-      guard let other, words.heardMaster.contains(WireLog.Ear(host: host, group: group, other: other)) else {
+      guard let other, words.heardMaster.contains(WireLog.PeerKey(host: host, group: group, other: other)) else {
         return "it has never heard that it is"
       }
       return nil

@@ -7,7 +7,7 @@ import Election
 /// The record of what was said.
 final class WireLog {
   /// A group on a host, and another host that is spoken to or heard.
-  struct Ear: Hashable {
+  struct PeerKey: Hashable {
     let host: Int
     let group: WireID
     let other: Int
@@ -26,20 +26,20 @@ final class WireLog {
 
   /// When each host first said that it is master, and in which incarnation; and when each said that it is leaving.
   private(set) var saidMaster: [Place: (incarnation: Int, at: Int64)] = [:]
-  private(set) var saidFarewell: [Int: Int64] = [:]
+  private(set) var sentShutdownNotice: [Int: Int64] = [:]
   /// What each host has released to another one, and whose offers it has said that it is ready for.
-  private(set) var releases: [Ear: Release] = [:]
-  private(set) var saidReady: Set<Ear> = []
+  private(set) var releases: [PeerKey: Release] = [:]
+  private(set) var saidReady: Set<PeerKey> = []
   /// What each agent believes that it has heard of another host last in its present incarnation, and the masters that
   /// it has heard.
-  private(set) var believed: [Ear: GroupRecord] = [:]
-  private(set) var heardMaster: Set<Ear> = []
+  private(set) var believed: [PeerKey: GroupRecord] = [:]
+  private(set) var heardMaster: Set<PeerKey> = []
   /// Where a backup has heard of any master since it was none, nor had failed to hand the group over.
   private(set) var knowsMaster: Set<Place> = []
   /// By whom, in which incarnation and under which configuration, each agent has heard of a group.
-  private(set) var informants: [Ear: (incarnation: UInt64, fingerprint: UInt64)] = [:]
+  private(set) var informants: [PeerKey: (incarnation: UInt64, fingerprint: UInt64)] = [:]
   /// The successors to which each host has released a group.
-  private(set) var gaveTo: Set<Ear> = []
+  private(set) var gaveTo: Set<PeerKey> = []
   /// When each host's guardian last said that its agent is gone.
   private(set) var obituaries: [Int: Int64] = [:]
   /// The peers that each agent has declared dead by their silence, and the figures that it reported.
@@ -71,7 +71,7 @@ final class WireLog {
 
   /// A host puts something onto the wire.
   func said(_ heartbeat: Heartbeat, _ host: Int, _ world: World) {
-    if heartbeat.flags.contains(.leaving) { saidFarewell[host] = world.now }
+    if heartbeat.flags.contains(.leaving) { sentShutdownNotice[host] = world.now }
     for record in heartbeat.groups {
       if record.state == .master {
         let place = Place(host: host, group: Plan.id(of: record.id))
@@ -80,11 +80,11 @@ final class WireLog {
       guard record.handover == .release || record.handover == .ready,
         let peer = Plan.names.firstIndex(where: { WireID(name: $0) == record.handoverPeer })
       else { continue }
-      let ear = Ear(host: host, group: Plan.id(of: record.id), other: peer)
+      let peerKey = PeerKey(host: host, group: Plan.id(of: record.id), other: peer)
       if record.handover == .ready {
-        saidReady.insert(ear)
+        saidReady.insert(peerKey)
       } else {
-        releases[ear] = Release(term: record.term, cause: record.cause)
+        releases[peerKey] = Release(term: record.term, cause: record.cause)
       }
     }
   }
@@ -108,11 +108,11 @@ final class WireLog {
     for record in heartbeat.groups {
       let index = node.index(of: record.id) ?? node.groups.firstIndex { Plan.id(of: $0.id) == Plan.id(of: record.id) }
       guard let index, node.groups[index].peers.contains(where: { $0.record == record }) else { continue }
-      let ear = Ear(host: host, group: Plan.id(of: record.id), other: other)
-      believed[ear] = record
-      informants[ear] = (heartbeat.bootID, heartbeat.fingerprint)
+      let peerKey = PeerKey(host: host, group: Plan.id(of: record.id), other: other)
+      believed[peerKey] = record
+      informants[peerKey] = (heartbeat.bootID, heartbeat.fingerprint)
       guard record.state == .master else { continue }
-      heardMaster.insert(ear)
+      heardMaster.insert(peerKey)
       if node.groups[index].publicState == .backup {
         knowsMaster.insert(Place(host: host, group: Plan.id(of: record.id)))
       }
@@ -141,7 +141,7 @@ final class WireLog {
       knowsMaster.remove(Place(host: host, group: Plan.id(of: WireID(name: group))))
     case .transition(let group, _, _, _, .handedOverTo(let node, _)):
       guard let other = Plan.names.firstIndex(of: node) else { return }
-      gaveTo.insert(Ear(host: host, group: Plan.id(of: WireID(name: group)), other: other))
+      gaveTo.insert(PeerKey(host: host, group: Plan.id(of: WireID(name: group)), other: other))
     case .reconfigured: knowsMaster = knowsMaster.filter { $0.host != host }
     default: break
     }

@@ -70,20 +70,20 @@ extension World {
   }
 
   /// Hands something to a host's agent: now, or once it gets to look.
-  func give(_ mail: Agent.Mail, to host: Int) {
+  func give(_ incoming: Agent.Incoming, to host: Int) {
     guard let agent = hosts[host].agent else { return }
     guard agent.isFree else {
       // Only what comes through a socket can be lost for want of room.
-      if case .datagram = mail, agent.inbox.count >= Agent.inboxLimit { return }
-      agent.inbox.append(mail)
+      if case .datagram = incoming, agent.inbox.count >= Agent.inboxLimit { return }
+      agent.inbox.append(incoming)
       return
     }
-    handle(mail, host)
+    handle(incoming, host)
     goOn(host)
   }
 
-  private func handle(_ mail: Agent.Mail, _ host: Int) {
-    switch mail {
+  private func handle(_ incoming: Agent.Incoming, _ host: Int) {
+    switch incoming {
     case .input(.addressesLost(let former, let addresses)):
       // The kernel names the address alone, which a reload may have put into another group meanwhile.
       let group = hosts[host].agent?.node.groups.first {
@@ -171,9 +171,9 @@ extension World {
       } else if agent.isTimerDue, agent.inbox.isEmpty {
         agent.isTimerDue = false
         handle(.timer, host)
-      } else if let mail = agent.inbox.first {
+      } else if let incoming = agent.inbox.first {
         agent.inbox.removeFirst()
-        handle(mail, host)
+        handle(incoming, host)
       } else {
         if agent.owesPlan { sendPlan(agent, host) }
         return

@@ -90,7 +90,7 @@ extension World {
       } else {
         hosts[host].services[group][probe] = LocalService(state: service)
       }
-      checks.sickness.serviceChanged(self)
+      checks.allUnhealthy.serviceChanged(self)
     case .database(let host, let group, let step):
       databases.apply(step, at: Place(host: host, group: group))
       // The checks know only healthy and unhealthy services.

@@ -58,7 +58,7 @@ extension World {
     case .kept(let group):
       return checks.hiccups.complaint(of: group, self).map { ("Expectation", "\(expectation), but \($0)") }
     case .settled(let best):
-      let complaint = (0..<plan.groups).lazy.compactMap { self.complaintOfUnrest($0, best: best) }.first
+      let complaint = (0..<plan.groups).lazy.compactMap { self.unsettledReason($0, best: best) }.first
       return (complaint ?? complaintOfLeftovers()).map { ("I3", $0) }
     // A reload may have removed it.
     case .outage(let group, _) where group >= plan.groups: return nil
@@ -74,8 +74,8 @@ extension World {
     }
   }
 
-  private func complaintOfUnrest(_ group: Int, best: Bool) -> String? {
-    if plan.isAnycast { return checks.anycast.complaintOfUnrest(group, self) }
+  private func unsettledReason(_ group: Int, best: Bool) -> String? {
+    if plan.isAnycast { return checks.anycast.unsettledReason(group, self) }
     let found = answering(group: group)
     guard found.count == 1, let master = found.first else {
       return "\(names(found)) answers for \(Plan.groupName(group)), though all is well"

@@ -66,7 +66,7 @@ extension World {
     let beat = Guardian.Beat(due: ends + Timing.kernelTick, obituaries: agent.obituaries)
     agent.lastBeat = beat
     guard let guardian = hosts[host].guardian else { return }
-    if agent.attention.isLost(isAllRead: guardian.mail.isEmpty, at: hosts[host].clock.time(at: now)) {
+    if agent.attention.isLost(isAllRead: guardian.inbox.isEmpty, at: hosts[host].clock.time(at: now)) {
       note("the agent kills a guardian that does not read", of: host)
       return crashGuardian(host)
     }
@@ -80,11 +80,11 @@ extension World {
   }
 
   /// Sends a guardian something, which it reads at once if it can.
-  func send(_ mail: Guardian.Mail, _ host: Int) {
+  func send(_ incoming: Guardian.Incoming, _ host: Int) {
     guard let guardian = hosts[host].guardian else { return }
-    if !guardian.isStopped, guardian.mail.isEmpty { return hear(mail, host) }
+    if !guardian.isStopped, guardian.inbox.isEmpty { return hear(incoming, host) }
     // What does not fit is lost.
-    if guardian.mail.count < Guardian.mailLimit { hosts[host].guardian?.mail.append(mail) }
+    if guardian.inbox.count < Guardian.inboxLimit { hosts[host].guardian?.inbox.append(incoming) }
   }
 
   /// Sends a signal to the service: it goes to the guardian, or to an agent that has none.
@@ -93,8 +93,8 @@ extension World {
     send(.input(signal == .stop ? .stop : .reload), host)
   }
 
-  private func hear(_ mail: Guardian.Mail, _ host: Int) {
-    switch mail {
+  private func hear(_ incoming: Guardian.Incoming, _ host: Int) {
+    switch incoming {
     case .input(let input): feed(input, host)
     case .beat(let beat):
       hosts[host].guardian?.obituaries = beat.obituaries
@@ -129,9 +129,9 @@ extension World {
   /// The guardian reads what there is, and then looks at the clock.
   func guardianLooks(_ host: Int) {
     if hosts[host].isAsleep { return schedule(.guardian(host: host), in: .milliseconds(10)) }
-    while let guardian = hosts[host].guardian, !guardian.isStopped, let mail = guardian.mail.first {
-      hosts[host].guardian?.mail.removeFirst()
-      hear(mail, host)
+    while let guardian = hosts[host].guardian, !guardian.isStopped, let incoming = guardian.inbox.first {
+      hosts[host].guardian?.inbox.removeFirst()
+      hear(incoming, host)
     }
     if hosts[host].guardian?.isStopped == false { feed(.timer, host) }
   }

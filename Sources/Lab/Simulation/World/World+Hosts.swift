@@ -33,7 +33,7 @@ extension World {
     hosts[host].end = end
     hosts[host].lastUnattended = now
     if hosts[host].guardian != nil {
-      hosts[host].guardian?.mail.append(.input(.closed))
+      hosts[host].guardian?.inbox.append(.input(.closed))
       schedule(.guardian(host: host), in: span)
     }
     checks.promises.agentGone(host, self)
@@ -218,19 +218,19 @@ extension World {
     _ probe: Int,
     for asker: Int
   ) -> ProbeOutcome {
-    let isWell =
+    let isHealthy =
       switch state {
       case .well: true
       case .ill: false
       case .erratic: hosts[asker].luck.chance(0.5)
       case .flapping: flap(&hosts[host].services[group][probe].run, &hosts[asker].luck)
       }
-    return isWell ? .passed(.milliseconds(1)) : .refused
+    return isHealthy ? .passed(.milliseconds(1)) : .refused
   }
 
-  private func flap(_ run: inout (isWell: Bool, rest: Int), _ luck: inout Dice) -> Bool {
-    run = run.rest > 0 ? (run.isWell, run.rest - 1) : (!run.isWell, luck.number(0...5))
-    return run.isWell
+  private func flap(_ run: inout (isHealthy: Bool, rest: Int), _ luck: inout Dice) -> Bool {
+    run = run.rest > 0 ? (run.isHealthy, run.rest - 1) : (!run.isHealthy, luck.number(0...5))
+    return run.isHealthy
   }
 
   /// Whether a host can ask something of another one by its first address; TCP gets through any weather.

@@ -9,7 +9,7 @@ package struct Service: Sendable {
   /// Which it is.
   package let server: Server
   private let process: ChildProcess
-  private let sickness: String
+  private let failureFile: String
 
   /// The TCP port that clients ask.
   package static let port = Server.web.port
@@ -30,7 +30,7 @@ package struct Service: Sendable {
   ) throws(DrillError) {
     self.server = server
     let directory = server.directory(on: host)
-    sickness = directory + "/sick"
+    failureFile = directory + "/sick"
     process = try ChildProcess(
       try server.command(on: host, fallback: fallback),
       in: host.namespace,
@@ -81,9 +81,9 @@ package struct Service: Sendable {
     process.signal(SIGKILL)
   }
 
-  /// Undoes `fallSick`.
+  /// Undoes `failHealthCheck`.
   package func recover() {
-    unlink(sickness)
+    unlink(failureFile)
   }
 
   /// Asks it to stop, as its service manager would.
@@ -112,7 +112,7 @@ package struct Service: Sendable {
   }
 
   /// Makes `/health` answer 500, while `/` goes on.
-  package func fallSick() throws(DrillError) {
-    try Files.write("", to: sickness)
+  package func failHealthCheck() throws(DrillError) {
+    try Files.write("", to: failureFile)
   }
 }

@@ -9,8 +9,8 @@ package enum WebServer {
   ///
   /// - Parameters:
   ///   - name: What to answer.
-  ///   - sickness: While a file with this path exists, `/health` is answered with 500.
-  package static func serve(name: String, sickness: String) throws(DrillError) -> Never {
+  ///   - failureFile: While a file with this path exists, `/health` is answered with 500.
+  package static func serve(name: String, failureFile: String) throws(DrillError) -> Never {
     let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_NONBLOCK | O_CLOEXEC, 0)
     guard listener >= 0 else { throw .system("open", "a socket") }
     var yes: Int32 = 1
@@ -29,7 +29,7 @@ package enum WebServer {
     while true {
       poll(&polled, nfds_t(polled.count), -1)
       for index in polled.indices.dropFirst().reversed() where polled[index].revents != 0 {
-        if !answer(polled[index].fd, name: name, sickness: sickness) {
+        if !answer(polled[index].fd, name: name, failureFile: failureFile) {
           close(polled[index].fd)
           polled.remove(at: index)
         }
@@ -46,14 +46,14 @@ package enum WebServer {
   /// Answers what a connection has to ask. Requests are small and come whole.
   ///
   /// - Returns: Whether the connection stays open.
-  private static func answer(_ connection: Int32, name: String, sickness: String) -> Bool {
+  private static func answer(_ connection: Int32, name: String, failureFile: String) -> Bool {
     withUnsafeTemporaryAllocation(byteCount: 2_048, alignment: 1) { buffer in
       let count = recv(connection, buffer.baseAddress, buffer.count, 0)
       if count < 0 { return errno == EAGAIN }
       guard count > 0 else { return false }
       let request = buffer[..<count]
-      let isSick = request.starts(with: "GET /health ".utf8) && access(sickness, F_OK) == 0
-      let status = isSick ? "500 Internal Server Error" : "200 OK"
+      let isUnhealthy = request.starts(with: "GET /health ".utf8) && access(failureFile, F_OK) == 0
+      let status = isUnhealthy ? "500 Internal Server Error" : "200 OK"
       let reply = Array("HTTP/1.1 \(status)\r\nContent-Length: \(name.utf8.count + 1)\r\n\r\n\(name)\n".utf8)
       guard send(connection, reply, reply.count, Int32(MSG_NOSIGNAL)) == reply.count else { return false }
       // HTTP/1.0 closes: the check script of keepalived reads until the end.

@@ -156,7 +156,7 @@ struct ServiceBuilder {
         let addresses = groups[index].addresses.map(\.address).filter(spans.contains)
         return addresses.map(\.family).uniqued().map { family in (index, addresses.filter { $0.family == family }) }
       }
-      if found.isEmpty { noteHomeless(server, spans) }
+      if found.isEmpty { noteWithoutGroup(server, spans) }
       guard let port else {
         noteAllPorts(server)
         continue
@@ -169,7 +169,7 @@ struct ServiceBuilder {
     return result
   }
 
-  private mutating func noteHomeless(_ server: VirtualServer, _ spans: AddressSpans) {
+  private mutating func noteWithoutGroup(_ server: VirtualServer, _ spans: AddressSpans) {
     let first = spans.spans.first.map { "\($0.lowerBound)" } ?? "the address"
     note(
       .decision,

@@ -58,8 +58,8 @@ struct RoundVerification {
       guard let daemon = daemons[node] else { return "the daemon does not answer on \(node)" }
       for name in round.members.sorted() where name != node {
         guard let peer = daemon.peers[name], peer.isAlive else {
-          let wasDeaf: Bool = before?.hosts[node]?.daemon?.peers[name]?.isAlive == false
-          if wasDeaf, before?.hosts[name]?.daemon != nil, round.keyID == nil { continue }
+          let wasUnheard: Bool = before?.hosts[node]?.daemon?.peers[name]?.isAlive == false
+          if wasUnheard, before?.hosts[name]?.daemon != nil, round.keyID == nil { continue }
           return "\(node) does not hear \(name)"
         }
         if let id = round.keyID {

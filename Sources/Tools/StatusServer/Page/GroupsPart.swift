@@ -18,20 +18,20 @@ struct GroupsPart {
 
   var html: HTML {
     let judged = status.groups.map { ($0, $0.findings(on: status.node)) }
-    let sick = judged.filter { !$0.1.isEmpty }.map(item)
-    let well = judged.filter { $0.1.isEmpty }.map(item)
+    let unhealthy = judged.filter { !$0.1.isEmpty }.map(item)
+    let healthy = judged.filter { $0.1.isEmpty }.map(item)
     let rest: HTML =
-      well.count > Self.unfolded
-      ? "<details id=\"well\"><summary>\(well.count) healthy groups</summary><ul class=\"groups\">\(well)</ul></details>"
-      : "<ul class=\"groups\">\(well)</ul>"
+      healthy.count > Self.unfolded
+      ? "<details id=\"well\"><summary>\(healthy.count) healthy groups</summary><ul class=\"groups\">\(healthy)</ul></details>"
+      : "<ul class=\"groups\">\(healthy)</ul>"
     return """
       <section id="groups" aria-labelledby="groups-title"><h2 id="groups-title">Groups</h2>\
-      \(sick.isEmpty ? "" : "<ul class=\"groups\">\(sick)</ul>" as HTML)\(well.isEmpty ? "" : rest)</section>
+      \(unhealthy.isEmpty ? "" : "<ul class=\"groups\">\(unhealthy)</ul>" as HTML)\(healthy.isEmpty ? "" : rest)</section>
       """
   }
 
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {
-    let gravity = findings.map(\.gravity).max()
+    let severity = findings.map(\.severity).max()
     let addresses = group.addressTexts.joined(separator: ", ")
     let next = group.standbyNames.joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
@@ -39,9 +39,9 @@ struct GroupsPart {
       group.isAnycast
       ? "anycast, <b>\(group.servedText)</b>" : group.master.map { "master <b>\($0)</b>" } ?? "<b>no master</b>"
     let announced: Int = group.virtualAddresses.count { $0.announced == true }
-    let notes = findings.map { "<li class=\"\($0.gravity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
+    let notes = findings.map { "<li class=\"\($0.severity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
     return """
-      <li id="group-\(group.name)" class="\(gravity == nil ? "good" : gravity == .bad ? "bad" : "warning")">\
+      <li id="group-\(group.name)" class="\(severity == nil ? "good" : severity == .bad ? "bad" : "warning")">\
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
       <p class="holder">\(holder)\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\

@@ -23,8 +23,8 @@ struct HostCard {
     let faulted: [String] = parts.filter {
       $0.member.state == .fault && $0.member.otherRole == nil && !node.maintenance
     }.map(\.group.name)
-    let isWell: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
-    let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isWell ? "good" : "warning"
+    let isHealthy: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
+    let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isHealthy ? "good" : "warning"
     let held: [String] = status.groups.filter { $0.master == node.name && !$0.isAnycast }.map(\.name)
     let served: [String] = parts.filter { $0.group.isAnycast && $0.member.state == .master }.map(\.group.name)
     let manual: [String] = parts.filter { $0.member.awaitsHandover == true }.map(\.group.name)

@@ -34,9 +34,9 @@ struct HostsPart {
       if let time = path.roundTripMicroseconds { facts.append(Duration.microseconds(time).readable) }
       if path.lossInPercent != nil { facts.append(loss < 0.05 ? "no loss" : "\(Int(loss.rounded(.up))) % loss") }
     }
-    let isWell = path.state == .up && loss < 5 && path.problem == nil
+    let isHealthy = path.state == .up && loss < 5 && path.problem == nil
     return """
-      <li class="\(isWell ? "good" : path.state == .down ? "bad" : "warning")"><b>\(facts.joined(separator: ", "))</b> \
+      <li class="\(isHealthy ? "good" : path.state == .down ? "bad" : "warning")"><b>\(facts.joined(separator: ", "))</b> \
       <span>\(path.local)&nbsp;– \(path.remote)</span></li>
       """
   }

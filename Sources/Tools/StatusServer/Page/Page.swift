@@ -29,7 +29,7 @@ struct Page: Sendable {
     }
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
     let all = status.findings + (view.services?.findings ?? [])
-    let findings = all.filter { $0.gravity == .bad } + all.filter { $0.gravity == .warning }
+    let findings = all.filter { $0.severity == .bad } + all.filter { $0.severity == .warning }
     let (tone, verdict) = Self.judge(findings)
     let title = "\(stale == nil ? verdict : "no response"): \(status.cluster)"
     self.title = title
@@ -66,7 +66,7 @@ struct Page: Sendable {
 
   /// The tone and the words of a state.
   private static func judge(_ findings: [Finding]) -> (tone: String, verdict: String) {
-    switch findings.first?.gravity {
+    switch findings.first?.severity {
     case nil: ("good", "Healthy")
     case .warning: ("warning", "Degraded")
     case .bad: ("bad", "Critical")
@@ -131,7 +131,7 @@ struct Page: Sendable {
       let groups = HTML(finding.groups.prefix(8).map { " <a href=\"#group-\($0)\">\($0)</a>" })
       let more = finding.groups.count - 8
       return """
-        <li class="\(finding.gravity == .bad ? "bad" : "warning")">\(finding.text)\
+        <li class="\(finding.severity == .bad ? "bad" : "warning")">\(finding.text)\
         \(finding.groups.isEmpty ? "" : ": \(groups)" as HTML)\(more > 0 ? " and \(more) more" : "")</li>
         """
     }

@@ -22,21 +22,21 @@ struct ServicesPart {
     let services = report.groups.flatMap { group in
       group.services.map { (tone: tone($0, in: group, report), html: item($0, in: group, report)) }
     }
-    let sick = services.filter { $0.tone != .good }.map(\.html)
-    let well = services.filter { $0.tone == .good }.map(\.html)
+    let unhealthy = services.filter { $0.tone != .good }.map(\.html)
+    let healthy = services.filter { $0.tone == .good }.map(\.html)
     let rest: HTML =
-      well.count > Self.unfolded
-      ? "<details id=\"well-services\"><summary>\(well.count) healthy services</summary><ul class=\"groups\">\(well)</ul></details>"
-      : "<ul class=\"groups\">\(well)</ul>"
+      healthy.count > Self.unfolded
+      ? "<details id=\"well-services\"><summary>\(healthy.count) healthy services</summary><ul class=\"groups\">\(healthy)</ul></details>"
+      : "<ul class=\"groups\">\(healthy)</ul>"
     return """
       <section id="services" aria-labelledby="services-title"><h2 id="services-title">Services</h2>\
       \(report.countersProblem.map { "<p class=\"faint\">\($0)</p>" as HTML } ?? "")\
-      \(sick.isEmpty ? "" : "<ul class=\"groups\">\(sick)</ul>" as HTML)\(well.isEmpty ? "" : rest)</section>
+      \(unhealthy.isEmpty ? "" : "<ul class=\"groups\">\(unhealthy)</ul>" as HTML)\(healthy.isEmpty ? "" : rest)</section>
       """
   }
 
   private func tone(_ service: ServiceReport, in group: ServicesOfGroup, _ report: ServicesReport) -> Tone {
-    switch group.gravity(of: service, by: report.node) {
+    switch group.severity(of: service, by: report.node) {
     case .bad: .bad
     case .warning: .warning
     case nil: service.servers.contains { $0.verdict == .failing } ? .warning : .good

@@ -14,8 +14,8 @@ struct RoutedCheck {
   let host: HostCheck
 
   func diagnostics(_ processes: [RunningProcess]) -> [Diagnostic] {
-    guard let speaker: BGPSettings = host.settings.bgp else { return sloppiness() }
-    return speaker.peers.compactMap { obstacle(to: $0, from: speaker) } + rivals(processes) + sloppiness()
+    guard let speaker: BGPSettings = host.settings.bgp else { return sloppyTCPDiagnostics() }
+    return speaker.peers.compactMap { obstacle(to: $0, from: speaker) } + rivals(processes) + sloppyTCPDiagnostics()
   }
 
   private func obstacle(to peer: BGPPeer, from speaker: BGPSettings) -> Diagnostic? {
@@ -66,7 +66,7 @@ struct RoutedCheck {
   }
 
   /// IPVS takes up a connection that began on another node only if it does not insist on the first packet.
-  private func sloppiness() -> [Diagnostic] {
+  private func sloppyTCPDiagnostics() -> [Diagnostic] {
     let traffic: [ServiceTraffic] = host.groups.filter(\.delivery.isAnycast).flatMap(\.services).flatMap(\.traffic)
     let transports: [ServiceTraffic.Transport] = traffic.map {
       if case .port(_, _, let transport) = $0 { transport } else { .tcp }

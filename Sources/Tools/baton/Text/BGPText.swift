@@ -32,5 +32,5 @@ func sessionLines(_ report: StatusReport, verbose: Bool, on canvas: Canvas) -> [
 
 extension Finding {
   /// How it is painted.
-  var style: Style { gravity == .bad ? .bad : .warning }
+  var style: Style { severity == .bad ? .bad : .warning }
 }

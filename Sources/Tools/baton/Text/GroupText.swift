@@ -34,7 +34,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
     "\(name): \(title)",
     canvas.paint(state, group.state == .fault && group.otherRole(of: report.node) == nil ? .bad : .plain),
   ]
-  for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
+  for note in [group.allUnhealthyNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
     lines.append(canvas.paint(note, .warning))
   }
   lines += (group.primaryFindings + [group.pendingFinding].compactMap(\.self) + group.routeFindings).map {

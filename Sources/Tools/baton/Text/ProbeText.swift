@@ -30,8 +30,8 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
 /// Adds what this node finds of the service on the node of the last row.
 func addFindings(_ found: [PeerProbeReport]?, to table: inout Table) {
   guard let found else { return }
-  let isWell = found.allSatisfy { $0.outcome == "passed" }
-  table.note("↳ probed from here: \(outcomesText(found))", isWell ? .faint : .warning)
+  let isHealthy = found.allSatisfy { $0.outcome == "passed" }
+  table.note("↳ probed from here: \(outcomesText(found))", isHealthy ? .faint : .warning)
 }
 
 /// Several probes' outcomes in one line.
@@ -45,11 +45,11 @@ private func nodesTable(_ report: ProbesReport) -> Table {
   for group in report.groups {
     for node in group.nodes where node.node != report.node {
       let words = outcomesText(node.probes)
-      let isWell = node.probes.allSatisfy { $0.outcome == "passed" }
+      let isHealthy = node.probes.allSatisfy { $0.outcome == "passed" }
       table.add(
         Cell(node.node, .title),
         Cell(group.name),
-        words.isEmpty ? Cell("unreachable", .faint) : Cell(words, isWell ? .plain : .warning)
+        words.isEmpty ? Cell("unreachable", .faint) : Cell(words, isHealthy ? .plain : .warning)
       )
       addFindings(node.found, to: &table)
     }

@@ -217,7 +217,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       table.note("↳ \(group.reason)")
     }
     for note in group.moveNotes { table.note("↳ \(note)") }
-    for note in [group.sicknessNote].compactMap(\.self) + group.disagreementNotes {
+    for note in [group.allUnhealthyNote].compactMap(\.self) + group.disagreementNotes {
       table.note("↳ \(note)", .warning)
     }
     for note in group.misplacements(on: report.node) { table.note("↳ \(note)", .bad) }
@@ -300,8 +300,8 @@ func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) 
   let found = peers.found.map { "probed from \($0.node): \($0.outcome)" }
   let counts = "so it counts as \(peers.verdict.rawValue) (peers: \(peers.rule))"
   let belief = peers.verdict == probe.verdict ? [] : [counts]
-  let isWell = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
-  table.note("↳ " + (found + belief).joined(separator: ", "), isWell ? .faint : .warning)
+  let isHealthy = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
+  table.note("↳ " + (found + belief).joined(separator: ", "), isHealthy ? .faint : .warning)
 }
 
 /// What is held back, and what will be wrong.

@@ -10,7 +10,7 @@ import Testing
 @Suite("Drains that end early", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct DrainFailureTests {
   /// What may happen to a host.
-  enum Mishap: CaseIterable {
+  enum HostFault: CaseIterable {
     case powerOff, agentKilled, agentHangs, allKilled, allHang
 
     func strike(_ host: Host, in pair: DaemonPair) throws {
@@ -71,14 +71,14 @@ struct DrainFailureTests {
     }
   }
 
-  @Test("The clients of a draining host that dies or hangs are reset", arguments: Mishap.allCases)
-  func drainingHostFails(mishap: Mishap) throws {
+  @Test("The clients of a draining host that dies or hangs are reset", arguments: HostFault.allCases)
+  func drainingHostFails(fault: HostFault) throws {
     try DrainLab.settled { lab in
       let old: [IdleConnection] = try lab.connect(to: lab.alpha)
       try lab.handOver(from: lab.alpha, to: lab.beta)
       let new: [IdleConnection] = try lab.connect(to: lab.beta)
       try lab.expectAlive(old)
-      try mishap.strike(lab.alpha, in: lab.pair)
+      try fault.strike(lab.alpha, in: lab.pair)
       try lab.awaitReset(of: old)
       try lab.expectAlive(new)
     }
@@ -86,9 +86,9 @@ struct DrainFailureTests {
 
   @Test(
     "A host that stops or is in maintenance takes the group back from a successor that fails",
-    arguments: [(true, .powerOff), (false, .powerOff), (true, .allKilled), (false, .allHang)] as [(Bool, Mishap)]
+    arguments: [(true, .powerOff), (false, .powerOff), (true, .allKilled), (false, .allHang)] as [(Bool, HostFault)]
   )
-  func successorFails(isStopping: Bool, mishap: Mishap) throws {
+  func successorFails(isStopping: Bool, fault: HostFault) throws {
     try DrainLab.settled { lab in
       let old: [IdleConnection] = try lab.connect(to: lab.alpha)
       if isStopping {
@@ -100,7 +100,7 @@ struct DrainFailureTests {
       let lost: [IdleConnection] = try lab.connect(to: lab.beta)
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
       try lab.expectAlive(old)
-      try mishap.strike(lab.beta, in: lab.pair)
+      try fault.strike(lab.beta, in: lab.pair)
       try lab.awaitMaster(lab.alpha)
       try lab.expectAlive(old + lab.connect(to: lab.alpha))
       try lab.awaitReset(of: lost)

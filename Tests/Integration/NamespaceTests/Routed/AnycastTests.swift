@@ -11,7 +11,7 @@ struct AnycastTests {
   @Test("Every node gets clients, except while its probe fails")
   func spreads() throws {
     try Self.serving(size: 2, router: .bird) { bench in
-      try bench.services[bench.beta]?.fallSick()
+      try bench.services[bench.beta]?.failHealthCheck()
       try bench.awaitSpread(over: [bench.alpha])
       bench.services[bench.beta]?.recover()
       try bench.awaitSpread(over: bench.lab.hosts)

@@ -80,8 +80,8 @@ struct AvailabilityTests {
   }
 
   @Test func `nobody holds it, though this node could not either`() {
-    let sick = history((-5, .held(by: "alpha")), (50, .vacant(for: .seconds(1))), (60, .held(by: "beta")))
-    #expect(look(sick).outages.map(\.length) == [.seconds(11)])
+    let unhealthy = history((-5, .held(by: "alpha")), (50, .vacant(for: .seconds(1))), (60, .held(by: "beta")))
+    #expect(look(unhealthy).outages.map(\.length) == [.seconds(11)])
     let released = history((-5, .taken), (50, .released(silence)), (51, .vacant(for: .seconds(1))), (60, .taken))
     #expect(look(released).outages.map(\.length) == [.seconds(10)])
   }

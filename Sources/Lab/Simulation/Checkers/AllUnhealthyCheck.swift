@@ -4,7 +4,7 @@
 import Base
 
 /// Watches groups whose service is unhealthy everywhere.
-final class SicknessCheck {
+final class AllUnhealthyCheck {
   /// When a command last did anything but change a service.
   private var disturbedAt: Int64 = 0
 
@@ -14,19 +14,19 @@ final class SicknessCheck {
 
   /// A service has changed: each group that has just lost its last one must come to rest.
   func serviceChanged(_ world: World) {
-    for group in 0..<world.plan.groups where isIll(group, world) && isPeaceful(since: world.now, world) {
+    for group in 0..<world.plan.groups where isUnhealthy(group, world) && isPeaceful(since: world.now, world) {
       // Each host in turn may be handed the group before its own probe fails.
       let verdict = world.hosts.map { $0.plan.probeInterval }.max() ?? .zero
       let hooks = world.plan.hasHooks ? Plan.hookTimeout * 4 : .zero
       let turn = verdict * 4 + world.plan.interval * 4 + hooks + .milliseconds(world.plan.isAnycast ? 1600 : 600)
-      let rest = Promise.sickness(group: group, since: world.now, answering: nil)
+      let rest = Promise.allUnhealthy(group: group, since: world.now, answering: nil)
       world.schedule(.due(rest), in: turn * world.hosts.count)
     }
   }
 
   /// The group has had the time to come to rest, or has been at rest since it was last looked at.
   func due(_ group: Int, since: Int64, answering former: [Int]?, _ world: World) {
-    guard isIll(group, world), isPeaceful(since: since, world) else { return }
+    guard isUnhealthy(group, world), isPeaceful(since: since, world) else { return }
     let answering = world.answering(group: group)
     let name = Plan.groupName(group)
     switch world.plan.isAnycast ? .drop : world.plan.whenAllFail {
@@ -37,13 +37,13 @@ final class SicknessCheck {
     case .keep, .drop: break
     }
     guard let former else {
-      let rest = Promise.sickness(group: group, since: since, answering: answering)
+      let rest = Promise.allUnhealthy(group: group, since: since, answering: answering)
       return world.schedule(.due(rest), in: .seconds(2))
     }
     if former != answering { world.violate("Sickness", "\(name) is ill on every host, and goes round") }
   }
 
-  private func isIll(_ group: Int, _ world: World) -> Bool {
+  private func isUnhealthy(_ group: Int, _ world: World) -> Bool {
     guard world.plan.hasProbes else { return false }
     return world.hosts.allSatisfy { host in
       guard host.services.indices.contains(group), let service = host.services[group].first else { return false }
