@@ -105,7 +105,7 @@ final class ConfigurationFiles: Sendable {
     let descriptor: Int32 = openFile(path, O_PATH)
     guard descriptor >= 0 else { return [] }
     defer { close(descriptor) }
-    var status: stat = stat()
+    var status = stat()
     fstat(descriptor, &status)
     return [Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec]
   }

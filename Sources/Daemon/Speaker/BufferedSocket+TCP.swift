@@ -43,7 +43,7 @@ extension BufferedSocket {
   private func sign(for router: SocketName, with password: [UInt8]) throws(SystemError) {
     let operation: String = "set the TCP MD5 password"
     guard password.count <= TCP_MD5SIG_MAXKEYLEN else { throw SystemError(operation, code: EINVAL) }
-    var option: tcp_md5sig = tcp_md5sig()
+    var option = tcp_md5sig()
     option.tcpm_keylen = UInt16(password.count)
     withUnsafeMutableBytes(of: &option.tcpm_key) { $0.copyBytes(from: password) }
     withUnsafeMutableBytes(of: &option.tcpm_addr) { (place: UnsafeMutableRawBufferPointer) in

@@ -25,7 +25,7 @@ package final class LeaseTimer: Sendable {
   package func set(until end: Instant) {
     // Zero would switch it off.
     let (seconds, rest) = max(end.nanoseconds, 1).quotientAndRemainder(dividingBy: 1_000_000_000)
-    var time: itimerspec = itimerspec(
+    var time = itimerspec(
       it_interval: timespec(),
       it_value: timespec(tv_sec: Int(seconds), tv_nsec: Int(rest))
     )
@@ -33,7 +33,7 @@ package final class LeaseTimer: Sendable {
   }
 
   package var hasRunOut: Bool {
-    var look: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    var look = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     return poll(&look, 1, 0) > 0
   }
 }

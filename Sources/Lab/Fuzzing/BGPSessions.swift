@@ -52,7 +52,7 @@ struct BGPSessions {
       script = script.dropFirst(bytes.count)
       // A fuzzer would spend its time on the frame, so it can also give type and body alone.
       let length: Int = bytes.count + 18
-      let frame: [UInt8] = [UInt8](repeating: 0xff, count: 16) + [UInt8(length >> 8), UInt8(length & 0xff)]
+      let frame = [UInt8](repeating: 0xff, count: 16) + [UInt8(length >> 8), UInt8(length & 0xff)]
       if socket == .open { try handle(.received(kind % 8 == 1 ? bytes : frame + bytes)) }
     case 4:
       wanted = Self.routes(argument, variant: kind / 8)
@@ -153,7 +153,7 @@ private struct RouterTable {
     var (rest, networks): (ArraySlice<UInt8>, [IPNetwork]) = (bytes, [])
     while let length = rest.popFirst() {
       let start: ArraySlice<UInt8> = try take((Int(length) + 7) / 8, &rest)
-      let padding: [UInt8] = [UInt8](repeating: 0, count: max((afi == 1 ? 4 : 16) - start.count, 0))
+      let padding = [UInt8](repeating: 0, count: max((afi == 1 ? 4 : 16) - start.count, 0))
       guard let address = IPAddress(bytes: start + padding) else { throw BrokenPromise("a prefix of \(length) bits") }
       networks.append(IPNetwork(of: address, prefixLength: Int(length)))
     }

@@ -56,7 +56,7 @@ package struct Platform: Sendable {
 
   /// `6.1.0-18-amd64`
   package static var kernelRelease: String {
-    var names: utsname = utsname()
+    var names = utsname()
     uname(&names)
     return withUnsafeBytes(of: &names.release) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
   }

@@ -43,7 +43,7 @@ struct Diagnose: ParsableCommand {
       diagnosis.take(report)
       status = report
       if let refused = RefusedHeartbeats(since: report) {
-        var pause: timespec = timespec(tv_sec: Int(refused.pause.inSeconds.rounded(.up)), tv_nsec: 0)
+        var pause = timespec(tv_sec: Int(refused.pause.inSeconds.rounded(.up)), tv_nsec: 0)
         nanosleep(&pause, nil)
         if let cause = refused.cause(until: try client.status()) { diagnosis.add(.warning, cause.text, cause.advice) }
       }

@@ -9,7 +9,7 @@ enum IncludedFiles {
   static func find(_ pattern: String, _ directory: String) -> [SourceFile] {
     let literal: String = directory.map { "*?[]{}\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
     let path: String = pattern.hasPrefix("/") || directory.isEmpty ? pattern : literal + "/" + pattern
-    var found: glob_t = glob_t()
+    var found = glob_t()
     defer { globfree(&found) }
     // A missing directory matches nothing, but an unreadable one may hide files.
     let status: Int32 = glob(path, GLOB_BRACE | GLOB_MARK, { _, code in code == ENOENT ? 0 : 1 }, &found)

@@ -31,7 +31,7 @@ private final class FakeRouter {
     var (name, length): (sockaddr, socklen_t) = (sockaddr(), socklen_t(MemoryLayout<sockaddr>.size))
     getsockname(number, &name, &length)
     // Accepted sockets inherit it.
-    var patience: timeval = timeval(tv_sec: 20, tv_usec: 0)
+    var patience = timeval(tv_sec: 20, tv_usec: 0)
     setsockopt(number, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
     var peer = BGPPeer(address: address, autonomousSystem: 65000)
     peer.port = UInt16(bigEndian: unsafeBitCast(name, to: sockaddr_in.self).sin_port)
@@ -45,7 +45,7 @@ private final class FakeRouter {
     close(session)
     session = accept(listener, nil, nil)
     try #require(next()?.kind == .open)
-    let marker: [UInt8] = [UInt8](repeating: 0xff, count: 16)
+    let marker = [UInt8](repeating: 0xff, count: 16)
     let open: [UInt8] = [0, 37, 1, 4, 0xfd, 0xe8, 0, 90, 192, 0, 2, 1, 8, 2, 6, 1, 4, 0, 1, 0, 1]
     let bytes: [UInt8] = marker + open + marker + [0, 19, 4]
     try #require(write(session, bytes, bytes.count) == bytes.count)
@@ -62,7 +62,7 @@ private final class FakeRouter {
   }
 
   private func read(_ count: Int) -> [UInt8]? {
-    var bytes: [UInt8] = [UInt8](repeating: 0, count: count)
+    var bytes = [UInt8](repeating: 0, count: count)
     return count == 0 || recv(session, &bytes, count, Int32(MSG_WAITALL)) == count ? bytes : nil
   }
 

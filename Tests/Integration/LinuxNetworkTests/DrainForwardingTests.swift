@@ -54,7 +54,7 @@ extension KernelTests {
       for conversation in older {
         // To raw sockets this is a TCP packet that needs two fragments, and an error about one.
         let isV4: Bool = conversation.address.family == .v4
-        var error: [UInt8] = [UInt8](repeating: 0, count: 68)
+        var error = [UInt8](repeating: 0, count: 68)
         (error[0], error[isV4 ? 17 : 14]) = (isV4 ? 3 : 2, 6)
         try send(error, protocolNumber: isV4 ? 1 : 58, to: conversation.address, from: stage.client)
         try send([UInt8](repeating: 0, count: 2_000), protocolNumber: 6, to: conversation.address, from: stage.client)

@@ -170,7 +170,7 @@ final class Descriptor {
   init(_ owned: consuming OwnedDescriptor) { self.owned = owned }
 
   func isReadable(within milliseconds: Int32) -> Bool {
-    var watched: pollfd = pollfd(fd: number, events: Int16(POLLIN), revents: 0)
+    var watched = pollfd(fd: number, events: Int16(POLLIN), revents: 0)
     return poll(&watched, 1, milliseconds) == 1
   }
 }
@@ -212,7 +212,7 @@ struct Conversation {
   }
 
   private static func carry(_ count: Int, from: Descriptor, to: Descriptor, _ milliseconds: Int32) -> Bool {
-    var buffer: [UInt8] = [UInt8](repeating: 0, count: min(count, 1 << 18))
+    var buffer = [UInt8](repeating: 0, count: min(count, 1 << 18))
     var (sent, received): (Int, Int) = (0, 0)
     while received < count {
       sent += max(send(from.number, buffer, min(buffer.count, count - sent), Int32(MSG_NOSIGNAL | MSG_DONTWAIT)), 0)

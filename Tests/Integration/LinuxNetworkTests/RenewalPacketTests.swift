@@ -151,7 +151,7 @@ extension KernelTests {
         let socket = try OwnedDescriptor.socket(family: AF_PACKET, type: Int32(SOCK_RAW.rawValue), protocolNumber: 0)
         let number: Int32 = socket.number
         setSocketOption(number, level: SOL_SOCKET, SO_MARK, to: Int32(bitPattern: mark))
-        var address: sockaddr_ll = sockaddr_ll()
+        var address = sockaddr_ll()
         (address.sll_family, address.sll_ifindex) = (UInt16(AF_PACKET), 1)
         let sent: Int = withUnsafeBytes(of: address) {
           sendto(

@@ -48,13 +48,13 @@ final class IdleConnection {
 
   /// Whether some bytes still get from the server to the client.
   func answers(bytes count: Int = 1) -> Bool {
-    var bytes: [UInt8] = [UInt8](repeating: 1, count: count)
+    var bytes = [UInt8](repeating: 1, count: count)
     return send(server, bytes, count, Int32(MSG_NOSIGNAL)) == count
       && recv(client, &bytes, count, Int32(MSG_WAITALL)) == count
   }
 
   private static func isReadable(_ descriptor: Int32) -> Bool {
-    var entry: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    var entry = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     return poll(&entry, 1, 0) > 0
   }
 
@@ -64,7 +64,7 @@ final class IdleConnection {
       made.store(Glibc.socket(family, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0), ordering: .relaxed)
     }.join()
     let descriptor: Int32 = made.load(ordering: .relaxed)
-    var timeout: timeval = timeval(tv_sec: 10, tv_usec: 0)
+    var timeout = timeval(tv_sec: 10, tv_usec: 0)
     for option in [SO_SNDTIMEO, SO_RCVTIMEO] {
       setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
     }

@@ -186,7 +186,7 @@ struct AnycastTests {
           services:
             http: { port: 80, servers: [10.3.0.1], probe: { http: /health } }
       """
-    let file: NodeConfiguration = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "a")
+    let file = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "a")
     var cluster: SmallCluster = try .started { $0.services = file.settings.groups[0].services }
     #expect(cluster.masters.count < 3 && !cluster.masters.isEmpty)
     for host in 0..<3 { cluster.tell(host, .serversProbed([SmallCluster.group])) }

@@ -25,7 +25,7 @@ struct EtcdMessageTests {
   }
 
   @Test func `a lease that the proxy says has -1 seconds left is over`() {
-    let minusOne: [UInt8] = [UInt8](repeating: 0xff, count: 9) + [1]
+    let minusOne = [UInt8](repeating: 0xff, count: 9) + [1]
     let answer: [UInt8] = [0x0a, 2, 0x08, 9, 0x10, 7, 0x18] + minusOne
     #expect(StoreRequest.renew(lease: 7).etcdAnswer(answer[...]) == .lease(7, for: .zero))
     #expect(StoreAnswer.etcdCluster(in: answer[...]) == 9)

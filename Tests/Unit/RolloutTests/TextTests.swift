@@ -22,7 +22,7 @@ import Testing
       """
     let file = try ClusterFile(Array(text.utf8))
     let bytes: [UInt8] = file.bytes(for: HostState(node: "beta", hostName: "localhost", place: .server))
-    let read: NodeConfiguration = try NodeConfiguration.parse(bytes: bytes, fileName: "", hostName: "localhost")
+    let read = try NodeConfiguration.parse(bytes: bytes, fileName: "", hostName: "localhost")
     #expect(read.settings.node.name == "beta" && read.fingerprint == file.fingerprint)
   }
 

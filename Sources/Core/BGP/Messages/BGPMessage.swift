@@ -11,7 +11,7 @@ package enum BGPMessage: Hashable, Sendable {
   /// A request to send the routes of a family again (RFC 2918); nil for one that is to be ignored.
   case routeRefresh(IPAddress.Family?)
 
-  static let marker: [UInt8] = [UInt8](repeating: 0xff, count: 16)
+  static let marker = [UInt8](repeating: 0xff, count: 16)
   static let headerLength: Int = 19
   package static let longest: Int = 4096
 

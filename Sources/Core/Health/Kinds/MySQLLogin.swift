@@ -25,7 +25,7 @@ struct MySQLLogin {
   private static let mostSwitches: Int = 4
   /// Proves nothing in any method. It has the length of an Ed25519 signature, since MariaDB takes any other for a
   /// broken handshake.
-  private static let wrongProof: [UInt8] = [UInt8](repeating: 0, count: 64)
+  private static let wrongProof = [UInt8](repeating: 0, count: 64)
 
   private let probe: MySQLProbe
   private let credentials: Credentials

@@ -183,7 +183,7 @@ final class ConnectionService: Sendable {
 
   private func wait(until deadline: Instant?) {
     let milliseconds: Int64 = deadline.map { max(($0 - BootClock.now).nanoseconds + 999_999, 0) / 1_000_000 } ?? -1
-    var bell: pollfd = pollfd(fd: doorbell.number, events: Int16(POLLIN), revents: 0)
+    var bell = pollfd(fd: doorbell.number, events: Int16(POLLIN), revents: 0)
     var rings: eventfd_t = 0
     if poll(&bell, 1, Int32(clamping: milliseconds)) > 0 { eventfd_read(doorbell.number, &rings) }
   }

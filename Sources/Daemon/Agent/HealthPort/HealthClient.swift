@@ -51,7 +51,7 @@ final class HealthClient {
 
   /// Has the closing reset the connection, so that the kernel does not go on sending an answer that is no longer true.
   func abort() {
-    var option: linger = linger(l_onoff: 1, l_linger: 0)
+    var option = linger(l_onoff: 1, l_linger: 0)
     setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))
   }
 }

@@ -40,7 +40,7 @@ struct Signals {
   func obey(_ carryOut: (Order) -> Void) {
     var set = set
     while true {
-      var info: siginfo_t = siginfo_t()
+      var info = siginfo_t()
       let signal: Int32 = sigwaitinfo(&set, &info)
       guard signal > 0 else { continue }
       guard let order = Order(signal, info) else { return }
@@ -52,7 +52,7 @@ struct Signals {
   func next(within seconds: Int) -> Order? {
     var set = set
     var timeout = timespec(tv_sec: seconds, tv_nsec: 0)
-    var info: siginfo_t = siginfo_t()
+    var info = siginfo_t()
     let signal: Int32 = sigtimedwait(&set, &info, &timeout)
     return Order(signal, info)
   }

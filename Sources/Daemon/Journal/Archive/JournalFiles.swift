@@ -120,7 +120,7 @@ struct JournalFiles {
     var (end, size): (Int, Int) = (Int(lseek(descriptor, 0, SEEK_END)), Self.block)
     while end > 0, size <= max(largest * 2, Self.block) {
       let start: Int = max(end - size, 0)
-      var bytes: [UInt8] = [UInt8](repeating: 0, count: end - start)
+      var bytes = [UInt8](repeating: 0, count: end - start)
       guard pread(descriptor, &bytes, end - start, off_t(start)) == end - start else { return }
       // The text before the first newline is the end of a line that begins in the block before.
       guard let first = start == 0 ? 0 : bytes.firstIndex(of: UInt8(ascii: "\n")) else {

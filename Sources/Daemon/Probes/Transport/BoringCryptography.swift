@@ -61,7 +61,7 @@ package final class BoringCryptography: LoginCryptography {
     }
     guard let rsa = parsed else { return nil }
     defer { RSA_free(rsa) }
-    var sealed: [UInt8] = [UInt8](repeating: 0, count: Int(RSA_size(rsa)))
+    var sealed = [UInt8](repeating: 0, count: Int(RSA_size(rsa)))
     let count: CInt = RSA_public_encrypt(message.count, message, &sealed, rsa, RSA_PKCS1_OAEP_PADDING)
     return count == sealed.count ? sealed : nil
   }
@@ -69,7 +69,7 @@ package final class BoringCryptography: LoginCryptography {
   package func base64(_ bytes: [UInt8]) -> [UInt8] { Array(Data(bytes).base64EncodedData()) }
 
   package func decoded(base64 text: [UInt8]) -> [UInt8]? {
-    var bytes: [UInt8] = [UInt8](repeating: 0, count: text.count)
+    var bytes = [UInt8](repeating: 0, count: text.count)
     var count: Int = 0
     guard EVP_DecodeBase64(&bytes, &count, text.count, text, text.count) == 1 else { return nil }
     return Array(bytes.prefix(count))
@@ -77,7 +77,7 @@ package final class BoringCryptography: LoginCryptography {
 
   /// The library fails here only without memory. The zeros that remain then are a wrong proof.
   private func filled<Status>(_ count: Int, by fill: (UnsafeMutablePointer<UInt8>?) -> Status) -> [UInt8] {
-    var bytes: [UInt8] = [UInt8](repeating: 0, count: count)
+    var bytes = [UInt8](repeating: 0, count: count)
     _ = bytes.withUnsafeMutableBufferPointer { fill($0.baseAddress) }
     return bytes
   }

@@ -74,7 +74,7 @@ final class WaitingClients: Sendable {
       let descriptor: Int32 = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)
       guard descriptor >= 0 else { throw .system("open", "a socket") }
       state.open.withLock { $0.append(descriptor) }
-      var timeout: timeval = timeval(tv_sec: 5, tv_usec: 0)
+      var timeout = timeval(tv_sec: 5, tv_usec: 0)
       setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
       let result: Int32 = withUnsafePointer(to: &address) { pointer in
         pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
@@ -110,8 +110,8 @@ final class WaitingClients: Sendable {
 
   /// An answer is small and comes whole.
   private static func isAnswered(_ descriptor: Int32, by deadline: Instant) -> Bool {
-    var entry: pollfd = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-    var buffer: [UInt8] = [UInt8](repeating: 0, count: 1_024)
+    var entry = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    var buffer = [UInt8](repeating: 0, count: 1_024)
     let timeout = Int32(max((deadline - MonotonicClock.now).milliseconds, 0))
     return poll(&entry, 1, timeout) > 0 && recv(descriptor, &buffer, buffer.count, 0) > 0
   }

@@ -76,7 +76,7 @@ package struct FileMeasurement {
   }
 
   private static var timeOfChildren: Duration {
-    var usage: rusage = rusage()
+    var usage = rusage()
     getrusage(RUSAGE_CHILDREN.rawValue, &usage)
     let seconds: Duration = .seconds(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
     return seconds + .microseconds(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec)

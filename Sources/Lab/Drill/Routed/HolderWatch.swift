@@ -57,7 +57,7 @@ package final class HolderWatch: Sendable {
     guard descriptor >= 0 else { throw .system("open", "an ICMP socket") }
     defer { close(descriptor) }
     let name = SocketName(address)
-    var buffer: [UInt8] = [UInt8](repeating: 0, count: 256)
+    var buffer = [UInt8](repeating: 0, count: 256)
     while !stopping.load(ordering: .relaxed) {
       let now: Instant = MonotonicClock.now
       let number: Int = rounds.withLock { rounds in

@@ -62,7 +62,7 @@ final class RouterWatch: Sendable {
     }
     guard bound == 0 else { throw .system("listen to", "the router's routes") }
     var polled: [pollfd] = sockets.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-    var buffer: [UInt8] = [UInt8](repeating: 0, count: 65_536)
+    var buffer = [UInt8](repeating: 0, count: 65_536)
     while !stopping.load(ordering: .relaxed) {
       guard poll(&polled, 2, 20) > 0 else { continue }
       for descriptor in sockets {

@@ -126,7 +126,7 @@ package struct Conntrack: ~Copyable {
 /// Hears of new translated connections, so that the table need not be read while there are none.
 package struct TranslationWatch: ~Copyable {
   private let socket: OwnedDescriptor
-  private var buffer: [UInt8] = [UInt8](repeating: 0, count: 4096)
+  private var buffer = [UInt8](repeating: 0, count: 4096)
 
   /// More than the socket's buffer holds.
   private static let mostEvents: Int = 1024
@@ -139,7 +139,7 @@ package struct TranslationWatch: ~Copyable {
         protocolNumber: NETLINK_NETFILTER
       )
       Self.filter.attach(to: socket.number)
-      var name: sockaddr_nl = sockaddr_nl()
+      var name = sockaddr_nl()
       (name.nl_family, name.nl_groups) = (sa_family_t(AF_NETLINK), 1 << (NFNLGRP_CONNTRACK_NEW.rawValue - 1))
       let result: Int32 = withUnsafeBytes(of: name) {
         bind(socket.number, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))

@@ -102,7 +102,7 @@ package struct SocketTable: ~Copyable {
   }
 
   private static func request(family: Int32) -> inet_diag_req_v2 {
-    var request: inet_diag_req_v2 = inet_diag_req_v2()
+    var request = inet_diag_req_v2()
     (request.sdiag_family, request.sdiag_protocol) = (UInt8(family), UInt8(IPPROTO_TCP))
     return request
   }

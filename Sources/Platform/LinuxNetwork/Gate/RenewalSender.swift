@@ -43,7 +43,7 @@ final class RenewalSender: @unchecked Sendable {
     // With protocol 0 it receives nothing.
     let socket = try OwnedDescriptor.socket(family: AF_PACKET, type: Int32(SOCK_RAW.rawValue), protocolNumber: 0)
     let number: Int32 = socket.number
-    var address: sockaddr_ll = sockaddr_ll()
+    var address = sockaddr_ll()
     address.sll_family = UInt16(AF_PACKET)
     address.sll_ifindex = Int32(LeaseGateChain.loopbackIndex)
     let result: Int32 = withUnsafeBytes(of: address) {

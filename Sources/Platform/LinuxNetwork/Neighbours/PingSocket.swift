@@ -30,11 +30,11 @@ package struct PingSocket: Sendable {
 
   /// What has arrived, each with the index of its interface; a bounded number at once.
   package func read() -> [(reply: PingFrame.Reply, interface: Int32)] {
-    var buffer: [UInt8] = [UInt8](repeating: 0, count: PingFrame.longest)
+    var buffer = [UInt8](repeating: 0, count: PingFrame.longest)
     var replies: [(reply: PingFrame.Reply, interface: Int32)] = []
     for _ in 0..<256 {
-      var name: sockaddr_ll = sockaddr_ll()
-      var length: socklen_t = socklen_t(MemoryLayout<sockaddr_ll>.size)
+      var name = sockaddr_ll()
+      var length = socklen_t(MemoryLayout<sockaddr_ll>.size)
       let count: Int = withUnsafeMutableBytes(of: &name) { name in
         recvfrom(
           descriptor,

@@ -42,7 +42,7 @@ struct InstalledRoute: Sendable {
 
   /// All that the kernel has of a family, in any table.
   static func tagged(_ family: IPAddress.Family, over socket: inout NetlinkSocket) throws(Errno) -> [InstalledRoute] {
-    var header: rtmsg = rtmsg()
+    var header = rtmsg()
     header.rtm_family = RoutingRequest.family(family)
     header.rtm_protocol = InstalledAddress.batonTag
     // With this option the kernel filters by the header, and a router's million routes are not copied.

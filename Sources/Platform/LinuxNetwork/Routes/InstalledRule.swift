@@ -59,7 +59,7 @@ struct InstalledRule: Hashable, Sendable {
 
   /// The request to add or delete it.
   func request(_ type: Int32, _ flags: Int32) throws(Errno) -> RouteRequest {
-    var header: rtmsg = rtmsg()
+    var header = rtmsg()
     header.rtm_family = RoutingRequest.family(slot.family)
     header.rtm_dst_len = UInt8(to?.prefixLength ?? 0)
     header.rtm_src_len = UInt8(from?.prefixLength ?? 0)

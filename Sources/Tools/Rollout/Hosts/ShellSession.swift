@@ -82,7 +82,7 @@ package final class ShellSession {
 
   private func nextLine() -> [UInt8]? {
     var searched: Int = 0
-    var chunk: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
+    var chunk = [UInt8](repeating: 0, count: 64 << 10)
     while unread.count <= Self.longestReply {
       if let end = unread[searched...].firstIndex(of: UInt8(ascii: "\n")) {
         defer { unread.removeFirst(end + 1) }
@@ -121,7 +121,7 @@ enum ChildProcess {
       throw .last("make a socket pair")
     }
     defer { close(ends[1]) }
-    var actions: posix_spawn_file_actions_t = posix_spawn_file_actions_t()
+    var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
     defer { posix_spawn_file_actions_destroy(&actions) }
     for number in [STDIN_FILENO, STDOUT_FILENO] { posix_spawn_file_actions_adddup2(&actions, ends[1], number) }
@@ -147,7 +147,7 @@ enum ChildProcess {
   /// The first 64 KiB of what a program prints.
   static func output(of command: [String]) -> String {
     guard let child = try? start(command) else { return "" }
-    var bytes: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
+    var bytes = [UInt8](repeating: 0, count: 64 << 10)
     let count: Int = recv(child.descriptor, &bytes, bytes.count, Int32(MSG_WAITALL))
     close(child.descriptor)
     _ = wait(for: child.id)

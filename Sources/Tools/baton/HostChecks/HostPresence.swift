@@ -24,7 +24,7 @@ package enum HostPresence: Hashable, Sendable {
   }
 
   private static func isAnswered(by address: IPAddress) throws(Errno) -> Bool {
-    var probe: ReachabilityProbe = try ReachabilityProbe.prepare(for: address, by: nil, through: nil)
+    var probe = try ReachabilityProbe.prepare(for: address, by: nil, through: nil)
     for _ in 0..<5 {
       try probe.ask()
       usleep(200_000)

@@ -36,7 +36,7 @@ struct RoutedCheck {
       )
     }
     do throws(Errno) {
-      let route: Route = try Route.find(to: peer.address, through: index, from: peer.source)
+      let route = try Route.find(to: peer.address, through: index, from: peer.source)
       guard !route.isOnLink, peer.hopLimit(from: speaker.autonomousSystem) == 1 else { return nil }
       return host.warning(
         at: peer.address,

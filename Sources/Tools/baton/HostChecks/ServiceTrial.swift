@@ -16,7 +16,7 @@ package enum ServiceTrial {
     guard number >= 0 else { return nil }
     defer { close(number) }
     _ = SocketName(IPAddress(v4: 0x7f00_0001), port: port).with { connect(number, $0, $1) }
-    var bytes: [UInt8] = [UInt8](repeating: 0, count: 4096)
+    var bytes = [UInt8](repeating: 0, count: 4096)
     // A connection that has failed shows it when it is written to.
     let isAnswered: Bool =
       isReady(number, for: POLLOUT) && send(number, request, request.utf8.count, Int32(MSG_NOSIGNAL)) > 0
@@ -27,7 +27,7 @@ package enum ServiceTrial {
   }
 
   private static func isReady(_ socket: Int32, for event: Int32) -> Bool {
-    var watched: pollfd = pollfd(fd: socket, events: Int16(event), revents: 0)
+    var watched = pollfd(fd: socket, events: Int16(event), revents: 0)
     return poll(&watched, 1, timeout) > 0
   }
 }
