@@ -114,7 +114,7 @@ let package = Package(
       "ConfigFile",
       [
         "Balancing", "Base", "BGP", "CLinux", "CYAML", "Etcd", "Health", "Protocols", "Settings", "Sodium", "System",
-        "VRRP", "Wire",
+        "VRRP",
       ]
     ),
     platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
@@ -180,7 +180,7 @@ let package = Package(
       ],
       embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
-    tools.library("Rollout", ["Base", "ConfigFile", "Control", "Health", "Settings", "System", "Wire"]),
+    tools.library("Rollout", ["Base", "ConfigFile", "Control", "Health", "Settings", "System"]),
     tools.program(
       "baton-web",
       ["Base", "ConfigFile", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
@@ -224,7 +224,6 @@ let package = Package(
       "ConfigurationTests",
       [
         "Balancing", "Base", "BGP", "ConfigFile", "Election", "Health", "Protocols", "Settings", "System", "VRRP",
-        "Wire",
       ]
     ),
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
@@ -250,7 +249,7 @@ let package = Package(
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System", "Wire"]),
+    unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(

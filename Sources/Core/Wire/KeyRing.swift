@@ -2,6 +2,7 @@
 // the other and no heartbeat is refused on the way: add the new key everywhere, move it to the front everywhere,
 // remove the old one everywhere.
 
+import Base
 import Election
 import Sodium
 

@@ -1,6 +1,7 @@
 // Heartbeats as bytes, before and behind the MAC. No fuzzer guesses a MAC, so one target signs what it is given: it
 // reaches the parser that only a peer can reach otherwise.
 
+import Base
 import Election
 import Sodium
 import Wire

@@ -5,7 +5,6 @@
 import Base
 import Glibc
 import System
-import Wire
 
 package enum KeyFile {
   /// The largest key file that is read, in bytes: 256 keys with comments.

@@ -1,9 +1,9 @@
 // Making a key: 32 bytes from the kernel's generator, in a file that only its owner can read from the first moment on.
 // An existing file is never touched, because a lost key parts a running cluster.
 
+import Base
 import Glibc
 import System
-import Wire
 
 package struct KeyGenerationError: Error, Hashable, Sendable, CustomStringConvertible {
   /// What could not be done, and to what: "create /etc/baton/key".

@@ -1,9 +1,9 @@
 // Key files: the format, the permissions, and that no message gives a secret away.
 
+import Base
 import ConfigFile
 import Glibc
 import Testing
-import Wire
 
 private let secretA = "00112233445566778899aabbccddeeff0123456789abcdef0123456789ABCDEF"
 private let secretB = String(repeating: "1f", count: 31) + "20"

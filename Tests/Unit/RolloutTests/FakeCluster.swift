@@ -1,11 +1,11 @@
 // Hosts in memory, with daemons that refuse what the real one refuses. After every change it checks what must hold at all times.
 
+import Base
 import ConfigFile
 import Control
 import Settings
 import System
 import Testing
-import Wire
 
 @testable import Rollout
 

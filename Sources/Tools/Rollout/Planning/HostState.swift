@@ -4,7 +4,6 @@ import Base
 import ConfigFile
 import Control
 import System
-import Wire
 
 /// Where a host keeps its part in a cluster.
 package struct Place: Hashable, Sendable {

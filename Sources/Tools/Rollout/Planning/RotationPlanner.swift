@@ -1,9 +1,9 @@
 // A key is replaced in three rounds: all hosts accept the new one, all sign with it, and all forget the old one.
 // Between the first two, the order of a file's keys does not tell which is new, so a comment does.
 
+import Base
 import ConfigFile
 import System
-import Wire
 
 /// Plans the rounds that are left. Pure.
 struct RotationPlanner {
