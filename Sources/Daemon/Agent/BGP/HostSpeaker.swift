@@ -3,6 +3,7 @@
 import BGP
 import Base
 import ConfigFile
+import ControlServer
 import Election
 import Journal
 import LinuxNetwork
@@ -12,12 +13,12 @@ import Speaker
 import System
 
 /// Carries out the effects on BGP routes. Used on the heartbeat loop only.
-final class HostSpeaker {
+final class HostSpeaker: HostService {
   let link = SpeakerLink()
   /// One for each of this node's peers.
-  private(set) var sessions: [BGPSessionStatus] = []
+  private var sessions: [BGPSessionStatus] = []
   /// Why no speaker runs.
-  private(set) var problem: String?
+  private var problem: String?
   private let program: Program
   private let journal: JournalService
   /// Nil until there have been peers.
@@ -107,7 +108,9 @@ final class HostSpeaker {
 
   // MARK: What happens
 
-  func changed(_ events: [NetworkEvent]) {
+  func report(to snapshot: inout Snapshot) { (snapshot.bgpSessions, snapshot.speakerProblem) = (sessions, problem) }
+
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     guard !sessions.isEmpty else { return }
     let matters: Bool = events.contains { (event: NetworkEvent) in
       switch event {

@@ -3,21 +3,16 @@
 
 import Base
 import Cloud
+import ControlServer
 import Election
 import Journal
 import NIOCore
 import Settings
 
 /// Has the cloud follow this node. Used on the heartbeat loop only.
-final class HostProviders {
-  private enum Use {
-    /// No configuration has been looked at.
-    case unknown
-    case unused
-    case used(ProviderService)
-  }
-
-  private var use: Use = .unknown
+final class HostProviders: HostService {
+  /// Nil until a group has a provider.
+  private var service: ProviderService?
   private let kernel: Kernel
   private let connections: ConnectionService
   private let services: Services
@@ -26,25 +21,24 @@ final class HostProviders {
     (self.kernel, self.connections, self.services) = (kernel, connections, services)
   }
 
-  private var service: ProviderService? { if case .used(let service) = use { service } else { nil } }
+  func start(on host: OpenedHost, for driver: NodeDriver) { configure(for: driver) }
 
-  var statuses: [WireID: ProviderStatus] { service?.statuses ?? [:] }
+  func report(to snapshot: inout Snapshot) { snapshot.providers = service?.statuses ?? [:] }
 
   /// Takes note of what the node wants done. The node is already as the whole turn has left it.
   func follow(_ effect: Effect, for driver: NodeDriver) {
-    switch (effect, use) {
-    case (.journal(.reconfigured), _), (.removeAddresses, .unknown): configure(for: driver)
-    case (_, .unknown), (_, .unused): break
+    if case .journal(.reconfigured) = effect { configure(for: driver) }
+    guard let service else { return }
+    switch effect {
     // A master announces anew whenever neighbours may have learnt of another one, even of one that it has never heard.
-    case (.announce(let group, _, true), .used(let service)):
+    case .announce(let group, _, true):
       service.noteMeeting(in: group)
       service.follow(group, role(in: group, driver))
-    case (.removeAddresses(let group, _, _), .used(let service)): service.follow(group, role(in: group, driver))
-    case (.journal(.rivalSeen(let group, _)), .used(let service)): service.noteMeeting(in: WireID(name: group))
+    case .removeAddresses(let group, _, _): service.follow(group, role(in: group, driver))
+    case .journal(.rivalSeen(let group, _)): service.noteMeeting(in: WireID(name: group))
     // It may have been master while it was not heard, and have forgotten that.
-    case (.journal(.peerAlive), .used(let service)), (.journal(.peerRestarted), .used(let service)):
-      service.noteMeeting(in: nil)
-    case (.left, .used(let service)): service.configure([:])
+    case .journal(.peerAlive), .journal(.peerRestarted): service.noteMeeting(in: nil)
+    case .left: service.configure([:])
     default: break
     }
   }
@@ -61,7 +55,7 @@ final class HostProviders {
     for group in driver.settings.groups where group.delivery.provider != nil {
       roles[WireID(name: group.name)] = role(in: WireID(name: group.name), driver)
     }
-    if service == nil { use = roles.isEmpty ? .unused : .used(makeService(for: driver)) }
+    if service == nil, !roles.isEmpty { service = makeService(for: driver) }
     service?.configure(roles)
   }
 

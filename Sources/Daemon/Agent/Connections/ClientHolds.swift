@@ -8,7 +8,7 @@ import Settings
 import System
 
 /// Updates a `ResetFilter` on the kernel thread, ahead of adding the VIPs. Used on the heartbeat loop only.
-final class ClientHolds {
+final class ClientHolds: HostService {
   private let purpose: ResetFilter.Purpose
   private let kernel: Kernel
   private let journal: JournalService
@@ -18,6 +18,8 @@ final class ClientHolds {
   init(_ purpose: ResetFilter.Purpose, _ kernel: Kernel, _ journal: JournalService) {
     (self.purpose, self.kernel, self.journal) = (purpose, kernel, journal)
   }
+
+  func start(on host: OpenedHost, for driver: NodeDriver) { configure(driver.settings) }
 
   /// Opens the filter once a group needs it, and removes what an earlier agent has left.
   func configure(_ settings: ClusterSettings) {

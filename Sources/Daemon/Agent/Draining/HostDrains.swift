@@ -8,7 +8,7 @@ import NIOCore
 import Settings
 
 /// Carries out drains, as the old master and as its successor. Used on the heartbeat loop only.
-final class HostDrains {
+final class HostDrains: HostService {
   let forwarder: ForwardingService
   private let responder: TransitResponder
   private let kernel: Kernel
@@ -33,32 +33,32 @@ final class HostDrains {
   // MARK: The host
 
   /// Records the initial interfaces, and removes any forwarding left by an earlier incarnation.
-  func start(links: [Link], isGated: Bool, for driver: NodeDriver) {
-    self.links = Dictionary(links)
+  func start(on host: OpenedHost, for driver: NodeDriver) {
+    links = Dictionary(host.links)
     // On the kernel's thread, since the node takes no group before that has answered.
-    if isGated {
+    if driver.settings.isGated {
       kernel.perform { [cluster = driver.settings.cluster] in try? DrainForwarding(cluster: cluster).removeAll() }
     }
-    configure(driver.settings, for: driver)
+    didConfigure(driver.settings, for: driver)
   }
 
-  func configure(_ settings: ClusterSettings, for driver: NodeDriver) {
+  func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {
     let wanted: [String] = settings.ownGroups.filter { $0.delivery.drainOrOverlap != nil }.flatMap(\.virtualAddresses)
       .map(\.interface)
     if interfaces.isEmpty, !wanted.isEmpty { forwarder.rehearse(cluster: settings.cluster) }
     interfaces.formUnion(wanted)
-    report(to: driver)
+    reportHardwareAddresses(to: driver)
   }
 
-  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     for event in events {
       if case .link(let link) = event { links[link.index] = link }
       if case .linkRemoved(let name) = event { links.remove(named: name) }
     }
-    report(to: driver)
+    reportHardwareAddresses(to: driver)
   }
 
-  private func report(to driver: NodeDriver) {
+  private func reportHardwareAddresses(to driver: NodeDriver) {
     guard !interfaces.isEmpty else { return }
     var new: [String: HardwareAddress] = [:]
     for link in links.values where link.hasNeighbours {

@@ -3,6 +3,7 @@
 
 import Base
 import Control
+import ControlServer
 import Glibc
 import Journal
 import Settings
@@ -42,7 +43,7 @@ struct BoundHealthPorts: Sendable {
 }
 
 /// Opens and closes the ports as their groups come and go. Used on the heartbeat loop only.
-final class HealthPorts {
+final class HealthPorts: HostService {
   private let journal: JournalService
   private var bound = BoundHealthPorts()
   /// The sockets that should listen.
@@ -83,9 +84,8 @@ final class HealthPorts {
     bound.responder?.serve(open.values.filter { problems[$0.port] == nil })
   }
 
-  /// How each port stands, by its group.
-  var reports: [WireID: HealthPortReport] {
-    bound.sockets.mapValues { (socket: HealthSocket) in
+  func report(to snapshot: inout Snapshot) {
+    snapshot.healthPorts = bound.sockets.mapValues { (socket: HealthSocket) in
       let problem: String? = problems[socket.port].map { "\(HealthPortError(cause: $0))" }
       return HealthPortReport(
         port: Int(socket.port),

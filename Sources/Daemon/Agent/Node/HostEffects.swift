@@ -13,9 +13,9 @@ import System
 final class HostEffects {
   let transport: HeartbeatTransport
   let network: HostNetwork
-  let neighbours: Neighbours
-  let pinger: VIPPinger
-  let routers: VirtualRouters
+  private let neighbours: Neighbours
+  private let pinger: VIPPinger
+  private let routers: VirtualRouters
   let speaker: HostSpeaker
   let lease: HostLease
   let guardian: GuardianLink
@@ -24,7 +24,9 @@ final class HostEffects {
   private let refusals: ClientHolds
   let drains: HostDrains
   let healthPorts: HealthPorts
-  let providers: HostProviders
+  private let providers: HostProviders
+  /// Without `lease` and `network`, which change the gate: their place in each sequence matters.
+  let parts: [any HostService]
   /// Nil until the probes run.
   var probes: ProbeRunner?
   private let kernel: Kernel
@@ -57,6 +59,7 @@ final class HostEffects {
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
+    parts = [neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers]
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
@@ -111,7 +114,9 @@ final class HostEffects {
     case .probeAfresh(let group, let names): probeAfresh(names, of: group, for: driver)
     case .notifyHook(let group, let transition): services.hooks.notify(group, transition)
     case .runHook(let group, let operation, let hook, let transition):
-      runHook(hook, group, operation, transition, for: driver)
+      services.hooks.run(hook, group, operation, transition) { [bound = driver.bound] refusal in
+        bound.execute { $0.handle(.hookFinished(group: group, operation: operation, refusal: refusal)) }
+      }
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
     case .journal(let event):
       latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
@@ -126,20 +131,17 @@ final class HostEffects {
     pinger.readPending(into: driver)
   }
 
-  /// Begins to track connections, and to receive the peers' lists of theirs.
-  func trackConnections(for driver: NodeDriver) {
-    transport.connections = connections
-    for filter in [holds, refusals] { filter.configure(driver.settings) }
-    connections.start(NodeView(driver, transport), kernel, services.journal)
-  }
-
-  /// Has the node told of the ends of hooks that may have moved something to this host, and of those that have failed.
-  func watchHooks(for driver: NodeDriver) {
+  func start(on host: OpenedHost, for driver: NodeDriver) {
     let bound = driver.bound
     services.hooks.watchEnds { group in bound.execute { $0.handle(.hookEnded(group: group)) } }
     services.hooks.watchFailures { group, hooks in
       bound.execute { $0.handle(.host(.failedHooks(group: group, hooks))) }
     }
+    transport.connections = connections
+    connections.start(NodeView(driver, transport), kernel, services.journal)
+    for part in parts { part.start(on: host, for: driver) }
+    network.configure(driver.settings)
+    network.take(links: host.links, addresses: host.addresses, for: driver)
   }
 
   private func beat(until: Instant, isHolding: Bool, for driver: NodeDriver) -> LeaseLoss? {
@@ -160,25 +162,9 @@ final class HostEffects {
     probes?.askAfresh(names.map { ProbeKey(group: group, probe: $0) })
   }
 
-  private func runHook(
-    _ hook: Hook,
-    _ group: WireID,
-    _ operation: UInt64,
-    _ transition: Transition,
-    for driver: NodeDriver
-  ) {
-    let bound = driver.bound
-    services.hooks.run(hook, group, operation, transition) { refusal in
-      bound.execute { $0.handle(.hookFinished(group: group, operation: operation, refusal: refusal)) }
-    }
-  }
-
   /// Takes a configuration that is about to come into force.
   func reconfigure(_ settings: ClusterSettings) {
-    neighbours.configure(settings)
-    pinger.configure(settings)
-    routers.configure(settings)
-    for filter in [holds, refusals] { filter.configure(settings) }
+    for part in parts { part.configure(settings) }
     // Peers and paths may have changed. The next heartbeats bring new ones.
     obituaries.removeAll()
   }

@@ -41,18 +41,8 @@ final class LocalNode {
       FlightLog.warmUp()
     }
     effects.transport.listen(driver)
-    if let host, let opened {
-      isRealtime = opened.isRealtime
-      host.neighbours.take(opened.links)
-      host.neighbours.listen(for: driver)
-      host.pinger.take(links: opened.links, addresses: opened.addresses, driver.settings)
-      host.watchHooks(for: driver)
-      host.trackConnections(for: driver)
-      host.drains.start(links: opened.links, isGated: host.lease.state.isOn, for: driver)
-      host.routers.listen(for: driver)
-      host.network.configure(driver.settings)
-      host.network.take(links: opened.links, addresses: opened.addresses, for: driver)
-    }
+    isRealtime = opened?.isRealtime ?? false
+    if let opened { host?.start(on: opened, for: driver) }
     driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])
   }
 
@@ -70,11 +60,7 @@ final class LocalNode {
 
   func networkChanged(_ events: [NetworkEvent]) {
     host?.network.changed(events, for: driver)
-    host?.neighbours.changed(events, for: driver)
-    host?.pinger.changed(events, for: driver)
-    host?.drains.changed(events, for: driver)
-    host?.routers.changed(events, for: driver)
-    host?.speaker.changed(events)
+    for part in host?.parts ?? [] { part.networkChanged(events, for: driver) }
   }
 
   /// Applies a new configuration that was found to be good, and the keys that belong to it.
@@ -86,8 +72,7 @@ final class LocalNode {
     effects.reconfigure(settings, keys)
     if !FlightRecorder.supports(settings) { driver.recorder = nil }
     driver.handleTogether([.host(.keys(keys.tags)), .reconfigure(settings, fingerprint: new.fingerprint)])
-    host?.drains.configure(settings, for: driver)
-    host?.routers.closeRemoved(settings)
+    for part in host?.parts ?? [] { part.didConfigure(settings, for: driver) }
     host?.network.readTables(for: driver)
   }
 
@@ -102,17 +87,12 @@ final class LocalNode {
     }
     snapshot.measurements.lateness = driver.lateness
     guard let host else { return snapshot }
+    for part in host.parts { part.report(to: &snapshot) }
     snapshot.present = host.network.present
     snapshot.ownAddresses = host.network.own.faults
     snapshot.missingRouting = host.network.missingRouting
-    snapshot.unansweredEchoes = host.pinger.unansweredEchoes
-    snapshot.routerWarnings = host.routers.warnings
-    snapshot.bgpSessions = host.speaker.sessions
-    snapshot.speakerProblem = host.speaker.problem
     snapshot.isRealtime = isRealtime
     snapshot.connections = host.connections.counts
-    snapshot.healthPorts = host.healthPorts.reports
-    snapshot.providers = host.providers.statuses
     snapshot.gate = host.lease.state
     snapshot.renewalProblem = host.lease.renewer.problem
     snapshot.guardian = host.guardian.isAlive ? host.guardian.pid : nil

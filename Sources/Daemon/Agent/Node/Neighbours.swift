@@ -9,7 +9,7 @@ import Settings
 import System
 
 /// Announces addresses. Used on the heartbeat loop only.
-final class Neighbours {
+final class Neighbours: HostService {
   private let kernel: Kernel
   private let journal: JournalService
   private var queue = AnnouncementQueue()
@@ -70,7 +70,8 @@ final class Neighbours {
   }
 
   /// Begins to listen whether a host outside the cluster has one of the addresses.
-  func listen(for driver: NodeDriver) {
+  func start(on host: OpenedHost, for driver: NodeDriver) {
+    links = Dictionary(host.links)
     do throws(SystemError) {
       let watch = try ConflictWatch()
       try watch.configure(driver.settings)
@@ -115,12 +116,9 @@ final class Neighbours {
 
   // MARK: What is outdated
 
-  /// Takes the interfaces as they are at the start.
-  func take(_ links: [Link]) { self.links = Dictionary(links) }
-
   /// Looks for interfaces that have got another MAC address, such as a bridge whose ports change, or that are back
   /// after an interruption, in which a switch may have forgotten them.
-  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     for event in events {
       if case .linkRemoved(let name) = event { links.remove(named: name) }
       guard case .link(let link) = event else { continue }

@@ -2,6 +2,7 @@
 // node's timers: no other thread's delay can make a served VIP look silent.
 
 import Base
+import ControlServer
 import Election
 import Journal
 import LinuxNetwork
@@ -10,7 +11,7 @@ import Settings
 import System
 
 /// Carries out `Effect.pingVIPs`. Used on the heartbeat loop only.
-final class VIPPinger {
+final class VIPPinger: HostService {
   private let kernel: Kernel
   private let journal: JournalService
   /// The interfaces with neighbours, by all their names.
@@ -42,10 +43,9 @@ final class VIPPinger {
 
   // MARK: The host
 
-  /// Takes the interfaces as they are at the start.
-  func take(links: [Link], addresses: [InstalledAddress], _ settings: ClusterSettings) {
-    (exchange, targets) = (Self.exchange(settings), SurveyTargets(settings))
-    take(Self.ports(links, addresses), down: Self.down(links), settings)
+  func start(on host: OpenedHost, for driver: NodeDriver) {
+    (exchange, targets) = (Self.exchange(driver.settings), SurveyTargets(driver.settings))
+    take(Self.ports(host.links, host.addresses), down: Self.down(host.links), driver.settings)
   }
 
   private func take(_ new: [String: PingExchange.Port], down: Set<String>, _ settings: ClusterSettings) {
@@ -62,7 +62,7 @@ final class VIPPinger {
   private static func down(_ links: [Link]) -> Set<String> { Set(links.filter { !$0.isUp }.flatMap(\.names)) }
 
   /// Reads the interfaces anew, on the kernel's thread, if these events may have changed them.
-  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     let matters: Bool = events.contains { event in
       switch event {
       case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
@@ -153,8 +153,7 @@ final class VIPPinger {
     poll(in: Self.firstPoll, for: driver)
   }
 
-  /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
-  var unansweredEchoes: [String: [String]] { survey.unanswered }
+  func report(to snapshot: inout Snapshot) { snapshot.unansweredEchoes = survey.unanswered }
 
   /// Hands the node the answers that have arrived, and goes on with the survey.
   func readPending(into driver: NodeDriver) {

@@ -3,6 +3,7 @@
 // group.
 
 import Base
+import ControlServer
 import Election
 import Glibc
 import Guardian
@@ -14,7 +15,7 @@ import System
 import VRRP
 
 /// Sends and receives advertisements. Used on the heartbeat loop only.
-final class VirtualRouters {
+final class VirtualRouters: HostService {
   private struct Router {
     let settings: RouterSettings
     let place: RouterSocket.Place?
@@ -69,10 +70,11 @@ final class VirtualRouters {
 
   init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
 
-  /// What is wrong with the advertisements that each group has heard of late.
-  var warnings: [WireID: [String]] { routers.mapValues { $0.warnings.current(at: BootClock.now) } }
+  func report(to snapshot: inout Snapshot) {
+    snapshot.routerWarnings = routers.mapValues { $0.warnings.current(at: BootClock.now) }
+  }
 
-  func listen(for driver: NodeDriver) {
+  func start(on host: OpenedHost, for driver: NodeDriver) {
     self.driver = driver.bound
     configure(driver.settings)
   }
@@ -114,7 +116,7 @@ final class VirtualRouters {
   }
 
   /// Closes what belongs to groups that are gone.
-  func closeRemoved(_ settings: ClusterSettings) {
+  func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {
     let configured = settings.groupIDs
     routers = routers.filter { configured.contains($0.key) }
     settleLinks()
@@ -180,7 +182,7 @@ final class VirtualRouters {
   }
 
   /// Looks for changed interfaces and own addresses. That is too slow to do for each VIP that moves.
-  func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     if !routers.isEmpty, events.contains(where: mayMovePlace) { configure(driver.settings) }
   }
 

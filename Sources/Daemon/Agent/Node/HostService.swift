@@ -1,0 +1,25 @@
+// The life cycle that the parts of a host share. `HostEffects` lists them, and hands each effect to its part.
+
+import ControlServer
+import LinuxNetwork
+import Settings
+
+/// A part of a serving node's host. Used on the heartbeat loop only.
+protocol HostService: AnyObject {
+  /// Called before the node starts.
+  func start(on host: OpenedHost, for driver: NodeDriver)
+  /// Takes a configuration that is about to come into force.
+  func configure(_ settings: ClusterSettings)
+  /// Takes the same once the node has acted on it.
+  func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver)
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver)
+  func report(to snapshot: inout Snapshot)
+}
+
+extension HostService {
+  func start(on host: OpenedHost, for driver: NodeDriver) {}
+  func configure(_ settings: ClusterSettings) {}
+  func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {}
+  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {}
+  func report(to snapshot: inout Snapshot) {}
+}
