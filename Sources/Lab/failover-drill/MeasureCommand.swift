@@ -27,7 +27,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   enum Subject: String, ExpressibleByArgument, CaseIterable {
     case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
-    case routed, hiccups
+    case routed, hiccups, moves
   }
 
   static let configuration = CommandConfiguration(
@@ -89,6 +89,9 @@ struct MeasureCommand: ParsableCommand {
       many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
       failure beside --baseline. --hold injects nothing, and counts the hiccups that the load of this machine causes.
 
+      moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
+      failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.
+
       Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
       """
   )
@@ -111,7 +114,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How long the use of resources is measured.")
   var duration = Span(duration: .seconds(60))
 
-  @Option(help: "With renewal, connections and hiccups: the directory of another build of Baton to compare with.")
+  @Option(help: "With renewal, connections, hiccups and moves: the directory of another build to compare with.")
   var baseline: String?
 
   @Option(help: "With connections: how many, in place of 10000 and 100000; may be repeated.")
@@ -120,7 +123,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With connections: how long each processor time is measured.")
   var window = Span(duration: .seconds(10))
 
-  @Option(help: "With drain: how many handovers.")
+  @Option(help: "With drain and moves: how many handovers.")
   var moves: Int = 100
 
   @Option(help: "With memory: how many operations each round has.")
@@ -229,6 +232,14 @@ struct MeasureCommand: ParsableCommand {
         case .connections: try resets(site, narrate)
         case .drain: try drains(site, narrate)
         case .memory: try memory(site, narrate)
+        case .moves:
+          try MoveMeasurement(
+            directory: site.programs,
+            baseline: baseline,
+            interval: interval.duration,
+            handovers: moves
+          )
+          .run(workspace: site.workspace, fallbackService: site.fallbackService, narrate: narrate)
         case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
         case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
         }
