@@ -141,8 +141,7 @@ package final class Bench {
 
   /// How often Baton's agents have logged the loss of a lease.
   var lostLeases: Int {
-    let logs: String = lab.hosts.compactMap { Files.text(of: agent.logPath(on: $0)) }.joined()
-    return logs.split(separator: "\n").count { $0.contains("kind=lease") && $0.contains("cause=") }
+    lab.hosts.flatMap { agent.loggedEvents(on: $0) }.count(where: \.isLeaseLoss)
   }
 
   /// Waits until exactly these hosts answer for the address; notes it as a problem when they do not come to.

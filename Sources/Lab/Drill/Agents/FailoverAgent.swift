@@ -152,4 +152,7 @@ extension FailoverAgent {
 
   /// The agent's log on a host.
   package func logPath(on host: Host) -> String { host.directory + "/agent.log" }
+
+  /// The events in that log. Only Baton logs any.
+  func loggedEvents(on host: Host) -> [LoggedEvent] { LoggedEvent.all(in: Files.text(of: logPath(on: host)) ?? "") }
 }

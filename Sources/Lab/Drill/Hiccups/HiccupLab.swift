@@ -87,14 +87,13 @@ package struct HiccupLab {
   }
 
   /// The hiccups that the successors have logged as ridden through.
-  package var returns: Int { rideThroughEvents.count { $0.contains("tookMilliseconds=") } }
+  package var returns: Int { rideThroughEvents.count { $0["tookMilliseconds"] != nil } }
 
   /// The provisional takeovers that have become final.
-  package var finalMoves: Int { rideThroughEvents.count { $0.contains("phase=final") } }
+  package var finalMoves: Int { rideThroughEvents.count { $0["phase"] == "final" } }
 
   /// The lines of both agents' logs about ride-through.
-  var rideThroughEvents: [Substring] {
-    let logs: String = bench.lab.hosts.compactMap { Files.text(of: bench.agent.logPath(on: $0)) }.joined()
-    return logs.split(separator: "\n").filter { $0.contains("kind=ride-through") }
+  var rideThroughEvents: [LoggedEvent] {
+    bench.lab.hosts.flatMap { bench.agent.loggedEvents(on: $0) }.matching("ride-through")
   }
 }

@@ -37,7 +37,7 @@ package struct HiccupSoak: Sendable {
     var (told, broken): (Set<Substring>, Int) = ([], 0)
     while MonotonicClock.now < end {
       MonotonicClock.sleep(until: min(MonotonicClock.now + Self.period, end))
-      for event in lab.rideThroughEvents where told.insert(event).inserted { narrate("hiccups: \(event)") }
+      for event in lab.rideThroughEvents.map(\.line) where told.insert(event).inserted { narrate("hiccups: \(event)") }
       guard connections.ends.count > broken else { continue }
       broken = connections.ends.count
       narrate((["hiccups: \(broken) connections are broken"] + bench.logTails(lines: 40)).joined(separator: "\n"))

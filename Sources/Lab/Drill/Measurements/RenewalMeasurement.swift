@@ -71,7 +71,7 @@ package struct RenewalMeasurement: Sendable {
   }
 
   private func lostLeases(_ bench: Bench) -> Int {
-    (Files.text(of: agent.logPath(on: bench.alpha)) ?? "").split(separator: "\n").count { $0.contains("master -> ") }
+    agent.loggedEvents(on: bench.alpha).matching("transition", ["from": "master"]).count
   }
 
   private func idle(

@@ -168,7 +168,7 @@ package struct ScaleMeasurement: Sendable {
       try agent.configure(host, in: pair.lab, plan: plan)
       kill(process.pid, SIGHUP)
       let isRead = MonotonicClock.wait(atMost: .seconds(60), every: .milliseconds(100)) {
-        log(of: host).contains { $0.contains("configuration reloaded") }
+        agent.loggedEvents(on: host).contains(where: \.isReload)
       }
       guard isRead else { throw DrillError("reload", host.name, "the new configuration did not come into force") }
     }
@@ -201,7 +201,7 @@ package struct ScaleMeasurement: Sendable {
       routes(of: pair.agents[host.number]) >= load.total && addresses(on: host) >= load.total
     }
     guard isThere else {
-      let tail = log(of: host).suffix(10).joined(separator: "\n")
+      let tail = Files.tail(of: agent.logPath(on: host), lines: 10).joined(separator: "\n")
       throw DrillError("wait for", "\(load.total) addresses on \(host.name)", "\(addresses(on: host)) came\n\(tail)")
     }
     return MonotonicClock.now - began
@@ -228,13 +228,11 @@ package struct ScaleMeasurement: Sendable {
 
   /// The same since the start.
   private func leasesLost(in pair: Pair) -> Int {
-    pair.lab.hosts.map { log(of: $0) }.joined().count { line in
-      line.contains("kind=lease") && line.contains("cause=") || line.contains("no majority")
-        || line.contains("master -> ") && line.contains(" late")
+    pair.lab.hosts.flatMap { agent.loggedEvents(on: $0) }.count { (event: LoggedEvent) -> Bool in
+      // An event has its reason only in words.
+      let reason: String = event["reason"] ?? event["cause"] ?? ""
+      return event.isLeaseLoss || reason.contains("no majority")
+        || event.matches("transition", ["from": "master"]) && reason.contains(" late")
     }
-  }
-
-  private func log(of host: Host) -> [Substring] {
-    (Files.text(of: agent.logPath(on: host)) ?? "").split(separator: "\n")
   }
 }

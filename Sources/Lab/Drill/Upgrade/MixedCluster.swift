@@ -116,13 +116,12 @@ final class MixedCluster {
       let logged = bench.logLengths
       try agent.configure(host, in: bench.lab, plan: bench.plan, adding: line)
       bench.agents[host.number].signal(SIGHUP)
-      // The second wording is that of release 0.1.0.
-      let answers: [[String]] =
-        isRefused
-        ? ["reload refused", "the old one goes on"].map { [agent.configurationPath(on: host) + ":", $0] }
-        : [["configuration reloaded"], ["a new configuration is in force"]]
-      bench.expect("\(host.name) to say: \(answers[0].joined(separator: " … "))") {
-        answers.contains { $0.allSatisfy(bench.logs(since: logged)[host.number].contains) }
+      bench.expect("\(host.name) to \(isRefused ? "refuse" : "load") the file") {
+        let log: String = bench.logs(since: logged)[host.number]
+        guard isRefused else { return LoggedEvent.all(in: log).contains(where: \.isReload) }
+        // A refusal has no event. The second wording is that of release 0.1.0.
+        return log.contains(agent.configurationPath(on: host) + ":")
+          && (log.contains("reload refused") || log.contains("the old one goes on"))
       }
     }
   }
