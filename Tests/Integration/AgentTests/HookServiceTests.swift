@@ -42,9 +42,9 @@ struct HookServiceTests {
     }
   }
 
-  /// What was noted of hooks, in words.
-  private var noted: [String] {
-    notes.all.map { $0.record(sequence: 0, at: Timestamp(milliseconds: 0)).message }
+  /// The events of the hooks.
+  private var noted: [EventRecord] {
+    notes.all.map { $0.record(sequence: 0, at: Timestamp(milliseconds: 0)) }
   }
 
   @Test func `a hook that is waited for grants by success, and anything else is a refusal with its cause`() {
@@ -102,7 +102,7 @@ struct HookServiceTests {
     // Nobody waits for the release any more, and the agent leaves.
     service.cancel(Self.web, 1)
     waitUntil("the release is left out") {
-      noted.contains("web: hook before-release of term 1 was skipped: its result is no longer needed")
+      noted.map(\.message).contains("web: hook before-release of term 1 was skipped: its result is no longer needed")
     }
   }
 
@@ -121,7 +121,7 @@ struct HookServiceTests {
     service.close { [notes] in isClosed.take(notes.all.count) }
     waitUntil("the service is closed") { !isClosed.all.isEmpty }
     #expect(isClosed.all == [2])
-    #expect(noted.allSatisfy { $0.contains(" passed in ") })
+    #expect(noted.allSatisfy { $0.kind == "hook" && $0.fields["result"] == "passed" })
   }
 
   @Test func `when changes come faster than hooks run, the oldest are left out`() {
@@ -158,7 +158,9 @@ struct HookServiceTests {
       service.notify(ServiceEvent(name: ServiceName(group: "web", service: "http"), change: change))
     }
     waitUntil("the hook ends") { !notes.all.isEmpty }
-    #expect(noted == ["web: hook server-down exited with status 1: server-down http 10.0.0.11:80 failing"])
+    #expect(noted.map(\.kind) == ["hook"] && noted.first?.group == "web")
+    #expect(noted.first?.fields["hook"] == "server-down")
+    #expect(noted.first?.fields["result"] == "exited with status 1: server-down http 10.0.0.11:80 failing")
   }
 
   @Test func `however long the control loop is busy, a hook runs and answers`() {

@@ -88,7 +88,7 @@ struct RequestRouterTests {
       Issue.record("no events")
       return
     }
-    #expect(records.map(\.message) == ["gamma is up"])
+    #expect(records.map(\.kind) == ["peer"] && records.first?.fields == ["node": "gamma", "became": "alive"])
     #expect(stage.answer(.handover(group: "web", to: "beta")) == .failure(Failure(.refused, "web to beta")))
     #expect(stage.answer(.maintenance(on: true, forSeconds: 60)) == .failure(Failure(.refused, "true for 60 s")))
   }

@@ -1,6 +1,7 @@
 // A node's own addresses as hosts have them: late, behind NAT, or behind a packet filter that forbids heartbeats.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -26,7 +27,7 @@ extension BatonTests {
         }
         let complaint = "\(own), an address of this node, is not configured on any interface"
         try pair.wait(for: "the status to say so") { problem(on: alpha, pair)?.hasPrefix(complaint) ?? false }
-        #expect(try pair.baton(alpha, "status").output.contains(complaint))
+        #expect(pair.events(of: alpha).has("path", ["local": own, "remote": nil]))
         #expect(pair.events(of: alpha).filter { $0.kind == "path" }.map(\.message) == [problem(on: alpha, pair)])
         let check = [BatonTests.programs + "/baton", "check", pair.configurationPath(on: alpha)]
         let said = try Tool.run(["ip", "netns", "exec", alpha.namespace] + check)

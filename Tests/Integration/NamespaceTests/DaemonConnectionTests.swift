@@ -66,9 +66,8 @@ struct DaemonConnectionTests {
         pair.lab.hosts.allSatisfy { pair.events(of: $0).contains { $0.kind == "reset" } }
       }
       #expect(bystander.carries())
-      #expect(
-        try pair.baton(pair.alpha, "status").output.contains("alpha has reset 8 connections (8 aborted as old master)")
-      )
+      let counts = try #require(pair.group(on: pair.alpha)?.connections)
+      #expect(counts.aborted == 8 && counts.tickled == 0 && counts.drained == 0)
       let metrics: String = try pair.baton(pair.beta, "metrics").output
       #expect(metrics.split(separator: "\n").contains { $0.contains("method=\"tickle\"") && !$0.hasSuffix(" 0") })
       #expect(pair.lab.hosts.allSatisfy { pair.status(of: $0)?.rejectedDatagrams["dropped"] == 0 })

@@ -40,9 +40,9 @@ extension BatonTests {
           pair.group(on: pair.alpha)?.virtualAddresses.map(\.present) == [true, false] && lacking(pair) == [1, 1]
         }
         #expect(answers(Lab.virtualAddress, pair))
-        let said = try pair.baton(pair.alpha, "status", "web").output
-        #expect(said.contains("not all addresses can be served here: interface br9 has no carrier"), "\(said)")
-        #expect(said.contains("yes, 1 VIP unavailable"))
+        let group = try #require(pair.group(on: pair.alpha))
+        #expect(group.warnings.contains("not all addresses can be served here: interface br9 has no carrier"))
+        #expect(group.nodes.first?.eligible == true && group.nodes.first?.lacking == 1)
 
         try pair.ip(pair.beta.namespace, "link", "set", "w9", "up")
         try pair.wait(for: "beta to serve everything") {

@@ -1,5 +1,6 @@
 // A rolling reload: for a while two hosts have different names for one group, and still one of them answers.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -18,7 +19,9 @@ extension BatonTests {
         try pair.expectToLast("only alpha has the address") {
           pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta)
         }
-        for host in pair.lab.hosts { #expect(pair.log(of: host).contains("in a differently named group")) }
+        for (host, other) in [(pair.alpha, "beta"), (pair.beta, "alpha")] {
+          #expect(pair.loggedEvents(of: host).has("configuration", ["node": other, "address": Lab.virtualAddress]))
+        }
 
         try pair.write(plan, on: pair.beta)
         try pair.reload(pair.beta)
@@ -54,7 +57,9 @@ extension BatonTests {
         try pair.end(alpha, by: SIGTERM)
         try pair.wait(for: "beta to serve, and both to warn") {
           pair.has(Lab.virtualAddress, beta)
-            && pair.lab.hosts.allSatisfy { pair.log(of: $0).contains("VIPs are lost in the move to beta") }
+            && pair.lab.hosts.allSatisfy {
+              pair.loggedEvents(of: $0).has("configuration", ["node": "beta", "addresses": extra])
+            }
         }
 
         // Without preemption alpha stays a standby that has a VIP of its own.
@@ -62,8 +67,9 @@ extension BatonTests {
         try pair.write(plan, on: alpha)
         try pair.start(on: alpha)
         try pair.wait(for: "alpha to miss the VIP") { pair.group(on: alpha)?.virtualAddresses.last?.unserved == true }
-        let text: String = try pair.baton(alpha, "status").output
-        #expect(text.contains("nobody serves \(extra)") && !text.contains(extra + "/24"), "\(text)")
+        let group = try #require(pair.group(on: alpha))
+        #expect(group.master == "beta")
+        #expect(group.virtualAddresses.filter { $0.unserved == true }.map(\.address) == [extra])
 
         plan.preempt = true
         for host in [beta, alpha] {
@@ -74,7 +80,7 @@ extension BatonTests {
         #expect(try pair.baton(alpha, "handover", "web").status == 0)
         try pair.wait(for: "beta to serve both") { pair.has(extra, beta) && pair.isHeld(by: beta) }
         for host in pair.lab.hosts {
-          #expect(try pair.baton(host, "status").output.contains("failback to alpha is held"))
+          #expect(pair.group(on: host)?.nodes.first?.failbackHeld == true)
         }
       }
     }

@@ -1,6 +1,7 @@
 // Hooks of real daemons: scripts that write down what they hear.
 
 import Base
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -69,9 +70,7 @@ extension BatonTests {
         let hooks = try #require(pair.group(on: alpha)?.hooks)
         #expect(hooks.map(\.name) == ["master", "backup", "fault"])
         #expect(hooks.map { $0.last?.succeeded } == [true, true, nil])
-        #expect(
-          pair.events(of: alpha).contains { $0.kind == "hook" && $0.message.hasPrefix("web: hook backup passed") }
-        )
+        #expect(pair.events(of: alpha).has("hook", ["group": "web", "hook": "backup", "result": "passed"]))
         // A stopping agent leaves, and its last word is told before it is gone.
         try pair.end(beta, by: SIGTERM)
         #expect(heard(beta).last?.hasPrefix("fault web beta master fault") == true)
@@ -95,9 +94,7 @@ extension BatonTests {
         try pair.wait(for: "it to be given up") { pair.group(on: beta)?.hooks?[0].last != nil }
         #expect(pair.group(on: beta)?.hooks?[0].last?.result == "timed out after 2 s")
         try pair.wait(for: "it to be gone") { pair.group(on: beta)?.hooks?[0].runningSince == nil }
-        let (_, output) = try pair.baton(beta, "status", "web")
-        #expect(output.contains("timed out after 2 s"), "\(output)")
-        #expect(pair.log(of: beta).contains("hook master timed out after 2 s"))
+        #expect(pair.loggedEvents(of: beta).has("hook", ["hook": "master", "result": "timed out after 2 s"]))
       }
     }
 

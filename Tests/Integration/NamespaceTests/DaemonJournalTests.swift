@@ -86,7 +86,6 @@ extension BatonTests {
             try pair.wait(for: "beta to say that its disk is read-only") {
               (journal(beta)?.problem ?? "").contains("EROFS") && (journal(beta)?.lost ?? 0) > 0
             }
-            #expect(try pair.baton(beta, "status").output.contains("could not be kept on disk"))
 
             try pair.wait(for: "alpha to say that its disk is full") {
               (journal(alpha)?.problem ?? "").contains("ENOSPC") && (journal(alpha)?.lost ?? 0) > 0

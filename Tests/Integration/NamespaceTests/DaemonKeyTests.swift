@@ -1,6 +1,8 @@
 // Real daemons whose key files differ. The VIP is not pinged, so only the choice of the key prevents a split brain.
 
 import Control
+import Drill
+import Election
 import Glibc
 import Testbed
 import Testing
@@ -44,11 +46,11 @@ struct DaemonKeyTests {
       try pair.exchange(3)
       pair.expectSameMaster(since: mark)
       #expect(pair.peer(of: pair.alpha)?.signingKeyID == 1 && pair.peer(of: pair.beta)?.keyIDs == [2, 1])
-      for host in pair.lab.hosts { #expect(try pair.baton(host, "status").output.contains("beta lacks key 2")) }
+      for host in pair.lab.hosts { #expect(pair.status(of: host)?.nodes.map(\.keyIDs) == [[2, 1], [1]]) }
 
       kill(try pair.agent(of: pair.alpha), SIGKILL)
       try pair.wait(for: "the death notice") {
-        pair.events(of: pair.beta).contains { $0.message.contains("its guardian released the group") }
+        pair.events(of: pair.beta).has("transition", ["reason": Reason.masterDied(node: "alpha").description])
       }
       withExtendedLifetime(connection) {}
       // The new agent knows nothing of beta's keys.
@@ -66,7 +68,7 @@ struct DaemonKeyTests {
       try pair.exchange(5)
       #expect(try pair.lab.hosts.map { try refusals(on: $0, pair) } == before)
       #expect(pair.peer(of: pair.alpha)?.conflictingKeyIDs == [2] && pair.peer(of: pair.beta)?.signingKeyID == 1)
-      #expect(!pair.events(of: pair.beta).contains { $0.message.contains("-> master") })
+      #expect(try !pair.journal(of: pair.beta).has("transition", ["to": "master"]))
     }
   }
 }

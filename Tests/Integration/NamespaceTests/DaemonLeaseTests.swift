@@ -1,6 +1,8 @@
 // A master that dies, hangs or is tampered with, seen from outside: which host answers then, what the survivors say
 // about it, and what is left on the host.
 
+import Drill
+import Election
 import Glibc
 import Testbed
 import Testing
@@ -23,9 +25,9 @@ extension BatonTests {
           pair.status(of: alpha).map { $0.lease?.agent != Int(agent) && $0.groups.first?.state == .backup } ?? false
         }
         #expect(!pair.has(Self.address, alpha) && pair.has(Self.address, beta))
-        #expect(pair.group(on: beta)?.reason.contains("its guardian released the group") == true)
-        let (_, there) = try pair.baton(beta, "why", "web")
-        #expect(there.contains("the guardian on alpha reports that its agent died or hung"), "\(there)")
+        #expect(pair.group(on: beta)?.reason == Reason.masterDied(node: "alpha").description)
+        let there = try pair.client(of: beta).why(group: "web").transitions
+        #expect(there.has("peer", ["node": "alpha", "became": "released"]))
         let (_, here) = try pair.baton(alpha, "why", "web")
         #expect(here.contains("(pid \(agent)) was killed by signal 9 (SIGKILL)"), "\(here)")
         #expect(here.contains("its VIPs were removed and 1 death notice"), "\(here)")
@@ -69,8 +71,9 @@ extension BatonTests {
           pair.status(of: pair.alpha).map { $0.lease?.agent != Int(agent) && $0.groups.first?.state == .backup }
             ?? false
         }
-        let (_, why) = try pair.baton(pair.alpha, "why", "web")
-        #expect(why.contains("did not respond"), "\(why)")
+        let history = try pair.client(of: pair.alpha).why(group: "web").transitions
+        let death = try #require(history.matching("agent", ["pid": "\(agent)"]).first)
+        #expect(death["end"]?.contains("did not respond") == true)
       }
     }
 
@@ -172,8 +175,6 @@ extension BatonTests {
       try DaemonPair.settled(plan) { pair in
         #expect(pair.status(of: pair.alpha)?.lease?.gate == .off)
         #expect(!pair.ruleset(of: pair.alpha).contains("baton"))
-        let (_, status) = try pair.baton(pair.alpha, "status")
-        #expect(status.contains("gate (self-fencing) is off"))
         try pair.end(pair.alpha, by: SIGKILL)
         #expect(pair.has(Self.address, pair.alpha))
         // 3 s, and up to 0.7 s that the kernel takes.

@@ -139,6 +139,9 @@ final class DaemonPair {
 
   func log(of host: Host) -> String { Files.text(of: logPath(on: host)) ?? "" }
 
+  /// The events in a host's log, which outlasts its agents and needs no control socket.
+  func loggedEvents(of host: Host) -> [LoggedEvent] { LoggedEvent.all(in: log(of: host)) }
+
   /// Runs the command line against the daemon of a host.
   ///
   /// - Returns: Its exit status, and what it wrote.

@@ -7,23 +7,21 @@ import Testing
 
 @Suite("A peer's state", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct DaemonPeerStateTests {
-  private func expect(_ words: String, on host: Host, _ pair: DaemonPair) throws {
-    try pair.wait(for: "\(host.name) to say: \(words)") {
-      (try? pair.baton(host, "status").output)?.contains(words) == true
-    }
-  }
-
   @Test("A failed hook, a refused file and the end of maintenance show on the other node")
   func troubles() throws {
     var plan = DaemonPlan()
     plan.hooks = "{ master: [/usr/bin/false] }"
     try DaemonPair.settled(plan) { pair in
-      try expect("hook master failed on alpha: exited with status 1", on: pair.alpha, pair)
-      try expect("hook master failed on alpha", on: pair.beta, pair)
+      for (host, detail) in [(pair.alpha, ": exited with status 1"), (pair.beta, "")] {
+        try pair.wait(for: "the failed hook to show on \(host.name)") {
+          guard let group = pair.group(on: host), group.nodes.first?.failedHooks == ["master"] else { return false }
+          return group.warnings.contains { $0.hasPrefix("hook master failed on alpha" + detail) }
+        }
+      }
 
       try Files.write("cluster: [", to: pair.configurationPath(on: pair.alpha))
       try pair.process(of: pair.alpha).signal(SIGHUP)
-      try expect("alpha has refused its configuration file", on: pair.beta, pair)
+      try pair.wait(for: "beta to see the refusal") { pair.peer(of: pair.beta)?.fileRefused == true }
       plan.hooks = "{ master: [/usr/bin/true] }"
       try pair.write(plan, on: pair.alpha)
       try pair.reload(pair.alpha)
@@ -32,7 +30,9 @@ struct DaemonPeerStateTests {
       }
 
       #expect(try pair.baton(pair.beta, "maintenance", "on", "--for", "1h").status == 0)
-      try expect("no standby: maintenance", on: pair.alpha, pair)
+      try pair.wait(for: "alpha to see the maintenance") {
+        pair.group(on: pair.alpha)?.nodes.last?.noStandbyReason == "maintenance"
+      }
       let own: Timestamp = try #require(pair.status(of: pair.beta)?.maintenance.until)
       let shown: Timestamp = try #require(pair.peer(of: pair.alpha)?.maintenanceUntil)
       #expect((shown.milliseconds - own.milliseconds).magnitude < 1000)
@@ -48,12 +48,12 @@ struct DaemonPeerStateTests {
         "add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }; "
           + "add rule inet deaf in udp dport 7112 drop"
       )
-      try expect("beta does not receive the heartbeats of alpha", on: pair.alpha, pair)
+      try pair.wait(for: "alpha to see that it is not heard") { pair.peer(of: pair.alpha)?.hearsUs == false }
       try pair.end(pair.beta, by: SIGKILL)
       try pair.wait(for: "beta to be dead") { pair.peer(of: pair.alpha)?.state == .dead }
       #expect(pair.peer(of: pair.alpha)?.hearsUs == nil)
       try pair.start(on: pair.beta)
-      try expect("beta does not receive the heartbeats of alpha", on: pair.alpha, pair)
+      try pair.wait(for: "alpha to see that it is not heard") { pair.peer(of: pair.alpha)?.hearsUs == false }
     }
   }
 }

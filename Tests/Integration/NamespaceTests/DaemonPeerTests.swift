@@ -1,6 +1,8 @@
 // Services that the other node asks over the network, with real daemons, real services and a packet filter between them.
 
 import Control
+import Drill
+import Election
 import Testbed
 import Testing
 
@@ -53,20 +55,20 @@ extension BatonTests {
         try pair.wait(for: "beta to hold the group") { pair.group(on: beta)?.state == .master }
         let group = try #require(pair.group(on: alpha))
         #expect(group.state == .fault)
-        #expect(group.reason == "handed over to beta: a probe is failing")
+        #expect(group.reason == Reason.handedOverTo(node: "beta", cause: .probe).description)
         let probe = try #require(group.probes.first)
         #expect(probe.verdict == .passing && probe.peers?.verdict == .failing && probe.peers?.rule == "either")
         #expect(words(on: alpha, pair) == ["connection refused"])
+        #expect(probe.peers?.found.map(\.node) == ["beta"])
         let found = pair.group(on: beta)?.nodes.first { $0.node == alpha.name }?.found
         #expect(found == [PeerProbeReport(name: "http", outcome: "connection refused")])
         let note = "↳ probed from beta: connection refused, so it counts as failing (peers: either)"
-        #expect(try pair.baton(alpha, "status", "web").output.contains(note))
         #expect(try pair.baton(alpha, "probes").output.contains(note))
         #expect(try pair.baton(beta, "probes").output.contains("↳ probed from here: http: connection refused"))
-        let said = pair.events(of: alpha).map(\.message)
-        #expect(said.contains("web: probe http of this node, run from beta, fails: connection refused"), "\(said)")
-        let noted = pair.events(of: beta).map(\.message)
-        #expect(noted.contains { $0.hasPrefix("web: probe http of alpha, run from this node, fails") }, "\(noted)")
+        for (host, key, other) in [(alpha, "by", "beta"), (beta, "of", "alpha")] {
+          let events = pair.events(of: host).matching("probe", ["group": "web", "probe": "http", key: other])
+          #expect(events.has("probe", ["verdict": "failing", "outcome": "connection refused"]))
+        }
         try allow(over: "eth0", on: alpha, pair)
         try pair.waitUntilSettled(master: alpha)
       }

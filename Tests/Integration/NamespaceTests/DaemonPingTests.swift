@@ -1,6 +1,7 @@
 // Real daemons whose heartbeats do not arrive while the VIP is served.
 
 import Control
+import Drill
 import Testbed
 import Testing
 
@@ -27,7 +28,8 @@ extension BatonTests {
       try DaemonPair.settled(plan) { pair in
         try pair.lab.inject(.heartbeatsBlocked)
         try expectBlocked(pair)
-        #expect(try pair.baton(pair.beta, "status").output.contains("heartbeats from alpha are blocked"))
+        #expect(pair.events(of: pair.beta).has("blocked", ["node": "alpha"]))
+        #expect(pair.group(on: pair.beta)?.warnings.contains(GroupReport.blockedHeartbeats(of: "alpha")) == true)
         try pair.lab.inject(.powerOff(pair.alpha))
         try pair.wait(for: "beta to take over") { pair.group(on: pair.beta)?.state == .master }
       }

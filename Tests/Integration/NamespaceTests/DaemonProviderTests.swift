@@ -86,7 +86,7 @@ extension BatonTests {
         try pair.wait(for: "alpha to hear of beta's credentials") {
           pair.group(on: pair.alpha)?.nodes.last?.providerFails == true
         }
-        #expect(try pair.baton(pair.beta, "status").output.contains("bad token"))
+        #expect(pair.group(on: pair.beta)?.provider?.failure?.cause.contains("bad token") == true)
         #expect(try pair.diagnose(on: pair.alpha).output.contains("the cloud may not follow"))
         cloud.clear("denied-" + pair.beta.name)
 

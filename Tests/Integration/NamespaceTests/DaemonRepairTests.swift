@@ -1,6 +1,8 @@
 // The kernel's table of addresses is not the daemon's alone: others delete from it, and an earlier incarnation may have left
 // something in it.
 
+import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -27,9 +29,9 @@ extension BatonTests {
         #expect(!pair.has(Self.address, pair.beta))
         let (status, output) = try pair.baton(pair.alpha, "events", "--json")
         #expect(status == 0)
-        #expect(
-          output.contains("another program removed \(Self.address)/24") && output.contains(#""kind":"addresses""#)
-        )
+        let records = try output.split(separator: "\n").map { try EventRecord(line: Array($0.utf8)) }
+        let repairs = records.matching("addresses", ["address": Self.address, "interface": "eth0", "cause": nil])
+        #expect(repairs.map(\.level) == [.warning, .warning, .warning])
       }
     }
 

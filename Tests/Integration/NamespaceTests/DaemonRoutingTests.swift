@@ -1,6 +1,7 @@
 // Routes and rules that come and go with the addresses, with real daemons: through a handover, a death, a reload, and whatever
 // others do to them.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -175,8 +176,13 @@ extension BatonTests {
         try pair.waitUntilSettled(master: alpha)
         #expect(try routing(pair, alpha) == ["10.3.0.0/16 via 10.77.0.9 dev eth0 proto 66"])
         let warnings = try #require(pair.group(on: alpha)?.warnings)
-        #expect(warnings.count == 2 && warnings[0].hasPrefix("route 10.1.0.0/16 via 10.99.0.1 is missing: ENETUNREACH"))
-        #expect(try pair.baton(alpha, "status").output.contains("is missing: EEXIST"))
+        try #require(warnings.count == 2)
+        for (index, code) in ["ENETUNREACH", "EEXIST"].enumerated() {
+          let entry = "route \(plan.routes[index])"
+          let event = try #require(pair.events(of: alpha).matching("routes", ["entry": entry]).first)
+          #expect(event["cause"]?.hasPrefix(code) == true)
+          #expect(warnings[index].hasPrefix(entry) && warnings[index].contains(code))
+        }
 
         // Both recover by themselves.
         try pair.ip(alpha.namespace, "route", "del", "10.2.0.0/16")

@@ -19,7 +19,8 @@ extension BatonTests {
         let refused: (status: Int, output: String) = try pair.baton(alpha, "reload")
         #expect(refused.status == 1 && refused.output.contains("risks split brain"), "\(refused)")
         let note: String = "\(pair.configurationPath(on: alpha)) is not in force: cluster cannot change"
-        #expect(try pair.baton(alpha, "status").output.contains(note))
+        let file = try #require(pair.status(of: alpha)?.unappliedFile)
+        #expect(file.path == pair.configurationPath(on: alpha) && file.cause == .unsafe)
         #expect(try pair.diagnose(on: alpha).output.contains(note))
         #expect(try pair.baton(alpha, "metrics").output.contains(#"cause="unsafe"} 1"#))
 

@@ -1,6 +1,7 @@
 // A MAC address that moves along, with real daemons: what a client knows stays right through handovers, deaths and hangs, and no
 // host speaks from it that does not serve.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -70,7 +71,8 @@ extension BatonTests {
         try expect(pair, on: alpha)
         #expect(pair.group(on: alpha)?.warnings == [])
         #expect(pair.group(on: beta)?.virtualAddresses.map(\.virtualMAC) == [Self.mac])
-        #expect(try pair.baton(alpha, "status", "web").output.contains("eth0 as \(Self.mac)"))
+        let address = try #require(pair.group(on: alpha)?.virtualAddresses.first)
+        #expect(address.interface == "eth0" && address.virtualMAC == Self.mac)
 
         #expect(try pair.baton(alpha, "handover", "web").status == 0)
         try expect(pair, on: beta)
@@ -132,7 +134,8 @@ extension BatonTests {
           #expect(try pair.ip(alpha.namespace, "link", "show", "vmac0").contains(Self.mac))
         }
         try pair.wait(for: "the journal") {
-          pair.events(of: alpha).contains { $0.message.contains("mac \(Self.mac) on eth0 was missing; restored") }
+          pair.events(of: alpha).matching("routes", ["entry": "mac \(Self.mac) on eth0", "cause": nil])
+            .contains { $0.level == .warning }
         }
         // The cable is pulled, and comes back.
         try pair.ip(alpha.namespace, "link", "set", "eth0", "down")

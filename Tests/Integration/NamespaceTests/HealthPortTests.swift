@@ -1,5 +1,6 @@
 // A group's health port as a load balancer sees it: on the master alone, and no longer than its lease.
 
+import Control
 import Glibc
 import Testbed
 import Testing
@@ -54,7 +55,7 @@ extension BatonTests {
         #expect([pair.ask(alpha, "tcp"), pair.ask(alpha, "crowd"), pair.ask(beta)] == ["accepted", ok, refused])
         #expect(pair.ask(alpha, at: "::1") == ok)
         pair.expectSameMaster(since: mark)
-        #expect(try pair.baton(alpha, "status", "web").output.contains("health port 62500 is open on alpha"))
+        #expect(pair.group(on: alpha)?.healthPort == HealthPortReport(port: 62500, listening: true))
         #expect(pair.group(on: beta)?.healthPort?.listening == false)
         for (from, to) in [(alpha, beta), (beta, alpha)] {
           try #require(try pair.baton(from, "handover", "web").status == 0)

@@ -1,6 +1,8 @@
 // The host's own network is changed under a running daemon: by a DHCP client, and by a program that makes the interface a port.
 
 import Control
+import Drill
+import Election
 import Testbed
 import Testing
 
@@ -76,7 +78,7 @@ struct HostChangeTests {
       for connection in connections { #expect(connection.carries() && connection.answers()) }
       try pair.waitUntilSettled(master: alpha)
       pair.expectSameMaster(since: mark)
-      #expect(!pair.log(of: alpha).contains("another program removed"))
+      for kind in ["addresses", "lease"] { #expect(!pair.loggedEvents(of: alpha).has(kind)) }
     }
   }
 
@@ -118,9 +120,10 @@ struct HostChangeTests {
       #expect(try pair.journal(of: alpha, since: mark.events[0]).allSatisfy { $0.kind != "transition" })
       try pair.ip(pair.lab.clientNamespace, "neighbour", "flush", "dev", "eth0")
       expectAnswer(pair)
-      for said in [try pair.baton(alpha, "status").output, pair.log(of: alpha)] {
-        #expect(said.contains("is a port of br-ex"), "\(said)")
-      }
+      let cause = AddressFault.port(of: "br-ex").description
+      #expect(pair.loggedEvents(of: alpha).has("addresses", ["cause": cause]))
+      let group = try #require(pair.group(on: alpha))
+      #expect((group.warnings + [group.reason]).contains { $0.contains(cause) })
 
       try free(beta)
       try pair.wait(for: "beta to take over") { serves(beta, pair) }

@@ -2,6 +2,7 @@
 
 import Base
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -21,9 +22,10 @@ extension BatonTests {
     func flushedAddresses() throws {
       try inLab(groups: 300) { pair in
         try pair.ip(pair.alpha.namespace, "address", "flush", "dev", "eth0", "to", "10.88.0.0/16")
-        let lines = { pair.log(of: pair.alpha).split(separator: "\n").count { $0.contains("; restored") } }
-        try pair.wait(for: "alpha to put them back") { lines() > 0 && held(in: pair) == [300, 0] }
-        #expect(lines() < 100)
+        try pair.wait(for: "alpha to put them back") {
+          pair.loggedEvents(of: pair.alpha).has("addresses", ["cause": nil]) && held(in: pair) == [300, 0]
+        }
+        #expect(pair.loggedEvents(of: pair.alpha).count { ["addresses", "routes", "lease"].contains($0.kind) } < 100)
       }
     }
 

@@ -52,7 +52,10 @@ struct TwoPrimariesTests {
       try pair.end(beta, by: SIGTERM)
       try pair.end(alpha, by: SIGTERM)
       try pair.start(on: alpha)
-      try pair.wait(for: "the mark") { pair.group(on: alpha)?.reason.contains("superseded") == true }
+      try pair.wait(for: "the mark") {
+        guard let group = pair.group(on: alpha) else { return false }
+        return group.nodes.first?.supersededBy == "beta" && group.reason.contains("superseded")
+      }
       try pair.expectToLast("nobody serves") { !pair.has(vip, alpha) }
       #expect(try pair.baton(alpha, "status").output.contains("--force"))
       #expect(try pair.baton(alpha, "handover", "web").output.contains("--force"))
@@ -76,7 +79,7 @@ struct TwoPrimariesTests {
         let (status, output) = try pair.diagnose(on: host)
         #expect(status != 0 && output.contains("two primaries") && output.contains("beta is superseded"), "\(output)")
         #expect(output.contains("but not at \(Lab.virtualAddress)") == (host == pair.alpha), "\(output)")
-        #expect(try pair.baton(host, "status").output.contains("two primaries"))
+        #expect(pair.group(on: host)?.primaries == ["alpha", "beta"])
         #expect(pair.events(of: host).contains { $0.kind == "primary" && $0.level == .error })
       }
       #expect(pair.has(Lab.virtualAddress, pair.alpha))

@@ -1,5 +1,6 @@
 // What the daemons watch of their hosts moves the addresses.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -30,7 +31,7 @@ extension BatonTests {
           pair.group(on: pair.beta)?.state == .master && pair.group(on: pair.alpha)?.state == .fault
         }
         #expect(!pair.has(Lab.virtualAddress, pair.alpha) && pair.has(Lab.virtualAddress, pair.beta))
-        let told = pair.events(of: pair.alpha, since: before).first { $0.kind == "probe" }?.message ?? ""
+        let told = pair.events(of: pair.alpha, since: before).matching("probe").first?["outcome"] ?? ""
         #expect(told.contains("process \(processes[0]) of \(pair.alpha.directory)/pid is not running"), "\(told)")
       }
     }
@@ -76,7 +77,7 @@ extension BatonTests {
         try Files.write("-150\n", to: path)
         try pair.wait(for: "beta to be master") { pair.isHeld(by: pair.beta) }
         #expect(pair.group(on: pair.alpha)?.effectivePriority == 50)
-        #expect(pair.events(of: pair.alpha).contains { $0.message == "web: probe standing adds -150 to the priority" })
+        #expect(pair.events(of: pair.alpha).has("probe", ["group": "web", "probe": "standing", "weight": "-150"]))
         #expect(unlink(path) == 0)
         try pair.wait(for: "alpha to be master again") { pair.isHeld(by: pair.alpha) }
         #expect(pair.group(on: pair.alpha)?.effectivePriority == 200)

@@ -1,6 +1,7 @@
 // Real daemons whose group drains, with a VIP of each family, and what the tests of drains ask of them.
 
 import Control
+import Drill
 import Testbed
 import Testing
 
@@ -136,7 +137,7 @@ struct DrainLab {
   /// Waits for the event that a move went without its drain.
   func awaitSkippedDrain(on host: Host, sourceLocation: SourceLocation = #_sourceLocation) throws {
     try pair.wait(for: "\(host.name) to say that it does not drain", sourceLocation: sourceLocation) {
-      pair.log(of: host).contains("phase=skipped")
+      pair.loggedEvents(of: host).has("draining", ["phase": "skipped"])
     }
   }
 }

@@ -2,6 +2,7 @@
 
 import Base
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -107,7 +108,8 @@ struct DrainSurroundingTests {
       let output = try lab.handOver(from: lab.alpha, to: lab.beta)
       #expect(output.contains("instead of draining") && output.contains("anti-spoofing"), "\(output)")
       let events = lab.pair.events(of: lab.alpha, since: mark)
-      let warning = try #require(events.firstIndex { $0.message.contains("anti-spoofing") })
+      let warning = try #require(events.firstIndex { $0.matches("draining", ["phase": "skipped"]) })
+      #expect(events[warning]["cause"]?.contains("anti-spoofing") == true)
       #expect(warning < (try #require(events.firstIndex { $0.kind == "transition" })))
       try lab.awaitReset(of: old)
     }

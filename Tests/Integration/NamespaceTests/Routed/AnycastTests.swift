@@ -82,7 +82,11 @@ struct AnycastTests {
       try bench.stopRouter()
       try bench.startRouter(.bird)
       try bench.awaitSpread(over: bench.lab.hosts)
-      for host in bench.lab.hosts { #expect(!bench.log(of: host).contains("split brain"), "\(bench.log(of: host))") }
+      for log in bench.lab.hosts.map(bench.log) {
+        #expect(!LoggedEvent.all(in: log).matching("master", ["term": nil]).contains { $0["node"] != nil }, "\(log)")
+        // Warnings of the mere risk have no event.
+        #expect(!log.contains("split brain"), "\(log)")
+      }
     }
   }
 

@@ -143,10 +143,9 @@ struct RoutedSessionTests {
       theirs.neighbors.remove(at: 4)
       try bench.startRouter(router, theirs)
       try bench.startAgents()
-      for (host, words) in zip(hosts, ["wrong AS", "wrong AS", "wrong password", "refused", "refused"]) {
-        try bench.wait(for: "\"\(words)\" on \(host.name)") {
-          bench.session(of: host)?.lastError?.message.contains(words) == true
-        }
+      for (host, kind) in zip(hosts, ["wrongAS", "wrongAS", "password", "refused", "refused"]) {
+        try bench.wait(for: "\(kind) on \(host.name)") { bench.session(of: host)?.lastError?.kind == kind }
+        let words = ["wrongAS": "wrong AS", "password": "wrong password"][kind] ?? kind
         for command in ["status", "events", "diagnose"] {
           let output: String = bench.output(of: command, on: host)
           #expect(output.contains(words), "\(command) on \(host.name): \(output)")

@@ -26,7 +26,10 @@ struct RoutedSpeakerTests {
       }
       try bench.lab.shell(on: bench.alpha, "ip link set eth0 down")
       try bench.wait(for: "the session to end") {
-        bench.output(of: "events", on: bench.alpha).contains("eth0 has lost")
+        let events = (try? bench.agent.client(of: bench.alpha).events()) ?? []
+        return events.matching("bgp", ["session": "down", "error": "local"]).contains {
+          $0["cause"]?.hasPrefix("eth0 ") == true
+        }
       }
       #expect(bench.session(of: bench.alpha)?.isUp == false)
     }
