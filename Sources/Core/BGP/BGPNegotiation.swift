@@ -50,7 +50,7 @@ struct BGPNegotiation: Sendable {
       var notification: BGPNotification = .unsupportedCapability
       // The multiprotocol capability that is missed (RFC 5492, section 5).
       notification.data = [1, 4]
-      notification.data.append(number: local.address.family.unicast)
+      notification.data += local.address.family.unicast.bigEndianBytes
       return (notification, BGPFailure(.incompatible, text))
     }
     return nil

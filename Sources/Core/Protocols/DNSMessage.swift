@@ -20,9 +20,9 @@ package struct DNSQuery: Hashable, Sendable {
 
   /// The query as a datagram; recursion is desired.
   package var bytes: [UInt8] {
-    var bytes = Self.pair(id) + [0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0]
+    var bytes = id.bigEndianBytes + [0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0]
     for label in name.labels { bytes += [UInt8(label.count)] + label }
-    return bytes + [0] + Self.pair(type.number) + [0, 1]
+    return bytes + [0] + type.number.bigEndianBytes + [0, 1]
   }
 
   /// The query with an OPT record that allows a response of 1,232 bytes (EDNS, RFC 6891), which no IPv6 path fragments.
@@ -31,21 +31,21 @@ package struct DNSQuery: Hashable, Sendable {
     // The number of additional records.
     bytes[11] = 1
     bytes += [0, 0, 41]
-    bytes += Self.pair(1232)
+    bytes += UInt16(1232).bigEndianBytes
     return bytes + [UInt8](repeating: 0, count: 6)
   }
 
   /// The query for a TCP connection, where each message follows its length (section 4.2.2).
-  package var bytesWithLength: [UInt8] { Self.pair(UInt16(bytes.count)) + bytes }
+  package var bytesWithLength: [UInt8] { UInt16(bytes.count).bigEndianBytes + bytes }
 
   /// Reads a datagram.
   ///
   /// - Throws: That the datagram answers this query, and is not well formed.
   /// - Returns: The response; nil when it is none to this query.
   package func response(in datagram: some Collection<UInt8>) throws(MalformedDNS) -> DNSResponse? {
-    var reader = DNSReader(bytes: Array(datagram))
+    var reader = ArraySlice(datagram)
     guard let received = reader.pair(), received == id, let flags = reader.pair(), flags & 0xf800 == 0x8000,
-      let questions = reader.pair(), let answers = reader.pair(), reader.skip(4)
+      let questions = reader.pair(), let answers = reader.pair(), reader.take(4) != nil
     else { return nil }
     let code = DNSCode(rawValue: UInt8(flags & 0xf))
     let isTruncated = flags & 0x0200 != 0
@@ -67,13 +67,10 @@ package struct DNSQuery: Hashable, Sendable {
 
   private static func address(_ data: ArraySlice<UInt8>, _ type: DNSType) -> IPAddress? {
     switch (type, data.count) {
-    case (.a, 4): IPAddress(v4: data.reduce(0) { $0 << 8 | UInt32($1) })
-    case (.aaaa, 16): IPAddress(v6: data.reduce(0) { $0 << 8 | UInt128($1) })
+    case (.a, 4), (.aaaa, 16): IPAddress(bytes: data)
     default: nil
     }
   }
-
-  private static func pair(_ number: UInt16) -> [UInt8] { [UInt8(number >> 8), UInt8(number & 0xff)] }
 }
 
 package struct DNSResponse: Hashable, Sendable {
@@ -89,57 +86,34 @@ package struct DNSResponse: Hashable, Sendable {
 /// A response that ends where it must not, or has a name that is none.
 package struct MalformedDNS: Error {}
 
-/// Goes through a message, and never beyond its end.
-private struct DNSReader {
-  let bytes: [UInt8]
-  private var position = 0
-
-  init(bytes: [UInt8]) { self.bytes = bytes }
-
-  mutating func pair() -> UInt16? {
-    guard position + 2 <= bytes.count else { return nil }
-    defer { position += 2 }
-    return UInt16(bytes[position]) << 8 | UInt16(bytes[position + 1])
-  }
-
-  mutating func skip(_ count: Int) -> Bool {
-    guard position + count <= bytes.count else { return false }
-    position += count
-    return true
-  }
+extension ArraySlice<UInt8> {
+  fileprivate mutating func pair() -> UInt16? { take(bigEndian: UInt16.self) }
 
   /// A name without pointers, as the question of a response has it: there is nothing before it to point at.
-  mutating func name() -> DNSName? {
+  fileprivate mutating func name() -> DNSName? {
     var labels: [[UInt8]] = []
-    while position < bytes.count, bytes[position] <= 63 {
-      let length = Int(bytes[position])
-      position += 1
+    while let length = popFirst(), length <= 63, let label = take(Int(length)) {
       if length == 0 { return DNSName(labels: labels) }
-      guard position + length <= bytes.count else { return nil }
-      labels.append(Array(bytes[position..<position + length]))
-      position += length
+      labels.append(Array(label))
     }
     return nil
   }
 
   /// Goes behind a name, which ends with the root or with a pointer (section 4.1.4).
   private mutating func skipName() -> Bool {
-    while position < bytes.count {
-      switch bytes[position] {
-      case 0: return skip(1)
-      case 1...63: guard skip(Int(bytes[position]) + 1) else { return false }
-      case 0xc0...: return skip(2)
-      default: return false
-      }
+    while let length = popFirst() {
+      if length == 0 { return true }
+      if length >= 0xc0 { return popFirst() != nil }
+      guard length <= 63, take(Int(length)) != nil else { return false }
     }
     return false
   }
 
-  mutating func record() -> (type: UInt16, data: ArraySlice<UInt8>)? {
-    guard skipName(), let type = pair(), let recordClass = pair(), skip(4), let length = pair() else { return nil }
-    let start = position
-    guard skip(Int(length)) else { return nil }
+  fileprivate mutating func record() -> (type: UInt16, data: ArraySlice<UInt8>)? {
+    guard skipName(), let type = pair(), let recordClass = pair(), take(4) != nil, let length = pair(),
+      let data = take(Int(length))
+    else { return nil }
     // Records of other classes than the Internet's count for nothing.
-    return (recordClass == 1 ? type : 0, bytes[start..<position])
+    return (recordClass == 1 ? type : 0, data)
   }
 }

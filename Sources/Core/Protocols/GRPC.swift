@@ -1,5 +1,7 @@
 // gRPC's message framing and status codes (github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
 
+import Base
+
 /// What stands in a gRPC stream is not one message.
 package enum GRPCFrameFault: Error, Hashable {
   case incomplete, compressed, several
@@ -7,9 +9,7 @@ package enum GRPCFrameFault: Error, Hashable {
 
 extension ProtobufMessage {
   /// The message with what comes before it in a gRPC stream: a byte for "not compressed", and four for the length.
-  package var frame: [UInt8] {
-    [0] + (0..<4).reversed().map { UInt8(truncatingIfNeeded: bytes.count >> ($0 * 8)) } + bytes
-  }
+  package var frame: [UInt8] { [0] + UInt32(truncatingIfNeeded: bytes.count).bigEndianBytes + bytes }
 
   /// The one message of a gRPC stream.
   package static func content(ofFrame frame: [UInt8]) throws(GRPCFrameFault) -> ArraySlice<UInt8> {

@@ -1,6 +1,8 @@
 // The client/server protocol of MySQL and MariaDB, version 10 with the capabilities of 4.1: packets, the login, and
 // results as text.
 
+import Base
+
 /// A packet of either side.
 package struct MySQLPacket: Hashable {
   /// Counts the packets of a login or a command, in both directions.
@@ -187,9 +189,8 @@ package struct MySQLResult {
     var rest: ArraySlice<UInt8> = payload
     var values: [String] = []
     while let length = rest.popFirst() {
-      guard length <= longestValue, Int(length) <= rest.count else { return nil }
-      values.append(String(decoding: rest.prefix(Int(length)), as: UTF8.self))
-      rest = rest.dropFirst(Int(length))
+      guard length <= longestValue, let value = rest.take(Int(length)) else { return nil }
+      values.append(String(decoding: value, as: UTF8.self))
     }
     return values
   }

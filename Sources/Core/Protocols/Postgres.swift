@@ -1,6 +1,8 @@
 // A PostgreSQL session up to a simple query, protocol 3.0 (its manual, "Frontend/Backend Protocol", "Message Flow" and
 // "Message Formats").
 
+import Base
+
 /// What a client sends.
 package enum PostgresRequest {
   package static let terminate: [UInt8] = message("X", [])
@@ -38,9 +40,7 @@ package enum PostgresRequest {
     [UInt8(ascii: kind)] + bigEndian(body.count + 4) + body
   }
 
-  private static func bigEndian(_ number: Int) -> [UInt8] {
-    (0..<4).map { UInt8(truncatingIfNeeded: number >> (24 - 8 * $0)) }
-  }
+  private static func bigEndian(_ number: Int) -> [UInt8] { UInt32(truncatingIfNeeded: number).bigEndianBytes }
 }
 
 /// What a server says about the login.

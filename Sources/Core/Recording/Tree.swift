@@ -1,6 +1,8 @@
 // A value taken apart, and the bytes for it. Names of fields are written once and referred to by number from then on,
 // so that a thousand groups do not cost a thousand times their names.
 
+import Base
+
 /// What a value is made of.
 enum Tree {
   case none
@@ -41,14 +43,7 @@ struct TreeWriter {
   var bytes: [UInt8] = []
   private var names: [String: UInt64] = [:]
 
-  mutating func write(_ value: UInt64) {
-    var rest = value
-    while rest >= 0x80 {
-      bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
-    }
-    bytes.append(UInt8(rest))
-  }
+  mutating func write(_ value: UInt64) { bytes.append(varint: value) }
 
   /// A number of either sign; small ones take little room.
   mutating func write(_ value: Int64) { write(UInt64(bitPattern: value << 1 ^ value >> 63)) }
@@ -102,29 +97,22 @@ struct TreeWriter {
 
 /// Reads what `TreeWriter` has written.
 struct TreeReader {
-  private let bytes: ArraySlice<UInt8>
-  private var offset: Int
+  private var rest: ArraySlice<UInt8>
   private var names: [String] = []
 
-  init(_ bytes: ArraySlice<UInt8>) { (self.bytes, offset) = (bytes, bytes.startIndex) }
+  init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
-  var isAtEnd: Bool { offset >= bytes.endIndex }
+  var isAtEnd: Bool { rest.isEmpty }
 
   mutating func byte() throws(RecordingError) -> UInt8 {
-    guard !isAtEnd else { throw .damaged("it ends too early") }
-    defer { offset += 1 }
-    return bytes[offset]
+    guard let byte = rest.popFirst() else { throw .damaged("it ends too early") }
+    return byte
   }
 
   mutating func natural() throws(RecordingError) -> UInt64 {
-    var (value, shift): (UInt64, UInt64) = (0, 0)
-    while shift < 64 {
-      let next = try byte()
-      value |= UInt64(next & 0x7f) << shift
-      if next < 0x80 { return value }
-      shift += 7
-    }
-    throw .damaged("a number has too many digits")
+    let isShort: Bool = rest.count < 10
+    if let value = rest.takeVarint() { return value }
+    throw .damaged(isShort ? "it ends too early" : "a number has too many digits")
   }
 
   mutating func integer() throws(RecordingError) -> Int64 {
@@ -134,9 +122,8 @@ struct TreeReader {
 
   mutating func content() throws(RecordingError) -> ArraySlice<UInt8> {
     let count = try natural()
-    guard count <= UInt64(bytes.endIndex - offset) else { throw .damaged("it ends too early") }
-    defer { offset += Int(count) }
-    return bytes[offset..<offset + Int(count)]
+    guard let content = rest.take(Int(clamping: count)) else { throw .damaged("it ends too early") }
+    return content
   }
 
   /// Several times as deep as the state of a node, and far from the end of the stack.

@@ -3,7 +3,8 @@
 // A block is a type, the length of its value, and the value. So a reader can step over a block that it does not know,
 // and over what a later version has put behind a value.
 
-/// Reads big-endian integers and blocks from the front of a buffer.
+/// Reads big-endian integers and blocks from the front of a buffer. Unlike `ArraySlice.take`, it reads a datagram in
+/// place, without a copy or reference counting, since it runs for every heartbeat.
 struct ByteReader {
   private let bytes: UnsafeRawBufferPointer
   private var offset = 0

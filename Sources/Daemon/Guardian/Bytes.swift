@@ -40,36 +40,18 @@ extension [UInt8] {
 }
 
 /// Reads fields one after the other; nil from a field that does not fit or makes no sense.
-struct ByteReader {
-  private let source: UnsafeRawBufferPointer
-  private var position: Int
-
-  init(_ source: UnsafeRawBufferPointer, at position: Int) {
-    self.source = source
-    self.position = position
+extension ArraySlice<UInt8> {
+  mutating func takeFlag() -> Bool? {
+    popFirst().flatMap { $0 <= 1 ? $0 == 1 : nil }
   }
 
-  mutating func bytes(_ count: Int) -> UnsafeRawBufferPointer? {
-    guard count <= source.count - position else { return nil }
-    defer { position += count }
-    return UnsafeRawBufferPointer(rebasing: source[position..<position + count])
-  }
-
-  mutating func number<Number: FixedWidthInteger & BitwiseCopyable>(_: Number.Type) -> Number? {
-    bytes(MemoryLayout<Number>.size)?.loadUnaligned(as: Number.self)
-  }
-
-  mutating func flag() -> Bool? {
-    number(UInt8.self).flatMap { $0 <= 1 ? $0 == 1 : nil }
-  }
-
-  mutating func text() -> String? {
-    guard let length = number(UInt16.self), let bytes = bytes(Int(length)) else { return nil }
+  mutating func takeText() -> String? {
+    guard let length = take(hostOrder: UInt16.self), let bytes = take(Int(length)) else { return nil }
     return String(validating: bytes, as: UTF8.self)
   }
 
-  mutating func address() -> IPAddress? {
-    guard let family = number(UInt8.self).flatMap(IPAddress.Family.init), let number = number(UInt128.self) else {
+  mutating func takeAddress() -> IPAddress? {
+    guard let family = popFirst().flatMap(IPAddress.Family.init), let number = take(hostOrder: UInt128.self) else {
       return nil
     }
     switch family {
@@ -78,13 +60,13 @@ struct ByteReader {
     }
   }
 
-  mutating func end() -> End? {
-    switch number(UInt8.self) {
-    case 1: number(Int32.self).map(End.status)
-    case 2: number(Int32.self).map(End.signal)
-    case 3: number(Int64.self).map { .silence(.nanoseconds($0)) }
+  mutating func takeEnd() -> End? {
+    switch popFirst() {
+    case 1: take(hostOrder: Int32.self).map(End.status)
+    case 2: take(hostOrder: Int32.self).map(End.signal)
+    case 3: take(hostOrder: Int64.self).map { .silence(.nanoseconds($0)) }
     case 4: .unknown
-    case 5: text().map(End.notStarted)
+    case 5: takeText().map(End.notStarted)
     default: nil
     }
   }

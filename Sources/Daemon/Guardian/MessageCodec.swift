@@ -106,25 +106,25 @@ extension Message {
     if let version = bytes.first, version != Self.version { throw .unknownVersion(version) }
     guard bytes.count >= 2 else { throw .malformed(kind: 0) }
     guard let kind = Kind(rawValue: bytes[1]) else { throw .unknownKind(bytes[1]) }
-    var reader = ByteReader(bytes, at: 2)
-    guard let message = Self.read(kind, &reader) else { throw .malformed(kind: bytes[1]) }
+    var rest = Array(bytes)[2...]
+    guard let message = Self.read(kind, &rest) else { throw .malformed(kind: bytes[1]) }
     self = message
   }
 
-  private static func read(_ kind: Kind, _ reader: inout ByteReader) -> Message? {
+  private static func read(_ kind: Kind, _ rest: inout ArraySlice<UInt8>) -> Message? {
     switch kind {
-    case .plan: readPlan(&reader).map(Message.plan)
-    case .routing: readRouting(&reader).map(Message.routing)
-    case .beat: readBeat(&reader).map(Message.beat)
+    case .plan: readPlan(&rest).map(Message.plan)
+    case .routing: readRouting(&rest).map(Message.routing)
+    case .beat: readBeat(&rest).map(Message.beat)
     case .resting: .resting
-    case .crashReport: readCrashReport(&reader).map(Message.crashReport)
+    case .crashReport: readCrashReport(&rest).map(Message.crashReport)
     }
   }
 
-  private static func readPlan(_ reader: inout ByteReader) -> PlanPart? {
-    guard let timeout = reader.number(Int64.self), let isRealtime = reader.flag(), let gate = reader.text(),
-      let offset = reader.number(UInt32.self), let total = reader.number(UInt32.self),
-      let count = reader.number(UInt16.self)
+  private static func readPlan(_ rest: inout ArraySlice<UInt8>) -> PlanPart? {
+    guard let timeout = rest.take(hostOrder: Int64.self), let isRealtime = rest.takeFlag(), let gate = rest.takeText(),
+      let offset = rest.take(hostOrder: UInt32.self), let total = rest.take(hostOrder: UInt32.self),
+      let count = rest.take(hostOrder: UInt16.self)
     else { return nil }
     var plan = CleanupPlan(
       addresses: [],
@@ -133,8 +133,8 @@ extension Message {
       isRealtime: isRealtime
     )
     for _ in 0..<count {
-      guard let address = reader.address(), let prefixLength = reader.number(UInt8.self),
-        prefixLength <= address.width, let interface = reader.text()
+      guard let address = rest.takeAddress(), let prefixLength = rest.popFirst(),
+        prefixLength <= address.width, let interface = rest.takeText()
       else { return nil }
       plan.addresses.append(
         VirtualAddress(address: address, prefixLength: Int(prefixLength), interface: interface)
@@ -144,24 +144,26 @@ extension Message {
   }
 
   /// An entry in words that this release does not know is left out: it cannot remove that, and can remove the others.
-  private static func readRouting(_ reader: inout ByteReader) -> [RoutingEntry]? {
-    guard let count = reader.number(UInt16.self) else { return nil }
+  private static func readRouting(_ rest: inout ArraySlice<UInt8>) -> [RoutingEntry]? {
+    guard let count = rest.take(hostOrder: UInt16.self) else { return nil }
     var entries: [RoutingEntry] = []
     for _ in 0..<count {
-      guard let text = reader.text() else { return nil }
+      guard let text = rest.takeText() else { return nil }
       if let entry = RoutingEntry(text) { entries.append(entry) }
     }
     return entries
   }
 
-  private static func readBeat(_ reader: inout ByteReader) -> Beat? {
-    guard let holds = reader.flag(), let due = reader.number(Int64.self), let count = reader.number(UInt16.self)
+  private static func readBeat(_ rest: inout ArraySlice<UInt8>) -> Beat? {
+    guard let holds = rest.takeFlag(), let due = rest.take(hostOrder: Int64.self),
+      let count = rest.take(hostOrder: UInt16.self)
     else { return nil }
     var beat = Beat(holds: holds, due: Instant(nanoseconds: due), obituaries: [])
     for _ in 0..<count {
-      guard let source = reader.address(), let address = reader.address(), let port = reader.number(UInt16.self),
-        let length = reader.number(UInt16.self), length <= Obituary.maximumLength,
-        let datagram = reader.bytes(Int(length))
+      guard let source = rest.takeAddress(), let address = rest.takeAddress(),
+        let port = rest.take(hostOrder: UInt16.self),
+        let length = rest.take(hostOrder: UInt16.self), length <= Obituary.maximumLength,
+        let datagram = rest.take(Int(length))
       else { return nil }
       beat.obituaries.append(
         Obituary(source: source, destination: Endpoint(address: address, port: port), datagram: Array(datagram))
@@ -170,15 +172,17 @@ extension Message {
     return beat
   }
 
-  private static func readCrashReport(_ reader: inout ByteReader) -> CrashReport? {
-    guard let pid = reader.number(Int32.self), let end = reader.end(), let noticed = reader.number(Int64.self),
-      let time = reader.number(Int64.self), let held = reader.flag(), let took = reader.number(Int64.self),
-      let obituaries = reader.number(UInt32.self), let restarts = reader.number(UInt32.self),
-      let count = reader.number(UInt8.self)
+  private static func readCrashReport(_ rest: inout ArraySlice<UInt8>) -> CrashReport? {
+    guard let pid = rest.take(hostOrder: Int32.self), let end = rest.takeEnd(),
+      let noticed = rest.take(hostOrder: Int64.self),
+      let time = rest.take(hostOrder: Int64.self), let held = rest.takeFlag(),
+      let took = rest.take(hostOrder: Int64.self),
+      let obituaries = rest.take(hostOrder: UInt32.self), let restarts = rest.take(hostOrder: UInt32.self),
+      let count = rest.popFirst()
     else { return nil }
     var failures: [String] = []
     for _ in 0..<count {
-      guard let failure = reader.text() else { return nil }
+      guard let failure = rest.takeText() else { return nil }
       failures.append(failure)
     }
     return CrashReport(

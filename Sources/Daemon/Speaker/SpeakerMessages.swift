@@ -42,10 +42,8 @@ package enum SpeakerOrder: Hashable, Codable, Sendable {
       let communities: [UInt8] = Array(route.attributes.communities.map(\.description).joined(separator: " ").utf8)
       let address: [UInt8] = route.network.address.bytes
       bytes += [UInt8(address.count), UInt8(route.network.prefixLength)] + address
-      for number in [route.attributes.preference ?? .max, UInt32(communities.count)] {
-        withUnsafeBytes(of: number.bigEndian) { bytes += $0 }
-      }
-      bytes += communities
+      bytes += (route.attributes.preference ?? UInt32.max).bigEndianBytes
+      bytes += UInt32(communities.count).bigEndianBytes + communities
     }
     return bytes
   }
@@ -65,17 +63,14 @@ package enum SpeakerOrder: Hashable, Codable, Sendable {
   }
 
   private static func route(_ rest: inout ArraySlice<UInt8>) -> BGPRoute? {
-    func take(_ count: Int) -> ArraySlice<UInt8>? {
-      defer { rest = rest.dropFirst(count) }
-      return rest.count >= count ? rest.prefix(count) : nil
-    }
-    func number(_ size: Int) -> Int? { take(size)?.reduce(0) { $0 << 8 | Int($1) } }
-    guard let size = number(1), let length = number(1), let address = take(size).flatMap({ IPAddress(bytes: $0) }),
-      let preference = number(4).map({ UInt32($0) }), let text = number(4).flatMap(take)
+    guard let size = rest.popFirst(), let length = rest.popFirst(),
+      let address = rest.take(Int(size)).flatMap({ IPAddress(bytes: $0) }),
+      let preference = rest.take(bigEndian: UInt32.self), let count = rest.take(bigEndian: UInt32.self),
+      let text = rest.take(Int(count))
     else { return nil }
     let words: [Substring] = String(decoding: text, as: UTF8.self).split(separator: " ")
     return BGPRoute(
-      network: IPNetwork(of: address, prefixLength: length),
+      network: IPNetwork(of: address, prefixLength: Int(length)),
       preference: preference == .max ? nil : preference,
       communities: words.compactMap { try? BGPCommunity(String($0)) }
     )

@@ -35,7 +35,7 @@ enum GRPCAnswers {
     try promise(GRPCHealth.fault(in: Array(frame.dropLast())) != nil, "a frame passes without its last byte")
     try promise(GRPCHealth.fault(in: frame + frame) != nil, "two frames pass")
     let message = Array(frame.dropFirst(5)) + [0x08, 0x02]
-    let length = withUnsafeBytes(of: UInt32(message.count).bigEndian) { Array($0) }
+    let length = UInt32(message.count).bigEndianBytes
     let later = GRPCHealth.fault(in: [0] + length + message)
     try promise(later == .unexpected("NOT_SERVING"), "a later NOT_SERVING became \(later, default: "good")")
     return true

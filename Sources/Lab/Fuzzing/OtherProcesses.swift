@@ -34,7 +34,7 @@ enum OtherProcesses {
   /// too long, that each is written as something that reads the same, and that a node survives it.
   static func feed(prober bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     guard let first = bytes.first else { return false }
-    let length: [UInt8] = first < 0x80 ? [] : withUnsafeBytes(of: UInt32(bytes.count - 1).bigEndian) { Array($0) }
+    let length: [UInt8] = first < 0x80 ? [] : UInt32(bytes.count - 1).bigEndianBytes
     let stream: [UInt8] = length + bytes.dropFirst()
     let portion = Int(first & 0x7f) + 1
     let whole = try messages(in: stream[...], portion: stream.count)

@@ -53,12 +53,10 @@ package enum BGPMessage: Hashable, Sendable {
     case .update(let bytes): (kind, body) = (.update, Array(bytes))
     case .notification(let notice): (kind, body) = (.notification, [notice.code, notice.subcode] + notice.data)
     case .keepalive: kind = .keepalive
-    case .routeRefresh(let family):
-      kind = .routeRefresh
-      body.append(number: family?.unicast ?? 0)
+    case .routeRefresh(let family): (kind, body) = (.routeRefresh, (family?.unicast ?? 0).bigEndianBytes)
     }
     var bytes: [UInt8] = Self.marker
-    bytes.append(number: UInt16(clamping: Self.headerLength + body.count))
+    bytes += UInt16(clamping: Self.headerLength + body.count).bigEndianBytes
     return bytes + [kind.rawValue] + body
   }
 }

@@ -85,21 +85,19 @@ package struct BGPOpen: Hashable, Sendable {
     var capabilities: [UInt8] = []
     // Some routers insist on this capability for IPv4 too.
     for family in families.sorted() {
-      capabilities += [Capability.multiprotocol.rawValue, 4]
-      capabilities.append(number: family.unicast)
+      capabilities += [Capability.multiprotocol.rawValue, 4] + family.unicast.bigEndianBytes
     }
     if hasRouteRefresh { capabilities += [Capability.routeRefresh.rawValue, 0] }
     if hasExtendedNextHop { capabilities += [Capability.extendedNextHop.rawValue, 6] + Self.ipv4OverIPv6 }
     if hasFourByteAS {
-      capabilities += [Capability.fourByteAS.rawValue, 4]
-      capabilities.append(number: autonomousSystem)
+      capabilities += [Capability.fourByteAS.rawValue, 4] + autonomousSystem.bigEndianBytes
     }
     let parameters: [UInt8] =
       capabilities.isEmpty ? [] : [Self.capabilitiesParameter, UInt8(capabilities.count)] + capabilities
     var body: [UInt8] = [Self.version]
-    body.append(number: Self.twoBytes(of: autonomousSystem))
-    body.append(number: holdSeconds)
-    body.append(number: identifier)
+    body += Self.twoBytes(of: autonomousSystem).bigEndianBytes
+    body += holdSeconds.bigEndianBytes
+    body += identifier.bigEndianBytes
     return body + [UInt8(parameters.count)] + parameters
   }
 

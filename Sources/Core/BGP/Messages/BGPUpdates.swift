@@ -38,7 +38,7 @@ struct BGPUpdates: Sendable {
     }
 
     func with(numbers: [some FixedWidthInteger], after start: [UInt8] = []) -> [UInt8] {
-      with(numbers.reduce(into: start) { $0.append(number: $1) })
+      with(start + numbers.flatMap { $0.bigEndianBytes })
     }
   }
 
@@ -124,6 +124,6 @@ struct BGPUpdates: Sendable {
 /// The bytes after their count, which takes two.
 private func withLength(_ bytes: [UInt8]) -> [UInt8] {
   var result: [UInt8] = []
-  result.append(number: UInt16(clamping: bytes.count))
+  result += UInt16(clamping: bytes.count).bigEndianBytes
   return result + bytes
 }

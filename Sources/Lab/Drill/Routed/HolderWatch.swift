@@ -88,7 +88,7 @@ package final class HolderWatch: Sendable {
   /// An echo request whose sequence number has the round and the host, and whose data is the question's number.
   private static func request(_ number: Int, round: Int, host: Int, isIPv4: Bool) -> [UInt8] {
     var bytes: [UInt8] = [isIPv4 ? 8 : 128, 0, 0, 0, 0, 0, UInt8(round), UInt8(host)]
-    bytes += withUnsafeBytes(of: UInt32(number).bigEndian) { Array($0) }
+    bytes += UInt32(number).bigEndianBytes
     // The kernel replaces the checksum for IPv6.
     let sum: UInt16 = InternetChecksum.of(bytes)
     (bytes[2], bytes[3]) = (UInt8(sum >> 8), UInt8(sum & 0xff))

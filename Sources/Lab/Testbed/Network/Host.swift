@@ -33,6 +33,6 @@ extension HardwareAddress {
   /// The address that a bystander asks from: the number of the request is in it, so that an answer, which goes to it,
   /// tells which request it belongs to.
   package static func request(_ number: UInt32) -> HardwareAddress {
-    HardwareAddress(bytes: [0x02, 0xaf] + withUnsafeBytes(of: number.bigEndian) { Array($0) }) ?? .zero
+    HardwareAddress(bytes: [0x02, 0xaf] + number.bigEndianBytes) ?? .zero
   }
 }

@@ -5,6 +5,7 @@
 //
 // Resets pass, so that a backup refuses a connection at once. The rules know nothing of groups: the agent listens only as master.
 
+import Base
 import CNetlink
 
 /// The TCP ports of this host that answer only under a lease.
@@ -25,7 +26,7 @@ package struct GuardedPorts: Hashable, Sendable {
   private static func rule(_ port: UInt16, without lease: LeaseGateSet) -> [NetfilterExpression] {
     let (flags, reset): (UInt32, UInt8) = (13, 0x04)
     var rule: [NetfilterExpression] = .isTCP
-    rule += [.transport(0, count: 2), .compare(NFT_CMP_EQ, [UInt8(port >> 8), UInt8(port & 0xff)])]
+    rule += [.transport(0, count: 2), .compare(NFT_CMP_EQ, port.bigEndianBytes)]
     rule += [.transport(flags, count: 1), .mask([reset]), .compare(NFT_CMP_EQ, [0])]
     rule += [.meta(NFT_META_PROTOCOL), .lookup(lease.rawValue, isMember: false), .counter, .drop]
     return rule

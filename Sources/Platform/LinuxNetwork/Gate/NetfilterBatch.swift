@@ -4,6 +4,7 @@
 // libnl builds the messages and their nested attributes; the bytes are kept, because a renewal is the same bytes but for
 // the time. nf_tables writes its numbers in network order.
 
+import Base
 import CLinux
 import CNetlink
 
@@ -48,7 +49,7 @@ struct NetfilterMessage: ~Copyable {
 
   /// Adds a number in network order.
   mutating func put(_ attribute: some RawRepresentable<UInt32>, _ number: some FixedWidthInteger) {
-    let bytes = withUnsafeBytes(of: number.bigEndian) { Array($0) }
+    let bytes = number.bigEndianBytes
     put(attribute, bytes: bytes)
   }
 

@@ -19,9 +19,7 @@ enum AddressProbeFrame {
       let source = [UInt8](repeating: 0, count: 16)
       var message: [UInt8] = [solicitationType, 0, 0, 0, 0, 0, 0, 0] + address.bytes
       let pseudoHeader = source + group.bytes + [0, 0, 0, UInt8(message.count), 0, 0, 0, icmpv6]
-      let checksum = InternetChecksum.of(pseudoHeader + message)
-      message[2] = UInt8(checksum >> 8)
-      message[3] = UInt8(checksum & 0xff)
+      message.replaceSubrange(2..<4, with: InternetChecksum.of(pseudoHeader + message).bigEndianBytes)
       let header: [UInt8] = [0x60, 0, 0, 0, 0, UInt8(message.count), icmpv6, 255]
       return [0x33, 0x33] + group.bytes.suffix(4) + hardwareAddress.bytes + [0x86, 0xdd] + header + source + group.bytes
         + message

@@ -29,9 +29,7 @@ package enum NeighborAdvertisementFrame {
     message += [2, 1] + hardwareAddress.bytes
 
     let pseudoHeader = address.bytes + allNodes + [0, 0, 0, UInt8(message.count), 0, 0, 0, icmpv6]
-    let checksum = InternetChecksum.of(pseudoHeader + message)
-    message[2] = UInt8(checksum >> 8)
-    message[3] = UInt8(checksum & 0xff)
+    message.replaceSubrange(2..<4, with: InternetChecksum.of(pseudoHeader + message).bigEndianBytes)
 
     var frame: [UInt8] = [0x33, 0x33, 0, 0, 0, 1] + hardwareAddress.bytes
     frame += [0x86, 0xdd]

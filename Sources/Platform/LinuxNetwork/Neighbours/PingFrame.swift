@@ -44,9 +44,11 @@ package enum PingFrame {
   /// An echo request that no router passes on, so only the host with that MAC address can answer.
   package static func echo(to target: Station, from source: Station, token: UInt64) -> [UInt8] {
     let type: UInt8 = target.address.family == .v4 ? 8 : 128
-    let payload: [UInt8] = withUnsafeBytes(of: token.bigEndian) { Array($0) }
+    let payload: [UInt8] = token.bigEndianBytes
     // With a sequence number of its own, each is a new exchange to a stateful firewall.
-    let message: [UInt8] = join([[type, 0, 0, 0], word(identifier), word(UInt16(truncatingIfNeeded: token)), payload])
+    let message: [UInt8] = join([
+      [type, 0, 0, 0], identifier.bigEndianBytes, UInt16(truncatingIfNeeded: token).bigEndianBytes, payload,
+    ])
     return icmp(message, from: source, to: target.address, at: target.hardwareAddress.bytes, hops: 1)
   }
 
@@ -77,7 +79,7 @@ package enum PingFrame {
   }
 
   private static func echoed(_ message: ArraySlice<UInt8>, by station: Station) -> Reply? {
-    guard message.count >= 16, message.dropFirst(4).starts(with: word(identifier)) else { return nil }
+    guard message.count >= 16, message.dropFirst(4).starts(with: identifier.bigEndianBytes) else { return nil }
     let token: UInt64 = message.dropFirst(8).prefix(8).reduce(0) { (sum: UInt64, byte: UInt8) in sum << 8 | UInt64(byte)
     }
     return .echoed(station, token: token)
@@ -92,22 +94,23 @@ package enum PingFrame {
     hops: UInt8
   ) -> [UInt8] {
     let addresses: [UInt8] = source.address.bytes + target.bytes
-    let length: [UInt8] = word(UInt16(message.count))
+    let length: [UInt8] = UInt16(message.count).bigEndianBytes
     var message: [UInt8] = message
     let header: [UInt8]
     switch target.family {
     case .v4:
-      let start: [UInt8] = join([[0x45, 0], word(UInt16(20 + message.count)), [0, 0, 0x40, 0, hops, 1]])
-      header = join([[0x08, 0x00], start, word(InternetChecksum.of(start + addresses))])
-      message.replaceSubrange(2..<4, with: word(InternetChecksum.of(message)))
+      let start: [UInt8] = join([[0x45, 0], UInt16(20 + message.count).bigEndianBytes, [0, 0, 0x40, 0, hops, 1]])
+      header = join([[0x08, 0x00], start, InternetChecksum.of(start + addresses).bigEndianBytes])
+      message.replaceSubrange(2..<4, with: InternetChecksum.of(message).bigEndianBytes)
     case .v6:
       header = join([[0x86, 0xdd, 0x60, 0, 0, 0], length, [58, hops]])
-      message.replaceSubrange(2..<4, with: word(InternetChecksum.of(join([addresses, length, [0, 58], message]))))
+      message.replaceSubrange(
+        2..<4,
+        with: InternetChecksum.of(join([addresses, length, [0, 58], message])).bigEndianBytes
+      )
     }
     return join([destination, source.hardwareAddress.bytes, header, addresses, message])
   }
-
-  private static func word(_ number: UInt16) -> [UInt8] { [UInt8(number >> 8), UInt8(number & 0xff)] }
 
   private static func join(_ parts: [[UInt8]]) -> [UInt8] { Array(parts.joined()) }
 }

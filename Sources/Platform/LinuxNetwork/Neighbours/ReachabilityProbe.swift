@@ -96,9 +96,7 @@ package struct ReachabilityProbe: ~Copyable, Sendable {
       ]
       message += Array("baton   ".utf8)
       if target.family == .v4 {
-        let checksum = InternetChecksum.of(message)
-        message[2] = UInt8(checksum >> 8)
-        message[3] = UInt8(checksum & 0xff)
+        message.replaceSubrange(2..<4, with: InternetChecksum.of(message).bigEndianBytes)
       }
       return message
     }

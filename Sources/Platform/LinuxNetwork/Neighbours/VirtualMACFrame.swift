@@ -19,16 +19,16 @@ package enum VirtualMACFrame {
     switch group.family {
     case .v4:
       // Version and length of the header, class, total length; no identification, since it may not be fragmented.
-      let start: [UInt8] = [0x45, 0xc0] + word(20 + payload.count)
+      let start: [UInt8] = [0x45, 0xc0] + UInt16(truncatingIfNeeded: 20 + payload.count).bigEndianBytes
       let rest: [UInt8] = [0, 0, 0x40, 0, 255, ipProtocol]
-      let checksum: [UInt8] = word(Int(InternetChecksum.of(start + rest + addresses)))
+      let checksum: [UInt8] = InternetChecksum.of(start + rest + addresses).bigEndianBytes
       // RFC 1112, section 6.4.
       let destination: [UInt8] = [0x01, 0x00, 0x5e, tail[1] & 0x7f, tail[2], tail[3]]
       parts = [destination, hardwareAddress.bytes, [0x08, 0x00], start, rest, checksum, addresses, payload]
     case .v6:
       // RFC 2464, section 7.
       let destination: [UInt8] = [0x33, 0x33] + tail
-      let start: [UInt8] = [0x6c, 0, 0, 0] + word(payload.count)
+      let start: [UInt8] = [0x6c, 0, 0, 0] + UInt16(truncatingIfNeeded: payload.count).bigEndianBytes
       parts = [destination, hardwareAddress.bytes, [0x86, 0xdd], start, [ipProtocol, 255], addresses, payload]
     }
     return Array(parts.joined())
@@ -40,9 +40,5 @@ package enum VirtualMACFrame {
     let host: [UInt8] = hardwareAddress.bytes + [0, 0, 0, 0]
     let parts: [[UInt8]] = [HardwareAddress.broadcast.bytes, hardwareAddress.bytes, header, host, host]
     return Array(parts.joined())
-  }
-
-  private static func word(_ number: Int) -> [UInt8] {
-    [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
   }
 }

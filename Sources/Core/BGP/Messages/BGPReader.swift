@@ -1,12 +1,6 @@
-// Numbers in network order, written and read.
+import Base
 
-extension [UInt8] {
-  mutating func append(number: some FixedWidthInteger) {
-    Swift.withUnsafeBytes(of: number.bigEndian) { append(contentsOf: $0) }
-  }
-}
-
-/// Reads from the front of some bytes, and never past their end.
+/// Reads the fields of a message, and turns a truncation into a NOTIFICATION.
 struct BGPReader {
   private(set) var rest: ArraySlice<UInt8>
   /// The error to throw if the bytes end too early.
@@ -15,9 +9,8 @@ struct BGPReader {
   init(_ bytes: ArraySlice<UInt8>, truncation: BGPNotification) { (rest, self.truncation) = (bytes, truncation) }
 
   mutating func bytes(_ count: Int) throws(BGPNotification) -> ArraySlice<UInt8> {
-    guard count <= rest.count else { throw truncation }
-    defer { rest = rest.dropFirst(count) }
-    return rest.prefix(count)
+    guard let bytes = rest.take(count) else { throw truncation }
+    return bytes
   }
 
   /// A reader for the next bytes alone.
@@ -26,6 +19,7 @@ struct BGPReader {
   }
 
   mutating func number<Number: FixedWidthInteger & UnsignedInteger>(_: Number.Type) throws(BGPNotification) -> Number {
-    try bytes(Number.bitWidth / 8).reduce(0) { $0 << 8 | Number($1) }
+    guard let number = rest.take(bigEndian: Number.self) else { throw truncation }
+    return number
   }
 }
