@@ -24,6 +24,6 @@ import Testing
     ]
     let message = NetlinkMessage(type: UInt16(RTM_NEWLINK), flags: 0, sequence: 0, payload: ArraySlice(parts.joined()))
     let link = try #require(Link(message))
-    #expect(link.master == (kind == "vrf" ? nil : 7))
+    #expect(link.master == 7 && link.isPort == (kind != "vrf"))
   }
 }

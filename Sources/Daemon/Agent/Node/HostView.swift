@@ -95,7 +95,7 @@ struct HostView: Sendable {
   var bars: [VirtualAddress: AddressFault] {
     var bars: [VirtualAddress: AddressFault] = [:]
     for link in links.values {
-      guard let master = link.master else { continue }
+      guard link.isPort, let master = link.master else { continue }
       for address in link.names.flatMap({ onLink[$0] ?? [] }) {
         bars[address] = .port(of: links[master]?.name ?? "if\(master)")
       }

@@ -1,9 +1,6 @@
 // Linux takes packets for a VIP on any interface, so forwarding has to know all on which clients may arrive.
 
 import Base
-import CLinux
-import CNetlink
-import Glibc
 import System
 
 /// The host's Ethernet interfaces at one moment.
@@ -20,12 +17,6 @@ package struct EthernetLinks: Sendable {
     package let isContainerLink: Bool
   }
 
-  private struct Entry {
-    let link: Link
-    let master: Int32?
-    let isBridge: Bool
-  }
-
   package let interfaces: [Interface]
   private let masters: [Int32: Int32]
 
@@ -34,31 +25,26 @@ package struct EthernetLinks: Sendable {
 
   /// Lists those of the calling thread's network namespace.
   package init() throws(SystemError) {
-    let entries: [Entry]
-    do throws(Errno) {
-      var socket = try NetlinkSocket()
-      entries = try socket.dump(Int(RTM_GETLINK), Self.entry)
-    } catch {
-      throw SystemError("list interfaces", cause: error)
-    }
-    let containers = try ContainerLinks(except: [])
-    // A VRF is a master too, but has no neighbours and so no entry.
-    let known = Set<Int32>(entries.map(\.link.index))
+    let all: [Link] = try Link.all()
+    let links: [Link] = all.filter { $0.isEthernet && $0.hasNeighbours }
+    let containers = ContainerLinks(among: all, except: [])
+    // A VRF is a master too, but has no neighbours.
+    let known = Set<Int32>(links.map(\.index))
     var masters: [Int32: Int32] = [:]
-    for entry in entries {
-      if let master = entry.master, known.contains(master) { masters[entry.link.index] = master }
+    for link in links {
+      if let master = link.master, known.contains(master) { masters[link.index] = master }
     }
     var interfaces: [Interface] = []
-    for entry in entries where entry.link.isUp && entry.link.mark == nil && masters[entry.link.index] == nil {
-      guard let address = entry.link.hardwareAddress else { continue }
-      let ports: [Entry] = entry.isBridge ? entries.filter { $0.master == entry.link.index } : []
+    for link in links where link.isUp && link.mark == nil && masters[link.index] == nil {
+      guard let address = link.hardwareAddress else { continue }
+      let ports: [Link] = link.kind == "bridge" ? links.filter { $0.master == link.index } : []
       interfaces.append(
         Interface(
-          index: entry.link.index,
-          names: entry.link.names,
+          index: link.index,
+          names: link.names,
           hardwareAddress: address,
-          bridgePorts: ports.map(\.link.name),
-          isContainerLink: containers.contains(entry.link.index)
+          bridgePorts: ports.map(\.name),
+          isContainerLink: containers.contains(link.index)
         )
       )
     }
@@ -70,16 +56,5 @@ package struct EthernetLinks: Sendable {
     var top: Int32 = index
     for _ in 0..<Self.mostLevels { top = masters[top] ?? top }
     return interfaces.first { $0.index == top }
-  }
-
-  private static func entry(_ message: NetlinkMessage) -> Entry? {
-    // struct ifinfomsg has the hardware type at 2.
-    guard let link = Link(message), link.hasNeighbours, message.payload.read(UInt16.self, at: 2) == UInt16(ARPHRD_ETHER)
-    else { return nil }
-    let attributes: NetlinkAttributes = message.attributes(after: MemoryLayout<ifinfomsg>.size)
-    let information: ArraySlice<UInt8> = attributes.first { $0.type == Int(IFLA_LINKINFO) }?.value ?? []
-    let kind: String? = NetlinkAttributes(bytes: information).first { $0.type == Int(IFLA_INFO_KIND) }?.value.text
-    let master: Int32? = attributes.first { $0.type == Int(IFLA_MASTER) }?.value.read(Int32.self, at: 0)
-    return Entry(link: link, master: master, isBridge: kind == "bridge")
   }
 }

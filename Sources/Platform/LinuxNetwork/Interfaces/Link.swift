@@ -31,8 +31,13 @@ package struct Link: Hashable, Sendable {
   package var mark: InterfaceMark?
   /// Whether neighbours ask for the addresses on it; not on loopback interfaces and those without ARP.
   package var hasNeighbours = true
-  /// The index of the bridge or bond whose port it is, and which receives its traffic.
+  /// The index of its bridge, bond, VRF or other master.
   package var master: Int32?
+  /// Whether its master receives its traffic. The members of a VRF keep theirs.
+  package var isPort = false
+  /// As in `ip link add type`; nil for hardware.
+  var kind: String?
+  var isEthernet = false
 
   package init(
     index: Int32,
@@ -83,7 +88,7 @@ extension Link {
     var hasIPv6 = true
     var mark: InterfaceMark?
     var master: Int32?
-    var isPort = false
+    var information = NetlinkAttributes(bytes: [])
     for (type, value) in message.attributes(after: MemoryLayout<ifinfomsg>.size) {
       switch type {
       case Int(IFLA_IFNAME): name = value.text
@@ -96,7 +101,7 @@ extension Link {
       case Int(IFLA_IFALIAS): mark = InterfaceMark(value.text)
       case Int(IFLA_AF_SPEC): hasIPv6 = Self.hasIPv6(value)
       case Int(IFLA_MASTER): master = value.read(Int32.self, at: 0)
-      case Int(IFLA_LINKINFO): isPort = Self.isPort(value)
+      case Int(IFLA_LINKINFO): information = NetlinkAttributes(bytes: value)
       default: break
       }
     }
@@ -116,14 +121,13 @@ extension Link {
     self.otherNames = otherNames
     self.hasIPv6 = hasIPv6
     self.mark = mark
-    self.master = isPort ? master : nil
+    self.master = master
+    let masterKind: String? = information.first { $0.type == Int(IFLA_INFO_SLAVE_KIND) }?.value.text
+    isPort = ["bridge", "bond", "team", "openvswitch"].contains(masterKind)
+    kind = information.first { $0.type == Int(IFLA_INFO_KIND) }?.value.text
+    // struct ifinfomsg has the hardware type at 2.
+    isEthernet = message.payload.read(UInt16.self, at: 2) == UInt16(ARPHRD_ETHER)
     hasNeighbours = flags & UInt32(IFF_LOOPBACK | IFF_NOARP) == 0
-  }
-
-  /// Whether IFLA_LINKINFO names a kind of master that takes over the traffic. A VRF is a master too, but its members keep theirs.
-  private static func isPort(_ information: ArraySlice<UInt8>) -> Bool {
-    let kind = NetlinkAttributes(bytes: information).first { $0.type == Int(IFLA_INFO_SLAVE_KIND) }?.value.text
-    return kind.map(["bridge", "bond", "team", "openvswitch"].contains) ?? false
   }
 
   /// Whether the settings of the address families (IFLA_AF_SPEC) have IPv6, and that switched on.
