@@ -3,6 +3,8 @@ package enum DatabaseRole: String, Codable, Hashable, Sendable, CaseIterable {
   case primary
   case replica
 
+  package var evidenceRole: RoleEvidence.Role { self == .primary ? .primary : .replica }
+
   /// The verdict on a server that was found in this role.
   func verdict(expecting role: DatabaseRole?) -> DialogueProgress {
     let said: String = self == .primary ? "it is the primary" : "it is a replica"

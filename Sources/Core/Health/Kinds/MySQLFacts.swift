@@ -95,7 +95,7 @@ struct MySQLFacts {
     // MariaDB's `Slave_running` is that of the unnamed connection.
     let connections: Int = values["slaves_running"].flatMap { Int($0) } ?? 0
     var evidence = RoleEvidence(
-      role: hasManyWriters ? .writer : role == .primary ? .primary : .replica,
+      role: hasManyWriters ? .writer : role.evidenceRole,
       instance: time.flatMap { time in uptime.map { time &- $0 } },
       isReplicating: values["slave_running"] == "ON" || connections > 0 || channels.contains("ON")
     )

@@ -110,7 +110,7 @@ package struct PostgresSession: Dialogue {
   private mutating func conclude(_ found: DatabaseRole, row: [UInt8]?) -> DialogueProgress {
     state = .idle
     let words: [Substring] = String(decoding: row ?? [], as: UTF8.self).split(separator: " ")
-    var new = RoleEvidence(role: found == .primary ? .primary : .replica)
+    var new = RoleEvidence(role: found.evidenceRole)
     instance = words.first.map(RoleEvidence.hash) ?? instance
     new.instance = instance
     if found == .replica {

@@ -68,7 +68,7 @@ struct PatroniAnswer: Decodable {
     // A standby leader's timeline is that of the other site.
     let timeline: UInt32? = role == "standby_leader" || timeline == 0 ? nil : timeline
     return RoleEvidence(
-      role: found == .primary ? .primary : .replica,
+      role: found.evidenceRole,
       instance: start.map(RoleEvidence.hash),
       history: timeline.map { .timeline($0, system: RoleEvidence.hash(system ?? "")) },
       isReplicating: found == .replica && replicationState ?? "streaming" == "streaming"

@@ -25,8 +25,6 @@ struct WordsMeasurement {
     let words: String?
   }
 
-  private static let expiringName = ProbeKind.expiring.rawValue
-
   /// Makes every failure mode happen.
   func run(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     let kinds = ProbeKind.allCases.filter { $0.server.obstacle == nil }
