@@ -55,7 +55,6 @@ private final class Stage {
   private(set) var judgements: [RiseFall] = []
   /// When each verdict changed.
   private(set) var changes: [(probe: Int, at: NIODeadline, to: RiseFall.State)] = []
-  private var generator = SystemRandomNumberGenerator()
 
   init(atOnce: Int = ProbeLoad.defaultAtOnce) {
     turns = ConcurrencyLimiter(limit: atOnce)
