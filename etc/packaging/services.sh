@@ -39,26 +39,26 @@ is_in_force() {
   return 1
 }
 
-# warn_of_outage UNIT DIRECTORY: names the groups whose addresses are down while this host restarts.
-warn_of_outage() {
-  baton metrics --runtime-directory "$2" 2>/dev/null | awk -F '"' -v unit="$1" '
-    function warn(cause) { print "baton: warning: " cause ", so its VIPs are down while " unit " restarts" }
-    { value = substr($5, 3) + 0 }
-    /^baton_group_master\{/ { master[$4] = value }
-    /^baton_group_has_master\{/ { served[$4] = value }
-    /^baton_group_standbys\{/ && master[$4] && !value { warn("group " $4 " has no standby"); served[$4] = 0 }
-    /^baton_group_voters\{/ { voters[$4] = value }
-    /^baton_group_majority\{/ && served[$4] && voters[$4] <= value { warn("group " $4 " has no voter to spare") }' >&2
+# announce_restart UNIT DIRECTORY: names the groups that a restart takes down, and says if it may wait for a drain. A host may have
+# no JSON parser, so this relies on the layout: one key a line, sorted, and a group's keys indented by six spaces.
+announce_restart() {
+  baton status --json --runtime-directory "$2" 2>/dev/null | awk -F '"' -v unit="$1" '
+    $1 != "      " { next }
+    $2 == "drainMilliseconds" { may_drain = $3 !~ /: 0,/ }
+    $2 == "name" { group = $4 }
+    $2 == "state" && $4 == "master" && may_drain { waits = 1 }
+    $2 == "stopObstacle" && $4 != "" {
+      lack = $4 == "no-majority" ? "voter to spare" : "standby"
+      print "baton: warning: group " group " has no " lack ", so its VIPs are down while " unit " restarts"
+    }
+    END { if (waits) print "baton: restarting " unit "; groups with a drain first let open connections finish" }' >&2
 }
 
 restart_node() {
   accepts batond "$configuration" || return 0
   if systemctl --quiet is-active batond.service; then
     is_in_force batond /run/baton || return 0
-    warn_of_outage batond /run/baton
-    if baton check "$configuration" 2>/dev/null | grep -q '^  drain '; then
-      echo "baton: restarting batond, which first lets open connections finish"
-    fi
+    announce_restart batond /run/baton
   fi
   invoke restart batond.service
 }
@@ -66,7 +66,7 @@ restart_node() {
 restart_witness() {
   witness_files | while read -r file; do accepts baton-witness --without-key "$file" || exit 1; done || return 0
   is_in_force baton-witness /run/baton-witness || return 0
-  for directory in /run/baton-witness/*; do warn_of_outage baton-witness "$directory"; done
+  for directory in /run/baton-witness/*; do announce_restart baton-witness "$directory"; done
   invoke restart baton-witness.service
 }
 

@@ -39,21 +39,14 @@ extension ServicesReport {
   /// What is wrong with services. The same in several groups is said once.
   package var findings: [Finding] {
     var findings: [Finding] = []
-    var places: [String: Int] = [:]
     for group in groups {
       for service in group.services {
         guard let severity = group.severity(of: service, by: node) else { continue }
         let words = service.state == .desperate ? service.state.words : group.note(on: service, by: node).text
-        let text = "services: \(words)"
-        if let index = places[text] {
-          if findings[index].groups.last != group.name { findings[index].groups.append(group.name) }
-        } else {
-          places[text] = findings.count
-          findings.append(Finding(severity: severity, text: text, groups: [group.name]))
-        }
+        findings.append(Finding(severity: severity, text: "services: \(words)", groups: [group.name]))
       }
     }
-    return findings
+    return findings.merged
   }
 }
 

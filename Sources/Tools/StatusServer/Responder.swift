@@ -96,9 +96,7 @@ struct Responder: Sendable {
       throw Refusal(.notFound, .unknownGroup(name, known: status.groups.map(\.name)))
     }
     guard group.state == state else {
-      let holder =
-        group.isAnycast ? group.servedText : group.master.map { "the master is \($0)" } ?? "there is no master"
-      let message = "\(status.node) is \(group.state.rawValue) in \(name); \(holder)"
+      let message = "\(status.node) is \(group.state.rawValue) in \(name); \(group.servedText)"
       throw Refusal(.serviceUnavailable, Failure(.otherRole, message))
     }
     return group

@@ -6,7 +6,7 @@ import Control
 
 /// What was found.
 struct Diagnosis {
-  enum Grade { case good, warning, bad }
+  enum Grade { case good, notice, warning, bad }
 
   struct Item: Equatable {
     var grade: Grade
@@ -30,28 +30,19 @@ struct Diagnosis {
   mutating func take(_ status: StatusReport) {
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
-    // A past write failure is not a current fault.
-    let over: String? = status.journal?.problem == nil ? status.journal?.note : nil
-    // That there is no standby is a failure here, with its consequence.
-    let lastNodeNotes = Set<String>(status.groups.map(\.lastNodeNote))
-    for finding in status.findings where finding.text != over && !lastNodeNotes.contains(finding.text) {
-      let groups = finding.groups.isEmpty ? "" : "\(finding.groups.prefix(8).joined(separator: ", ")): "
-      add(finding.severity == .bad ? .bad : .warning, groups + finding.text)
+    for finding in status.findings {
+      switch finding.severity {
+      case .notice: add(.notice, finding.line)
+      case .warning: add(.warning, finding.line)
+      case .exposed: add(.bad, finding.line, "`baton status` shows what keeps the other nodes from serving")
+      case .bad: add(.bad, finding.line)
+      }
     }
     for session in status.bgp?.sessions ?? [] where session.isUp {
       add(.good, "BGP session with \(session.title) is established, \(session.announcedText) announced")
     }
     for group in status.groups {
       if let note = group.providerNote(on: status.node) { add(.good, "\(group.name): \(note)") }
-    }
-    let exposed: [GroupReport] = status.groups.filter(status.hasNoSuccessor)
-    for (forecast, groups) in Dictionary(grouping: exposed, by: status.forecast(for:)).sorted(by: { $0.key < $1.key }) {
-      let names: String = groups.prefix(8).map(\.name).joined(separator: ", ")
-      add(
-        .bad,
-        "\(names): \(forecast)",
-        "`baton status` shows what keeps the other nodes from \(groups[0].isAnycast ? "serving" : "taking over")"
-      )
     }
     forecasts = status.groups.map { "\($0.name): \(status.forecast(for: $0))" }
   }
@@ -154,6 +145,7 @@ func diagnosisText(_ diagnosis: Diagnosis, on canvas: Canvas) -> String {
     let mark =
       switch item.grade {
       case .good: canvas.paint("ok  ", .good)
+      case .notice: canvas.paint("note", .faint)
       case .warning: canvas.paint("WARN", .warning)
       case .bad: canvas.paint("FAIL", .bad)
       }

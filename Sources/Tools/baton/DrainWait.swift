@@ -30,7 +30,7 @@ struct DrainWait {
     var notes: [String] = []
     var isDraining: Bool = false
     for report in status.groups where group == nil || report.name == group {
-      guard let own = report.nodes.first(where: { $0.node == node }) else { continue }
+      guard let own = report.member(node) else { continue }
       if let drain = own.draining {
         isDraining = true
         if let note = drain.note(node: node, group: report.name) { notes.append(note) }
@@ -49,7 +49,7 @@ struct DrainWait {
   /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the
   /// release.
   private func obstacle(toLeaving report: GroupReport) -> Progress? {
-    guard report.master == node, !report.isAnycast else { return nil }
+    guard report.electedMaster == node else { return nil }
     let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
     guard report.successors.isEmpty else { return nil }
@@ -62,7 +62,7 @@ struct DrainWait {
   /// A sentence for each group whose connections the node has just reset.
   func losses(in status: StatusReport) -> [String] {
     status.groups.filter { group == nil || $0.name == group }.compactMap { (report: GroupReport) -> String? in
-      report.nodes.first { $0.node == node }?.drainLoss?.note(node: node, group: report.name)
+      report.member(node)?.drainLoss?.note(node: node, group: report.name)
     }
   }
 

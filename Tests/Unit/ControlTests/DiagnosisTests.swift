@@ -61,7 +61,7 @@ struct DiagnosisTests {
     var diagnosis = Diagnosis()
     diagnosis.take(status)
     #expect(diagnosis.items.contains { $0.grade == .bad && $0.text.contains("if alpha fails now, the VIPs go down") })
-    #expect(!diagnosis.items.contains { $0.text.contains("on disk") })
+    #expect(diagnosis.items.first { $0.text.contains("on disk") }?.grade == .notice)
     #expect(diagnosis.forecasts.first?.hasPrefix("web: if alpha fails now, ") ?? false, "\(diagnosis.forecasts)")
   }
 

@@ -69,8 +69,8 @@ import Testing
 
   @Test func `a VIP that drains is not misplaced`() {
     let draining: StatusReport = status(master: "beta", connections: 1)
-    #expect(draining.groups[0].misplacements(on: "alpha").isEmpty)
-    #expect(status(master: "beta").groups[0].misplacements(on: "alpha").count == 1)
+    #expect(!draining.findings.contains { $0.severity == .bad })
+    #expect(status(master: "beta").findings.count { $0.severity == .bad } == 1)
     for text in [statusText(draining, on: Canvas()), groupText(draining.groups[0], in: draining, on: Canvas())] {
       #expect(text.contains("alpha is draining 1 connection, for at most 29 s more"))
     }

@@ -33,11 +33,9 @@ struct PeerStateTests {
   @Test func `the first step of a rotation is no warning, and another secret is one`() {
     var status: StatusReport = Samples.status
     (status.nodes[0].keyIDs, status.nodes[1].keyIDs) = ([1, 2], [1])
-    #expect(status.nodeNotes == [])
+    #expect(status.findings == Samples.status.findings)
     (status.nodes[1].keyIDs, status.nodes[1].conflictingKeyIDs) = ([1, 2], [2])
-    #expect(
-      status.nodeNotes.count == 1 && status.nodeNotes[0].hasPrefix("key 2 has different secrets on alpha and beta")
-    )
+    #expect(status.findings.contains { $0.text.hasPrefix("key 2 has different secrets on alpha and beta") })
   }
 
   @Test func `metrics have it too, and nothing of a node that does not say`() {

@@ -20,28 +20,32 @@ struct ProviderTextTests {
     return status
   }
 
-  private func findings(_ status: StatusReport) -> [Finding] { status.groups[0].providerFindings(on: status.node) }
-
   @Test func `status names the cloud's address and view`() {
     let status: StatusReport = status()
     for text in [statusText(status, on: Canvas()), groupText(status.groups[0], in: status, on: Canvas())] {
       #expect(text.contains("203.0.113.7") && text.contains("the cloud points at alpha"))
     }
-    #expect(findings(status).isEmpty && status.forecast(for: status.groups[0]).hasSuffix("plus the cloud's delay"))
+    #expect(status.findings.isEmpty && status.forecast(for: status.groups[0]).hasSuffix("plus the cloud's delay"))
   }
 
   @Test func `a cloud that points elsewhere is bad, and an API that is away a warning`() {
     let misplaced: StatusReport = status { ($0.view, $0.holder, $0.moving) = (.elsewhere, "i-2", true) }
-    #expect(findings(misplaced) == [Finding(severity: .bad, text: "the cloud points at i-2, not at master alpha")])
+    #expect(
+      misplaced.findings.map(\.severity) == [.bad]
+        && misplaced.findings[0].text == "the cloud points at i-2, not at master alpha"
+    )
     let away: StatusReport = status { $0.failure = .init(action: "locate", kind: "unreachable", cause: "timeout") }
-    #expect(findings(away) == [Finding(severity: .warning, text: "provider locate fails on alpha: timeout")])
+    #expect(
+      away.findings.map(\.severity) == [.warning] && away.findings[0].text == "provider locate fails on alpha: timeout"
+    )
     #expect(statusText(away, on: Canvas()).contains("provider locate fails"))
   }
 
   @Test func `a standby whose provider fails is no successor`() {
     var status: StatusReport = status()
-    #expect(!status.hasNoSuccessor(status.groups[0]))
+    #expect(status.withStopVerdict.safeToStop == true)
     status.groups[0].nodes[1].providerFails = true
+    #expect(status.withStopVerdict.safeToStop == false)
     var diagnosis = Diagnosis()
     diagnosis.take(status)
     #expect(diagnosis.items.contains { $0.grade == .bad && $0.text.contains("the cloud may not follow") })

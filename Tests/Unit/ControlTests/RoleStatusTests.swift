@@ -12,13 +12,13 @@ import Testing
     status.groups[0].virtualAddresses.removeAll { !$0.present }
     status.groups[0].nodes = Array(status.groups[0].nodes.prefix(2))
     (status.groups[0].nodes[1].state, status.groups[0].nodes[1].eligible) = (.fault, false)
-    #expect(status.groups[0].hasNoOtherNode && status.hasNoSuccessor(status.groups[0]))
+    #expect(status.findings.first?.severity == .exposed)
     status.groups[0].nodes[1].otherRole = "replica"
-    #expect(status.groups[0].findings(on: "alpha").isEmpty && !status.hasNoSuccessor(status.groups[0]))
+    #expect(status.groups[0].findings(on: "alpha").isEmpty)
     #expect(status.forecast(for: status.groups[0]).hasSuffix("as soon as a replica is promoted"))
     #expect(statusText(status, on: Canvas()).contains("beta (once promoted)"))
     // The primary does not become a replica when the last of those fails.
     status.groups[0].nodes[1].otherRole = "primary"
-    #expect(status.groups[0].hasNoOtherNode)
+    #expect(status.findings.first?.severity == .exposed)
   }
 }

@@ -65,7 +65,9 @@ struct RoutedTextTests {
   @Test func `a standby without a session is no successor`() {
     var status: StatusReport = routed()
     status.groups[0].nodes[1].unrouted = 1
-    #expect(status.findings.map(\.text) == ["beta has no BGP session"])
+    #expect(
+      status.findings.map(\.severity) == [.exposed, .warning] && status.findings[1].text == "beta has no BGP session"
+    )
     #expect(diagnosis(status).isBad && status.groups[0].successors.isEmpty)
     status.nodes = Samples.nodes
     status.nodes[1].detectionMilliseconds = 180
@@ -76,12 +78,12 @@ struct RoutedTextTests {
 
   @Test(arguments: [false, true])
   func `a node without a session covers only for another without one`(isAnycast: Bool) {
-    var group: GroupReport = (isAnycast ? anycast(beta: .master) : routed()).groups[0]
-    #expect(group.cover(for: "alpha") == ["beta"])
-    group.nodes[1].unrouted = 1
-    #expect(group.cover(for: "alpha").isEmpty)
-    group.nodes[0].unrouted = 1
-    #expect(group.cover(for: "alpha") == ["beta"])
+    var status = isAnycast ? anycast(beta: .master) : routed()
+    #expect(status.withStopVerdict.safeToStop == true)
+    status.groups[0].nodes[1].unrouted = 1
+    #expect(status.withStopVerdict.safeToStop == false)
+    status.groups[0].nodes[0].unrouted = 1
+    #expect(status.withStopVerdict.safeToStop == true)
   }
 
   @Test func `several nodes serve an anycast group without a split brain`() {
@@ -99,7 +101,9 @@ struct RoutedTextTests {
   @Test func `the last node of an anycast group has no successor`() {
     var status: StatusReport = anycast(beta: .fault)
     status.groups[0].nodes[1].noStandbyReason = "probe failed"
-    #expect(status.findings.map(\.text) == ["no second node serves", "beta does not serve: probe failed"])
+    #expect(
+      status.findings.map(\.text) == [status.forecast(for: status.groups[0]), "beta does not serve: probe failed"]
+    )
     #expect(diagnosis(status).isBad)
   }
 

@@ -11,7 +11,13 @@ struct StatusTextTests {
       statusText(Samples.status, verbose: true, on: Canvas()) == """
         shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min, heartbeat interval 100 ms)
         lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
+        web: 2001:db8::100 on eth0 is missing
+        database: no master
+        database: 10.0.0.200 on eth1 is present though alpha is not master
+        path 2 to beta: no heartbeats received
         the configuration of beta differs from this node's
+        gamma has not been seen since this agent started
+        database: alpha is in fault state: probe postgres fails: connection refused
 
         NODE   STATE       PATH                          RTT  LOSS IN  LOSS OUT  LAST SEEN  VERSION
         alpha  local                                                                        0.1.0
@@ -23,10 +29,8 @@ struct StatusTextTests {
         web       alpha   beta     10.0.0.100/24       12  master  150       3 min 2 s  available
                                    2001:db8::100/64
           ↳ alpha ranks first among the live nodes
-          ↳ 2001:db8::100 on eth0 is missing
         database  none    none     10.0.0.200/24        3  fault   100       4.5 s      available
           ↳ probe postgres fails: connection refused
-          ↳ 10.0.0.200 on eth1 is present though alpha is not master
 
         PROBE     GROUP     STATE    RESULT              LATENCY  ON FAILURE  FOR         TARGET
         http      web       passing  passed               1.2 ms  weight -40  3 min 20 s  GET http://127.0.0.1:80/health
@@ -107,8 +111,8 @@ struct StatusTextTests {
       agent stalled for more than a heartbeat interval 2 times
 
       """
-    #expect(statusText(status, verbose: true, on: Canvas()).contains("\nlease: none, VIP lifetime 3 s" + expected))
-    #expect(statusText(status, on: Canvas()).contains(expected))
+    #expect(statusText(status, verbose: true, on: Canvas()).contains("\nlease: none, VIP lifetime 3 s\n"))
+    for line in expected.split(separator: "\n") { #expect(statusText(status, on: Canvas()).contains(line)) }
     status.lease = nil
     #expect(!statusText(status, verbose: true, on: Canvas()).contains("lease"))
   }
@@ -124,11 +128,11 @@ struct StatusTextTests {
     }
     let text = statusText(status, on: Canvas())
     let held = "  ↳ flapping: held down until \(Samples.time + .seconds(8)), 8 s from now\n"
-    #expect(text.contains("health\n  ↳ certificate expires on 2026-01-09\n"), "\(text)")
+    #expect(text.contains("\nweb: probe http: certificate expires on 2026-01-09\n"), "\(text)")
     #expect(text.contains("127.0.0.1:5432\n" + held), "\(text)")
-    #expect(text.contains("  ↳ no reachable node is eligible, so alpha stays master\n"), "\(text)")
+    #expect(text.contains("database: no reachable node is eligible, so alpha stays master\n"), "\(text)")
     status.groups[1].nodes[0].state = .fault
-    #expect(statusText(status, on: Canvas()).contains("  ↳ no reachable node is eligible\n"))
+    #expect(statusText(status, on: Canvas()).contains("database: no reachable node is eligible\n"))
     #expect(groupText(status.groups[1], in: status, on: Canvas()).contains("\nno reachable node is eligible\n"))
     status.groups[1].nodes[1].eligible = true
     #expect(!statusText(status, on: Canvas()).contains("no reachable node"))
@@ -166,6 +170,10 @@ struct StatusTextTests {
       groupText(Samples.web, in: Samples.status, verbose: true, on: Canvas()) == """
         web: master alpha (local), term 12
         alpha has been master for 3 min 2 s: alpha ranks first among the live nodes
+        2001:db8::100 on eth0 is missing
+        path 2 to beta: no heartbeats received
+        the configuration of beta differs from this node's
+        gamma has not been seen since this agent started
         safety: available (a partition can cause split brain); preempt: on (fails back to a higher-ranked node)
 
         VIP               INTERFACE  LOCAL
@@ -220,8 +228,8 @@ struct StatusTextTests {
   @Test("on a terminal no line is wider than it, down to 60 columns", arguments: [60, 72, 80, 100, 132, 200])
   func width(columns: Int) {
     let text = statusText(Samples.status, on: Canvas(width: columns))
-    // The two lines at the top are prose that may wrap.
-    for line in text.split(separator: "\n").dropFirst(2) {
+    // The headline and the findings are prose that may wrap.
+    for line in text.split(separator: "\n").drop(while: { !$0.hasPrefix("NODE") }) {
       #expect(line.count <= columns, "\(line)")
       #expect(line.last != " ")
     }

@@ -89,7 +89,7 @@ import Testing
     (cluster["beta"].isUp, cluster["beta"].running) = (false, nil)
     let text: String = configuration(top: "realtime: true")
     let refusal: RolloutError = try failure { try cluster.apply(text) { $0.skipped = ["beta"] } }
-    #expect(refusal.message == "alpha is master of web, which has no standby" && cluster.orders == [])
+    #expect(refusal.message == "no other node can take web from alpha" && cluster.orders == [])
     try cluster.apply(text) { ($0.skipped, $0.isForced) = (["beta"], true) }
     #expect(cluster.orders == ["alpha restart"])
   }

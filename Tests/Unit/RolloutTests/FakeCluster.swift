@@ -256,6 +256,7 @@ final class FakeHost: RemoteHost {
         master: ranking.first,
         isEligible: ranking.contains(own.node) ? true : nil,
         standbys: Array(ranking.dropFirst()),
+        stopObstacle: ranking == [own.node] ? .noStandby : nil,
         present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : []
       )
     }

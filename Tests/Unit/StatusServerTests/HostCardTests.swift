@@ -10,7 +10,7 @@ struct HostCardTests {
   private func beta(_ change: (inout StatusReport) -> Void) -> String {
     var status: StatusReport = Sample.status()
     change(&status)
-    return HostCard(status.nodes[1], in: status).html.text
+    return HostCard(status.nodes[1], in: status, findings: status.findings).html.text
   }
 
   @Test func `a standby shows its probes`() {

@@ -26,19 +26,31 @@ struct PageTests {
     #expect(
       status.findings == [
         Finding(severity: .bad, text: "10.0.0.100 on eth0 is missing", groups: ["mail"]),
+        Finding(
+          severity: .exposed,
+          text: "if alpha fails now, the VIPs go down: there is no standby",
+          groups: ["web", "mail"]
+        ),
         Finding(severity: .warning, text: "beta is dead"),
         Finding(severity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs"),
-        Finding(severity: .warning, text: "no standby", groups: ["web", "mail"]),
       ]
     )
     #expect(page(status).contains("<h1>Critical</h1>"))
+  }
+
+  @Test func `a notice is listed, and the cluster stays healthy`() throws {
+    var status = Sample.status()
+    status.lease?.timesLate = 2
+    let notice = try #require(status.findings.first)
+    #expect(page(status).contains(notice.text) && page(status).contains("<h1>Healthy</h1>"))
   }
 
   @Test func `two masters are a breakdown`() {
     var group = Sample.group()
     group.nodes[1].state = .master
     #expect(
-      group.findings(on: "alpha").first == Finding(severity: .bad, text: "split brain: alpha and beta are master")
+      group.findings(on: "alpha").first
+        == Finding(severity: .bad, text: "split brain: alpha and beta are master", groups: ["web"])
     )
   }
 

@@ -80,6 +80,17 @@ package struct GroupStatus: Sendable {
   package let votes: VoteStatus?
   /// What each node says of the group, by its position; nil for one that is silent or says nothing of it.
   package let records: [GroupRecord?]
+
+  /// The positions of the nodes that could hold the group, in the order of `Group.considerTakeover`: the newest drain
+  /// first, then by `Rank`. Nodes that wait for the operator come last.
+  package func ranking(of nodes: [NodeSettings]) -> [Int] {
+    records.indices.compactMap { node -> (node: Int, order: (UInt64, Int, Rank))? in
+      guard let record = records[node], let address = nodes[node].addresses.first else { return nil }
+      let drain: UInt64? = record.state == .master ? nil : record.drain?.term
+      guard record.isEligible || record.awaitsOperator || drain != nil else { return nil }
+      return (node, (drain ?? 0, record.isEligible ? 1 : 0, Rank(record, address: address)))
+    }.sorted { $0.order > $1.order }.map(\.node)
+  }
 }
 
 extension Node {

@@ -19,6 +19,7 @@ extension Snapshot {
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
     let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
     let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
+    let ranking: [Int] = group.ranking(of: settings.nodes)
     var report = GroupReport(
       name: name,
       state: isWitness(in: group) ? .witness : GroupReport.State(group.state),
@@ -33,7 +34,7 @@ extension Snapshot {
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
       votes: group.votes.map(self.report(votes:)),
       nodes: accounts.indices.compactMap { index in
-        self.report(node: index, in: group).map { accounts[index].completing($0, in: group) }
+        self.report(node: index, in: group).map { accounts[index].completing($0, in: group, ranking: ranking) }
       },
       warnings: blocked + ofHost + ofHooks
         + group.claims.map { "address conflict: \($0)" }
@@ -54,6 +55,7 @@ extension Snapshot {
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
+    report.drainMilliseconds = (group.settings.delivery.drainOrOverlap ?? .zero).nanoseconds / 1_000_000
     report.rideThrough = rideThrough(of: group)
     report.primaries = group.primaries?.primaries.map { settings.nodes[$0].name }
     report.primaryConflict = group.primaries?.isCritical

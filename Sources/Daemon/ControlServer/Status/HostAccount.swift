@@ -46,8 +46,9 @@ struct HostAccount {
   }
 
   /// Adds it to the report on the node's part in a group.
-  func completing(_ report: GroupNodeReport, in group: GroupStatus) -> GroupNodeReport {
+  func completing(_ report: GroupNodeReport, in group: GroupStatus, ranking: [Int]) -> GroupNodeReport {
     var report: GroupNodeReport = report
+    report.rank = ranking.firstIndex(of: index).map { $0 + 1 }
     // Verdicts have positions and no names.
     if let list = group.records[index]?.probeList, list != group.settings.probeList {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }

@@ -90,6 +90,6 @@ package final class StatusService: Sendable {
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = files.value
-    return report
+    return report.withStopVerdict
   }
 }

@@ -78,6 +78,9 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var primaries: [String]? = nil
   /// Whether several have been for longer than a switchover takes.
   @Nullable package var primaryConflict: Bool? = nil
+  @Nullable package var stopObstacle: StopObstacle? = nil
+  /// The configured `drain`, or 0; nil from a daemon before 0.3.0.
+  @Nullable package var drainMilliseconds: Int64? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -203,6 +206,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var otherRole: String? = nil
   /// The node whose database was promoted after this node's; nil when none is known to.
   @Nullable package var supersededBy: String? = nil
+  /// Its place in the election order, from 1; nil if it could not hold the group, and from a daemon before 0.3.0.
+  @Nullable package var rank: Int? = nil
 
   package init(
     node: String,

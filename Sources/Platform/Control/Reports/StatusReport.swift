@@ -1,5 +1,5 @@
 // The whole cluster as one node sees it: what `baton status` shows and `--json` prints. This is a schema, read by
-// scripts: keys are added, never renamed or removed, while `schema` stays the same. Docs/Reference/API.md lists them.
+// scripts: keys are added, never renamed or removed, while `schema` stays the same. openapi.json describes them.
 
 /// The answer to `status`.
 package struct StatusReport: Codable, Hashable, Sendable {
@@ -44,6 +44,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   @Nullable package var unappliedFile: UnappliedFile? = nil
   /// The sessions with this node's routers; nil where it has none.
   @Nullable package var bgp: BGPReport? = nil
+  /// Whether none of `groups` has a `stopObstacle`; nil from a daemon before 0.3.0.
+  @Nullable package var safeToStop: Bool? = nil
 
   package init(
     time: Timestamp,
@@ -78,11 +80,6 @@ package struct StatusReport: Codable, Hashable, Sendable {
     self.rejectedDatagrams = rejectedDatagrams
     self.journal = journal
     self.stateProblem = stateProblem
-  }
-
-  /// What `stateProblem` means for the operator; nil when there is none.
-  package var stateNote: String? {
-    stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" }
   }
 }
 

@@ -20,13 +20,11 @@ package struct DaemonState: Hashable, Sendable {
     var master: String?
     /// Whether this node may hold it; nil if it takes no part.
     var isEligible: Bool?
-    /// The nodes that could take over, best first; nil where VRRP elects, among routers of which nothing is known.
-    var standbys: [String]? = []
-    /// Whether a master would lose its majority with this node.
-    var needsThisVote: Bool = false
+    /// The nodes that could take over, best first.
+    var standbys: [String] = []
+    var stopObstacle: StopObstacle?
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
-    var isAnycast: Bool = false
   }
 
   var cluster: String
@@ -44,13 +42,13 @@ package struct DaemonState: Hashable, Sendable {
 
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
-    for (name, group) in groups.sorted(by: { $0.key < $1.key }) where group.master != nil {
-      if group.master == node, group.standbys == [] {
-        return group.isAnycast
-          ? "\(node) is the only healthy node that serves \(name)"
-          : "\(node) is master of \(name), which has no standby"
+    for (name, group) in groups.sorted(by: { $0.key < $1.key }) {
+      switch group.stopObstacle {
+      case .noStandby: return "no other node can take \(name) from \(node)"
+      case .noMajority: return "\(name) has no majority without \(node)"
+      // Waiting would never reveal a foreign VRRP backup.
+      case .unknownStandby, nil: continue
       }
-      if group.needsThisVote { return "\(name) has no majority without \(node)" }
     }
     return nil
   }
@@ -76,20 +74,13 @@ extension DaemonState {
         keyIDs: other.keyIDs.flatMap { $0.count < NodeReport.mostKeys ? $0 : nil }
       )
     }
-    let others: Int = peers.values.count(where: \.isAlive)
-    for group in report.groups {
-      let needsThisVote: Bool? = group.votes.map { (votes: VoteReport) -> Bool in
-        let hasArbiter: Bool = votes.arbiter.map { $0.problem == nil } ?? false
-        // An arbiter and any one node are a majority.
-        return votes.inForce && (hasArbiter ? others == 0 : others < votes.majority)
-      }
+    for group in report.withStopVerdict.groups {
       groups[group.name] = Group(
         master: group.master,
-        isEligible: group.nodes.first { $0.node == report.node }?.eligible,
-        standbys: group.safety == "vrrp" && group.nodes.count == 1 ? nil : group.cover(for: report.node),
-        needsThisVote: needsThisVote ?? false,
-        present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
-        isAnycast: group.isAnycast
+        isEligible: group.member(report.node)?.eligible,
+        standbys: group.standbys.map(\.node),
+        stopObstacle: group.stopObstacle,
+        present: Set(group.virtualAddresses.filter(\.present).map(\.address))
       )
     }
   }

@@ -130,7 +130,12 @@ struct PlanText {
     let ranking: [String] = Self.ranking(group, new).filter {
       starting.contains($0) || cluster.hosts[$0]?.daemon.map { $0.groups[group.name]?.isEligible != false } == true
     }
-    let successor: String = ranking.first { $0 != master } ?? "no node"
+    // The daemon's ranks also reflect probes and interfaces, but hold only while the plan keeps the other nodes' order.
+    let isSameOrder: Bool =
+      Self.ranking(group, new).filter { $0 != master } == Self.ranking(former, old).filter { $0 != master }
+    let standby: String? = cluster.hosts[master]?.daemon?.groups[group.name]?.standbys.first
+    let successor: String =
+      (isSameOrder && starting.isEmpty ? standby : nil) ?? ranking.first { $0 != master } ?? "no node"
     guard Self.ranking(group, new).contains(master) else {
       return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
     }

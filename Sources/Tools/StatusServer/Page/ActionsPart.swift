@@ -30,9 +30,8 @@ struct ActionsPart {
   }
 
   private func handovers(_ group: GroupReport) -> [HTML] {
-    // Without a master the others take the group by themselves.
     let source: String = group.master.map { " from \($0)" } ?? ""
-    return ((group.master == nil ? [] : group.successors) + group.manualStandbys).map { standby in
+    return (group.successors + group.manualStandbys).map { standby in
       Self.button(
         "Hand \(group.name) over to \(standby.node)",
         effect: "The VIPs of \(group.name) move\(source) to \(standby.node).",

@@ -31,19 +31,15 @@ struct GroupsPart {
   }
 
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {
-    let severity = findings.map(\.severity).max()
     let addresses = group.addressTexts.joined(separator: ", ")
     let next = group.standbyNames.joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
-    let holder: HTML =
-      group.isAnycast
-      ? "anycast, <b>\(group.servedText)</b>" : group.master.map { "master <b>\($0)</b>" } ?? "<b>no master</b>"
     let announced: Int = group.virtualAddresses.count { $0.announced == true }
-    let notes = findings.map { "<li class=\"\($0.severity == .bad ? "bad" : "warning")\">\($0.text)</li>" as HTML }
+    let notes = findings.map { "<li class=\"\($0.severity.tone)\">\($0.text)</li>" as HTML }
     return """
-      <li id="group-\(group.name)" class="\(severity == nil ? "good" : severity == .bad ? "bad" : "warning")">\
+      <li id="group-\(group.name)" class="\(findings.first?.severity.tone ?? "good")">\
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
-      <p class="holder">\(holder)\
+      <p class="holder">\(group.holder.prefix)<b>\(group.holder.subject)</b>\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
       \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\

@@ -10,12 +10,13 @@ struct HostCard {
 
   private let node: NodeReport
   private let status: StatusReport
+  private let findings: [Finding]
   /// The groups in which it takes part, each with what it says of itself there.
   private let parts: [(group: GroupReport, member: GroupNodeReport)]
 
-  init(_ node: NodeReport, in status: StatusReport) {
-    (self.node, self.status) = (node, status)
-    parts = status.groups.compactMap { group in group.nodes.first { $0.node == node.name }.map { (group, $0) } }
+  init(_ node: NodeReport, in status: StatusReport, findings: [Finding]) {
+    (self.node, self.status, self.findings) = (node, status, findings)
+    parts = status.groups.compactMap { group in group.member(node.name).map { (group, $0) } }
   }
 
   var html: HTML {
@@ -25,7 +26,7 @@ struct HostCard {
     }.map(\.group.name)
     let isHealthy: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
     let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isHealthy ? "good" : "warning"
-    let held: [String] = status.groups.filter { $0.master == node.name && !$0.isAnycast }.map(\.name)
+    let held: [String] = status.groups.filter { $0.electedMaster == node.name }.map(\.name)
     let served: [String] = parts.filter { $0.group.isAnycast && $0.member.state == .master }.map(\.group.name)
     let manual: [String] = parts.filter { $0.member.awaitsHandover == true }.map(\.group.name)
     let next: [String] = status.groups.filter { $0.standbys.contains { $0.node == node.name } }.map(\.name)
@@ -97,21 +98,12 @@ struct HostCard {
       let end: Timestamp? = node.isHere ? status.maintenance.until : node.maintenanceUntil
       notes.append("in maintenance" + (end.map { " for \(coarse($0 - status.time)) more" } ?? ""))
     }
-    if node.hearsUs == false { notes.append("does not hear \(status.node)") }
-    if node.fileRefused == true {
-      notes.append("refused its file on disk")
-    } else if node.isHere, status.unappliedFile != nil {
-      notes.append("its file on disk is not in force")
-    }
-    if node.configurationMatches == false { notes.append("runs another configuration") }
-    if node.conflictingKeyIDs?.isEmpty == false { notes.append("has another key under the same id") }
-    if parts.contains(where: { $0.member.unrouted ?? 0 > 0 }) { notes.append("lacks a BGP session") }
+    notes += findings.compactMap { $0.labels[node.name] }.uniqued()
     for (group, member) in parts where member.state != nil {
       let place: String = parts.count > 1 ? " (\(group.name))" : ""
       notes += (member.failedHooks ?? []).map { "hook \($0) failed\(place)" }
-      if member.providerFails == true { notes.append("provider fails\(place)") }
       if let reason = member.noStandbyReason, member.otherRole == nil, !node.maintenance {
-        notes.append("\(group.isAnycast ? "does not serve" : "no standby")\(place): \(reason)")
+        notes.append("\(group.unfitLabel)\(place): \(reason)")
       }
     }
     return notes

@@ -4,9 +4,8 @@ import Base
 import Control
 
 struct HostsPart {
-  private let status: StatusReport
-
-  init(_ status: StatusReport) { self.status = status }
+  let status: StatusReport
+  let findings: [Finding]
 
   var html: HTML {
     let here = status.nodes.filter(\.isHere).map(host)
@@ -21,7 +20,7 @@ struct HostsPart {
       """
   }
 
-  private func host(_ node: NodeReport) -> HTML { HostCard(node, in: status).html }
+  private func host(_ node: NodeReport) -> HTML { HostCard(node, in: status, findings: findings).html }
 
   private func path(_ path: PathReport) -> HTML {
     let loss = max(path.lossInPercent ?? 0, path.lossOutPercent ?? 0)

@@ -28,8 +28,7 @@ struct Page: Sendable {
       return
     }
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
-    let all = status.findings + (view.services?.findings ?? [])
-    let findings = all.filter { $0.severity == .bad } + all.filter { $0.severity == .warning }
+    let findings: [Finding] = (status.findings + (view.services?.findings ?? [])).merged
     let (tone, verdict) = Self.judge(findings)
     let title = "\(stale == nil ? verdict : "no response"): \(status.cluster)"
     self.title = title
@@ -38,8 +37,8 @@ struct Page: Sendable {
         name: "verdict",
         html: stale.map { Self.verdict(status, $0, title) } ?? Self.verdict(status, view.changes, tone, verdict, title)
       ),
-      Part(name: "findings", html: Self.list(findings, isStale: stale != nil)),
-      Part(name: "hosts", html: HostsPart(status).html),
+      Part(name: "findings", html: Self.list(findings)),
+      Part(name: "hosts", html: HostsPart(status: status, findings: findings).html),
       Part(name: "groups", html: GroupsPart(status, view.availability).html),
       Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
@@ -67,8 +66,8 @@ struct Page: Sendable {
   /// The tone and the words of a state.
   private static func judge(_ findings: [Finding]) -> (tone: String, verdict: String) {
     switch findings.first?.severity {
-    case nil: ("good", "Healthy")
-    case .warning: ("warning", "Degraded")
+    case nil, .notice: ("good", "Healthy")
+    case .warning, .exposed: ("warning", "Degraded")
     case .bad: ("bad", "Critical")
     }
   }
@@ -114,28 +113,30 @@ struct Page: Sendable {
 
   /// The summary for a healthy cluster.
   private static func summary(_ groups: [GroupReport]) -> String {
-    if groups.contains(where: \.isAnycast) {
-      guard groups.count == 1 else { return "All \(groups.count) groups are served, and can lose a node." }
-      return "\(groups[0].name) is \(groups[0].servedText)."
+    guard groups.count == 1, let group = groups.first else {
+      return "All \(groups.count) groups are served, and can lose a node."
     }
-    guard groups.count == 1, let group = groups.first, let standby = group.standbyNames.first else {
-      return "All \(groups.count) groups have a master and a standby."
-    }
+    guard let standby = group.standbyNames.first else { return "\(group.name) is \(group.servedText)." }
     return "\(group.master ?? "No node") is master of \(group.name), and \(standby) is ready to take over."
   }
 
   private static func clock(_ status: StatusReport) -> Substring { "\(status.time)".dropFirst(11).prefix(8) }
 
-  private static func list(_ findings: [Finding], isStale: Bool) -> HTML {
+  private static func list(_ findings: [Finding]) -> HTML {
     let items = findings.map { finding -> HTML in
       let groups = HTML(finding.groups.prefix(8).map { " <a href=\"#group-\($0)\">\($0)</a>" })
       let more = finding.groups.count - 8
       return """
-        <li class="\(finding.severity == .bad ? "bad" : "warning")">\(finding.text)\
+        <li class="\(finding.severity.tone)">\(finding.text)\
         \(finding.groups.isEmpty ? "" : ": \(groups)" as HTML)\(more > 0 ? " and \(more) more" : "")</li>
         """
     }
     guard !items.isEmpty else { return "<ul id=\"findings\" hidden></ul>" }
     return "<ul id=\"findings\" aria-label=\"Problems\">\(items)</ul>"
   }
+}
+
+extension Finding.Severity {
+  /// The CSS class.
+  var tone: String { self == .bad ? "bad" : self == .notice ? "note" : "warning" }
 }

@@ -38,7 +38,7 @@ struct ServicesPart {
   private func tone(_ service: ServiceReport, in group: ServicesOfGroup, _ report: ServicesReport) -> Tone {
     switch group.severity(of: service, by: report.node) {
     case .bad: .bad
-    case .warning: .warning
+    case .notice, .warning, .exposed: .warning
     case nil: service.servers.contains { $0.verdict == .failing } ? .warning : .good
     }
   }

@@ -23,14 +23,3 @@ func sessionTable(_ report: StatusReport, verbose: Bool) -> Table {
   }
   return table
 }
-
-/// The table, and below it what is wrong. Those lines end with the remedy, so a narrow terminal must not cut them.
-func sessionLines(_ report: StatusReport, verbose: Bool, on canvas: Canvas) -> [String] {
-  sessionTable(report, verbose: verbose).lines(on: canvas)
-    + (report.bgp?.notes ?? []).map { canvas.paint($0, .warning) }
-}
-
-extension Finding {
-  /// How it is painted.
-  var style: Style { severity == .bad ? .bad : .warning }
-}

@@ -10,7 +10,7 @@ func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = fa
   }
   if let provider = group.provider { blocks.append(providerTable(provider, at: report.time).lines(on: canvas)) }
   blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
-  if group.usesBGP, report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
+  if group.usesBGP, report.bgp != nil { blocks.append(sessionTable(report, verbose: verbose).lines(on: canvas)) }
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
   let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
@@ -19,29 +19,14 @@ func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = fa
 }
 
 private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
-  let name = canvas.paint(group.name, .title)
-  let holder =
-    switch group.master {
-    case nil: canvas.paint("no master", .bad)
-    case report.node?: "master \(canvas.paint(report.node, .good)) (local)"
-    case let master?: "master \(canvas.paint(master, .good))"
-    }
-  let age = (report.time - group.since).readable
-  let state: String = report.localState(in: group, for: age)
-  let served: String = canvas.paint(group.servedText, group.servers.isEmpty ? .bad : .good)
-  let title: String = group.isAnycast ? "anycast, \(served)" : "\(holder), term \(group.term)"
-  var lines = [
-    "\(name): \(title)",
-    canvas.paint(state, group.state == .fault && group.otherRole(of: report.node) == nil ? .bad : .plain),
-  ]
-  for note in [group.allUnhealthyNote].compactMap(\.self) + group.disagreementNotes + group.warnings {
-    lines.append(canvas.paint(note, .warning))
-  }
-  lines += (group.primaryFindings + [group.pendingFinding].compactMap(\.self) + group.routeFindings).map {
-    canvas.paint($0.text, $0.style)
+  let holder: String = group.holder.prefix + canvas.paint(group.holder.subject, group.master == nil ? .bad : .good)
+  let term: String = group.isAnycast ? "" : "\(group.master == report.node ? " (local)" : ""), term \(group.term)"
+  let state: String = report.localState(in: group, for: (report.time - group.since).readable)
+  var lines: [String] = ["\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, .plain)]
+  for finding in (report.findings.filter(\.groups.isEmpty) + group.findings(on: report.node)).merged {
+    lines.append(canvas.paint(finding.text, finding.severity.style))
   }
   lines += group.moveNotes
-  lines += group.providerFindings(on: report.node).map { canvas.paint($0.text, $0.style) }
   if let note = group.providerNote(on: report.node) { lines.append(note) }
   if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
@@ -116,7 +101,7 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
       node.state == nil ? .none : probes
     )
     if node.state != nil, node.otherRole == nil, let reason = node.noStandbyReason {
-      table.note("↳ \(group.isAnycast ? "does not serve" : "no standby"): \(reason)", .warning)
+      table.note("↳ \(group.unfitLabel): \(reason)", .warning)
     }
     addFindings(node.found, to: &table)
   }
@@ -213,8 +198,7 @@ func handoverText(_ report: HandoverReport) -> String {
 }
 
 func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String {
-  let end =
-    outcome.maintenance.until.map { "until \($0), \(($0 - now).readable) from now" } ?? "until `baton maintenance off`"
+  let end: String = outcome.maintenance.endText(at: now)
   var lines = ["\(outcome.node) is \(outcome.maintenance.on ? "in maintenance \(end)" : "no longer in maintenance")"]
   if outcome.maintenance.on, !outcome.stillHeld.isEmpty {
     lines.append("still master, because no other node can take over: \(outcome.stillHeld.joined(separator: ", "))")

@@ -10,7 +10,7 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
   for peer in report.nodes where !peer.isHere {
     for group in report.groups {
       // That a peer is not heard has been said once, for all groups.
-      guard let part = group.nodes.first(where: { $0.node == peer.name }),
+      guard let part = group.member(peer.name),
         part.state != nil || peer.state == .alive,
         verbose || part.noStandbyReason != nil || !part.probes.isEmpty
       else { continue }
@@ -25,14 +25,11 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
 private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
   if let role = part.otherRole { return Cell(role) }
   if let reason = part.noStandbyReason {
-    return Cell(
-      "\(group.isAnycast ? "does not serve" : "no standby"): \(reason)",
-      part.state == .fault ? .bad : .warning
-    )
+    return Cell("\(group.unfitLabel): \(reason)", part.state == .fault ? .bad : .warning)
   }
   if part.awaitsHandover == true { return Cell("standby by handover") }
   guard let state = part.state else { return .none }
-  return state == .backup && part.eligible == true && !group.isAnycast ? Cell("standby") : stateCell(state, in: group)
+  return group.standbys.contains(part) ? Cell("standby") : stateCell(state, in: group)
 }
 
 private func probesCell(_ part: GroupNodeReport) -> Cell {
@@ -48,10 +45,4 @@ private func probesCell(_ part: GroupNodeReport) -> Cell {
 
 func keysCell(_ node: NodeReport) -> Cell {
   node.keyIDs.map { Cell($0.map(String.init).joined(separator: ", ")) } ?? .none
-}
-
-/// What is wrong on the peers, and until when they are in maintenance.
-func peerNotes(_ report: StatusReport) -> [String] {
-  let timed: [NodeReport] = report.nodes.filter { !$0.isHere && $0.maintenanceUntil != nil }
-  return timed.compactMap { $0.maintenanceNote(at: report.time) } + report.nodeNotes
 }

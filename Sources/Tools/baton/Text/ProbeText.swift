@@ -18,6 +18,7 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
         Cell(sparkline(history)),
         probe.lastOutcome.map { Cell($0, $0 == "passed" ? .plain : .bad) } ?? .none
       )
+      if let warning = probe.warning { table.note("↳ \(warning)", .warning) }
       addNotes(on: probe, at: report.time, to: &table)
     }
   }

@@ -44,11 +44,7 @@ private func add(_ server: ServerReport, to table: inout Table, at now: Timestam
 private func stateCell(_ state: ServiceReport.State) -> Cell { Cell(state.words, state == .serving ? .good : .bad) }
 
 private func noteCell(_ note: (text: String, severity: Finding.Severity?)) -> Cell {
-  switch note.severity {
-  case nil: Cell(note.text, .faint)
-  case .warning: Cell(note.text, .warning)
-  case .bad: Cell(note.text, .bad)
-  }
+  Cell(note.text, note.severity?.style ?? .faint)
 }
 
 private func rateCell(_ rate: UInt64?) -> Cell { rate.map { Cell("\($0)") } ?? .none }

@@ -8,15 +8,7 @@ import Control
 func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
   var blocks = [headline(report, verbose: verbose, canvas), nodeTable(report, verbose: verbose).lines(on: canvas)]
   if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
-  let warnings = report.groups.flatMap { group in group.warnings.map { "\(group.name): \($0)" } }
-  if !warnings.isEmpty { blocks.append(warnings.map { canvas.paint($0, .warning) }) }
-  // The command or cause at the end must not be cut off, as a table's note may be.
-  let moves: [String] = report.groups.flatMap { group in
-    (group.primaryFindings + [group.pendingFinding].compactMap(\.self) + group.providerFindings(on: report.node))
-      .map { canvas.paint("\(group.name): \($0.text)", $0.style) }
-  }
-  if !moves.isEmpty { blocks.append(moves) }
-  if report.bgp != nil { blocks.append(sessionLines(report, verbose: verbose, on: canvas)) }
+  if report.bgp != nil { blocks.append(sessionTable(report, verbose: verbose).lines(on: canvas)) }
   let reset: [ConnectionsReport] = report.groups.compactMap(\.connections)
   let total = ConnectionsReport(
     listed: 0,
@@ -57,54 +49,22 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
     "\(canvas.paint(report.cluster, .title)) as seen from \(canvas.paint(report.node, .title))"
       + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
-  if let note = report.maintenanceNote { lines.append(canvas.paint(note, .warning)) }
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
-  } else if let lease = report.lease {
-    lines += leaseLines(lease, verbose: verbose, canvas)
-  }
-  if let file = report.unappliedFile { lines.append(canvas.paint(file.note, file.isRefused ? .bad : .warning)) }
-  if let note = report.disagreementNote { lines.append(canvas.paint(note, .warning)) }
-  lines += peerNotes(report).map { canvas.paint($0, .warning) }
-  if let versions = mixedVersions(of: report.nodes) { lines.append(canvas.paint(versions, .warning)) }
-  lines += [report.stateNote, report.journal?.note].compactMap(\.self).map { canvas.paint($0, .warning) }
-  return lines
-}
-
-/// Which nodes have which release; nil when all have the same.
-private func mixedVersions(of nodes: [NodeReport]) -> String? {
-  let known = nodes.compactMap { node in node.version.map { (version: $0, name: node.name) } }
-  let names = Dictionary(grouping: known, by: \.version).values.sorted { $0[0].name < $1[0].name }
-  guard names.count > 1 else { return nil }
-  let parts = names.map { "\($0[0].version) on \($0.map(\.name).joined(separator: ", "))" }
-  return "mixed versions: " + parts.joined(separator: "; ")
-}
-
-/// A line for each problem with the fencing, after the lease itself if `verbose`.
-private func leaseLines(_ lease: LeaseReport, verbose: Bool, _ canvas: Canvas) -> [String] {
-  var lines: [Cell] = []
-  if verbose {
+  } else if verbose, let lease = report.lease {
     let rest = lease.remainingMilliseconds.map { Duration.nanoseconds(Int64($0 * 1_000_000)).readable + " left" }
     let facts: [String?] = [
       rest ?? "none", lease.gate == .on ? "gate on" : nil, lease.guardian.map { "guardian pid \($0)" },
       "VIP lifetime \(lease.addressLifetimeSeconds) s",
     ]
-    lines.append(Cell("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
+    lines.append(canvas.paint("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
   }
-  switch lease.gate {
-  case .on: break
-  case .off: lines.append(Cell("gate (self-fencing) is off", .warning))
-  case .unavailable:
-    lines.append(Cell("gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")", .bad))
-  }
-  if let cause = lease.renewalProblem {
-    lines.append(Cell("lease is renewed by transactions in nf_tables: \(cause)", .warning))
-  }
-  if lease.guardian == nil { lines.append(Cell("guardian (watchdog process) is not running", .bad)) }
-  if lease.timesLate > 0 {
-    lines.append(Cell("agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time"))", .warning))
-  }
-  return lines.map { canvas.paint($0.text, $0.style) }
+  // Findings stay out of the tables, where a narrow terminal would cut off the remedy at their end.
+  return lines + report.findings.map { canvas.paint($0.line, $0.severity.style) }
+}
+
+extension Finding.Severity {
+  var style: Style { self == .bad ? .bad : self == .notice ? .plain : .warning }
 }
 
 private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
@@ -150,7 +110,6 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
         isFirst ? keysCell(node) : .empty,
         isFirst ? version : .empty
       )
-      if let problem = path.problem { table.note("↳ \(problem)", .bad) }
     }
   }
   return table
@@ -197,17 +156,18 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
   }
   for group in report.groups {
     let addresses: [String] = group.addressTexts
+    let (master, standby, safety): (Cell, Cell, Cell) = roleCells(group)
     table.add(
       Cell(group.name, .title),
-      masterCell(group),
-      standbyCell(group),
+      master,
+      standby,
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
       group.otherRole(of: report.node).map { Cell($0) }
         ?? stateCell(group.isOnlyVotedFor ? .witness : group.state, in: group),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
-      Cell(group.isAnycast ? "-" : group.safety)
+      safety
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
     // To serve an anycast group needs no reason.
@@ -217,26 +177,17 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       table.note("↳ \(group.reason)")
     }
     for note in group.moveNotes { table.note("↳ \(note)") }
-    for note in [group.allUnhealthyNote].compactMap(\.self) + group.disagreementNotes {
-      table.note("↳ \(note)", .warning)
-    }
-    for note in group.misplacements(on: report.node) { table.note("↳ \(note)", .bad) }
-    for finding in group.routeFindings { table.note("↳ \(finding.text)", finding.style) }
     if let note = group.providerNote(on: report.node) { table.note("↳ \(note)") }
   }
   return table
 }
 
-func masterCell(_ group: GroupReport) -> Cell {
-  guard let master = group.master else { return Cell(group.isAnycast ? "anycast: none" : "none", .bad) }
-  return Cell(group.isAnycast ? "anycast: \(group.servers.joined(separator: ", "))" : master, .good)
-}
-
-/// The nodes that could take the group over.
-private func standbyCell(_ group: GroupReport) -> Cell {
-  guard !group.isAnycast else { return .none }
+private func roleCells(_ group: GroupReport) -> (master: Cell, standby: Cell, safety: Cell) {
+  let list: ([String]) -> String = { $0.isEmpty ? "none" : $0.joined(separator: ", ") }
+  let style: Style = group.master == nil ? .bad : .good
+  if group.isAnycast { return (Cell("anycast: \(list(group.servers))", style), .none, .none) }
   let ready: [String] = group.standbyNames
-  return ready.isEmpty ? Cell("none", .warning) : Cell(ready.joined(separator: ", "))
+  return (Cell(group.master ?? "none", style), Cell(list(ready), ready.isEmpty ? .warning : .plain), Cell(group.safety))
 }
 
 /// An anycast group has no master or backup, so its states have other names.
@@ -293,21 +244,17 @@ func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool, v
   return table
 }
 
-/// Adds what is to be said of a probe besides: what is held back, what will be wrong, and what other nodes find.
+/// Adds a probe's hold-down and the results of remote checks.
 func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) {
-  for note in notes(on: probe, at: time) { table.note("↳ \(note)", .warning) }
+  if let end = probe.heldDownUntil {
+    table.note("↳ flapping: held down until \(end), \((end - time).readable) from now", .warning)
+  }
   guard let peers = probe.peers else { return }
   let found = peers.found.map { "probed from \($0.node): \($0.outcome)" }
   let counts = "so it counts as \(peers.verdict.rawValue) (peers: \(peers.rule))"
   let belief = peers.verdict == probe.verdict ? [] : [counts]
   let isHealthy = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
   table.note("↳ " + (found + belief).joined(separator: ", "), isHealthy ? .faint : .warning)
-}
-
-/// What is held back, and what will be wrong.
-private func notes(on probe: ProbeReport, at time: Timestamp) -> [String] {
-  let heldDown = probe.heldDownUntil.map { "flapping: held down until \($0), \(($0 - time).readable) from now" }
-  return [heldDown, probe.warning].compactMap(\.self)
 }
 
 func verdictCell(_ verdict: ProbeReport.Verdict) -> Cell {

@@ -199,14 +199,6 @@ def heard(status: dict) -> set:
     return {node["name"] for node in status["nodes"] if node["state"] == "alive"}
 
 
-def needs_this_vote(group: dict) -> bool:
-    """Whether the group's master would lose its majority without this host."""
-    votes = group.get("votes")
-    if not votes or not votes["inForce"] or not group["master"] or votes.get("arbiter"):
-        return False
-    return sum(voter["answer"] in ("granted", "withheld") for voter in votes["others"]) < votes["majority"]
-
-
 def able_here(status):
     """The groups that this host may hold."""
     return {
@@ -219,13 +211,19 @@ def able_here(status):
 
 def alone(status):
     """The groups that nobody would serve without this host."""
-    return [
-        group["name"]
-        for group in status["groups"]
-        if needs_this_vote(group)
-        or group["state"] == "master"
-        and not any(node["eligible"] and node["node"] != status["node"] for node in group["nodes"])
-    ]
+    if status.get("safeToStop") is None:
+        return [group["name"] for group in status["groups"] if is_needed_by_old_release(group, status["node"])]
+    return [group["name"] for group in status["groups"] if group["stopObstacle"]]
+
+
+def is_needed_by_old_release(group: dict, here: str) -> bool:
+    """Approximates `stopObstacle`, which `baton` reports only since 0.3.0."""
+    if group["state"] == "master" and not any(node["eligible"] and node["node"] != here for node in group["nodes"]):
+        return True
+    votes = group.get("votes")
+    if not votes or not votes["inForce"] or not group["master"] or votes.get("arbiter"):
+        return False
+    return sum(voter["answer"] in ("granted", "withheld") for voter in votes["others"]) < votes["majority"]
 
 
 def main():

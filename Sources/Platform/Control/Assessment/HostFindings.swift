@@ -1,0 +1,108 @@
+// Findings about the reporting node, its peers and the paths between them.
+
+import Base
+
+extension StatusReport {
+  var hostFindings: [Finding] {
+    var list: [Finding] = nodes.filter { !$0.isHere }.flatMap(peerFindings)
+    let label: String =
+      unappliedFile?.isRefused == true ? "refused its file on disk" : "its file on disk is not in force"
+    list.add(.warning, unappliedFile?.note, labels: [node: label])
+    if maintenance.on { list.add(.warning, "\(node) is in maintenance \(maintenance.endText(at: time))") }
+    for member in nodes { list.add(.warning, missingKeyNote(member)) }
+    list.add(.notice, mixedVersions)
+    list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
+    list.add(journal?.problem == nil ? .notice : .warning, journal?.note)
+    list.add(.warning, bgp?.problem.map { "the BGP speaker is not running: \($0)" })
+    for session in bgp?.sessions ?? [] where bgp?.problem == nil {
+      list.add(.warning, session.trouble.map { "BGP session with \(session.title) is down: \($0)" })
+      for cause in session.withheld where session.isUp {
+        list.add(.warning, "BGP session with \(session.title): \(cause)")
+      }
+    }
+    // A witness has no VIPs to fence.
+    guard let lease, !isOfWitness else { return list }
+    switch lease.gate {
+    case .on: break
+    case .off: list.add(.warning, "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
+    case .unavailable:
+      list.add(.warning, "the gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")")
+    }
+    if lease.guardian == nil { list.add(.warning, "the guardian (watchdog process) is not running on \(node)") }
+    list.add(.notice, lease.renewalProblem.map { "lease is renewed by transactions in nf_tables: \($0)" })
+    if lease.timesLate > 0 {
+      list.add(.notice, "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time"))")
+    }
+    return list
+  }
+
+  private func peerFindings(_ peer: NodeReport) -> [Finding] {
+    let name: String = peer.name
+    var list: [Finding] = []
+    list.add(.warning, trouble(of: peer))
+    for path in peer.paths {
+      let isSilent: Bool = peer.state == .alive && (path.state == .down || path.state == .unknown)
+      let problem: String? = path.problem ?? (isSilent ? "no heartbeats received" : nil)
+      list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" })
+    }
+    if peer.configurationMatches == false {
+      let text: String = "the configuration of \(name) differs from this node's"
+      list.add(.warning, text, labels: [name: "runs another configuration"])
+    }
+    if peer.hearsUs == false {
+      let text: String =
+        "\(name) does not receive the heartbeats of \(node); check the firewalls in that direction, and the keys"
+      list.add(.warning, text, labels: [name: "does not hear \(node)"])
+    }
+    if peer.fileRefused == true {
+      let text: String = "\(name) has refused its configuration file; `baton status` there says why"
+      list.add(.warning, text, labels: [name: "refused its file on disk"])
+    }
+    for id in peer.conflictingKeyIDs ?? [] {
+      let text: String =
+        "key \(id) has different secrets on \(node) and \(name); copy one key file to all nodes, and reload"
+      list.add(.warning, text, labels: [name: "has another secret for key \(id)"])
+    }
+    return list
+  }
+
+  private func trouble(of peer: NodeReport) -> String? {
+    let name: String = peer.name
+    if groups.contains(where: { $0.heartbeatsBlocked == true && $0.master == name }) {
+      return "no heartbeats from \(name)"
+    }
+    switch peer.state {
+    case .dead: return "\(name) is dead"
+    case .leaving: return "\(name) is shutting down"
+    case .unknown: return "\(name) has not been seen since this agent started"
+    // A suspicion is too brief to report.
+    case .alive, .suspect: break
+    }
+    if peer.maintenance {
+      let end: String? = peer.maintenanceUntil.map { " " + MaintenanceReport(on: true, until: $0).endText(at: time) }
+      return "\(name) is in maintenance\(end ?? "")"
+    }
+    // Half of the 1 % that the lease allows for.
+    guard let drift = peer.clockDriftPartsPerMillion, drift.magnitude > 5_000 else { return nil }
+    let rate: String = "\((drift.magnitude / 1_000).rounded() / 10) % \(drift > 0 ? "faster" : "slower")"
+    return "the clock of \(name) runs \(rate) than the local one; more than 1 % makes leases unsafe"
+  }
+
+  /// That a node lacks a key with which others would sign. A key further down is only the first step of a rotation.
+  private func missingKeyNote(_ lacking: NodeReport) -> String? {
+    guard let own = lacking.keyIDs, own.count < NodeReport.mostKeys else { return nil }
+    for other in nodes {
+      guard let first = other.keyIDs?.first, !own.contains(first) else { continue }
+      return "\(lacking.name) lacks key \(first), so \(other.name) cannot sign with it yet; "
+        + "add it to the key file of \(lacking.name), and reload there"
+    }
+    return nil
+  }
+
+  private var mixedVersions: String? {
+    let parts: [String] = nodes.compactMap(\.version).uniqued().map { (version: String) in
+      "\(version) on \(nodes.filter { $0.version == version }.map(\.name).joined(separator: ", "))"
+    }
+    return parts.count > 1 ? "mixed versions: " + parts.joined(separator: "; ") : nil
+  }
+}

@@ -1,0 +1,150 @@
+// Wording that the command line, the page and the log share for a status.
+
+import Base
+
+/// Whether an address is where the state of its group says.
+package enum Presence {
+  case expected, missing, stray, draining
+}
+
+extension GroupReport {
+  package func member(_ node: String) -> GroupNodeReport? { nodes.first { $0.node == node } }
+
+  /// The role of a node's database, where only that puts the node in the state `fault`, which is then no problem.
+  package func otherRole(of node: String) -> String? { member(node)?.otherRole }
+
+  /// Whether Baton announces its VIPs by BGP.
+  package var usesBGP: Bool { virtualAddresses.first?.announced != nil }
+
+  /// Compares what the kernel of the reporting node has with what its state calls for.
+  package func presence(of address: VirtualAddressReport, on node: String) -> Presence {
+    switch (state == .master, address.present) {
+    case (true, true), (false, false): .expected
+    case (true, false): .missing
+    case (false, true): draining(on: node) == nil ? .stray : .draining
+    }
+  }
+
+  /// The VIPs to show beside the master: all but those that its configuration lacks.
+  package var listedAddresses: [VirtualAddressReport] { virtualAddresses.filter { $0.unserved != true } }
+
+  /// The addresses to show beside the master: its VIPs, or what the cloud moves for a group that has none.
+  package var addressTexts: [String] {
+    guard virtualAddresses.isEmpty else { return listedAddresses.map { "\($0.address)/\($0.prefixLength)" } }
+    return provider?.addresses ?? healthPort.map { ["health port \($0.port)"] } ?? []
+  }
+
+  /// All standbys, best first, with a mark on those that wait for the operator.
+  package var standbyNames: [String] {
+    standbys.map(\.node) + manualStandbys.map { "\($0.node) (by handover)" }
+      + replicas.map { "\($0.node) (once promoted)" }
+  }
+
+  /// What is under way or held back between the nodes, and is no fault.
+  package var moveNotes: [String] { rideThroughNotes + drainingNotes + failbackNotes }
+
+  /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
+  package var failbackNotes: [String] {
+    if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] }
+    return nodes.filter { $0.failbackHeld == true }.map { node in
+      let way: String =
+        safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
+      return "failback to \(node.node) is held after a manual handover; \(way) moves it back"
+    }
+  }
+
+  /// The provider's state on the reporting node; nil if unknown, or if a finding already reports it.
+  package func providerNote(on node: String) -> String? {
+    guard let provider, provider.failure == nil else { return nil }
+    switch provider.view {
+    case .here: return "the cloud points at \(node)"
+    case .elsewhere, .nowhere: return nil
+    case .unknown where provider.moving: return "the cloud is being moved to \(node)"
+    case .unknown: return provider.credentials == .good ? "the cloud accepts the credentials of \(node)" : nil
+    }
+  }
+
+  /// What status and log say of a master that is not heard and yet answers pings.
+  package static func blockedHeartbeats(of node: String) -> String {
+    "heartbeats from \(node) are blocked, but it still serves the VIP, so this node does not take over; "
+      + "check the firewalls for the heartbeat port, and that key, cluster name and port are the same on all nodes"
+  }
+
+  /// What status and log say of several primaries.
+  package static func conflictNote(_ nodes: [String]) -> String {
+    "two primaries: the databases on \(nodes.joined(separator: " and ")) accept writes"
+  }
+
+  // MARK: Words that differ with anycast
+
+  /// Nil with anycast, where `master` only names one of the serving nodes.
+  package var electedMaster: String? { isAnycast ? nil : master }
+
+  /// Introduces a node's `noStandbyReason`.
+  package var unfitLabel: String { isAnycast ? "does not serve" : "no standby" }
+
+  package var servedText: String {
+    guard isAnycast else { return master.map { "the master is \($0)" } ?? "no master" }
+    return servers.isEmpty ? "no node serves" : "served by \(servers.joined(separator: ", "))"
+  }
+
+  /// Says which nodes serve the group; renderers emphasise `subject`.
+  package var holder: (prefix: String, subject: String) {
+    electedMaster.map { ("master ", $0) } ?? (isAnycast ? "anycast, " : "", servedText)
+  }
+
+  /// What people call a node's state in it.
+  package func word(for state: State) -> String {
+    switch state {
+    case .master where isAnycast: "serving"
+    case .backup where isAnycast: "withdrawn"
+    default: state.rawValue
+    }
+  }
+}
+
+extension StatusReport {
+  /// The state of the reporting node in a group, and why. Maintenance comes first: the reason of the last transition may be older.
+  package func localState(in group: GroupReport, for span: String) -> String {
+    if let role = group.otherRole(of: node) { return "the database on \(node) is a \(role)" }
+    let reason: String = group.reason.isEmpty ? "" : ": \(group.reason)"
+    return switch group.state {
+    case .witness: "\(node) is a witness: it votes, but holds no VIPs"
+    case .master where group.isAnycast: "\(node) has been serving for \(span)"
+    case .backup where group.isAnycast: "\(node) does not serve\(maintenance.on ? ": in maintenance" : reason)"
+    case .backup where maintenance.on: "\(node) is backup: in maintenance"
+    case .backup, .master: "\(node) has been \(group.state.rawValue) for \(span)\(reason)"
+    case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
+    }
+  }
+
+  /// The answer of `baton why` in one sentence.
+  package func headline(of group: GroupReport) -> String {
+    let span: String = (time - group.since).readable
+    if group.isAnycast { return "\(group.name) (anycast): \(group.servedText); \(localState(in: group, for: span))." }
+    let hiccup: String = group.rideThroughNotes.map { "; \($0)" }.joined()
+    if group.master == node {
+      return "\(node) has been master of \(group.name) for \(span): \(group.reason)\(hiccup)."
+    }
+    let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
+    let move: String = group.pendingMove.map { "; \($0.note(group: group.name))" } ?? ""
+    return "\(master); \(localState(in: group, for: span))\(move)\(hiccup)."
+  }
+}
+
+extension MaintenanceReport {
+  package func endText(at now: Timestamp) -> String {
+    until.map { "until \($0), \(max($0 - now, .zero).readable) from now" } ?? "until `baton maintenance off`"
+  }
+}
+
+extension BGPSessionReport {
+  /// `192.0.2.1 (AS 65000)`
+  package var title: String { "\(peer) (AS \(autonomousSystem))" }
+
+  /// Why it is not established; nil while it is.
+  package var trouble: String? { isUp ? nil : lastError?.message ?? "no answer yet" }
+
+  /// `2 prefixes`
+  package var announcedText: String { counted(announced, "prefix", plural: "prefixes") }
+}

@@ -1,0 +1,109 @@
+// The node that would take a group over, by the ranks that the election publishes, and whether that would work.
+
+import Base
+
+extension GroupNodeReport {
+  /// How many VIPs clients could not reach on this node.
+  fileprivate var unreachable: Int { (lacking ?? 0) + (unrouted ?? 0) }
+
+  /// Daemons before 0.3.0 publish no rank; the other two terms approximate it.
+  fileprivate var order: (Int, Int, Int) { (rank ?? .max, unreachable, -(effectivePriority ?? 0)) }
+}
+
+extension GroupReport {
+  private var backups: [GroupNodeReport] {
+    isAnycast ? [] : nodes.filter { $0.state == .backup && $0.node != master }.sorted { $0.order < $1.order }
+  }
+
+  /// The nodes that would take the group over, best first.
+  package var standbys: [GroupNodeReport] { backups.filter { $0.eligible == true } }
+
+  /// The nodes that take it only by `baton handover`, best first.
+  package var manualStandbys: [GroupNodeReport] { backups.filter { $0.awaitsHandover == true } }
+
+  /// The nodes that would take the group over once their database is promoted.
+  package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == "replica" } }
+
+  /// The standbys that a handover, maintenance or failback may go to.
+  package var successors: [GroupNodeReport] { electedMaster.map(cover)?.filter { $0.missingAddresses == nil } ?? [] }
+
+  /// The nodes that serve the group, and have a BGP session for every VIP that needs one.
+  var reachableServers: [String] { nodes.filter { $0.state == .master && $0.unrouted ?? 0 == 0 }.map(\.node) }
+
+  /// The nodes on which clients would reach as many VIPs as on this one.
+  func cover(for node: String) -> [GroupNodeReport] {
+    let others: [GroupNodeReport] = isAnycast ? nodes.filter { $0.state == .master && $0.eligible == true } : standbys
+    return others.filter { $0.node != node && $0.unreachable <= member(node)?.unreachable ?? 0 }
+  }
+
+  /// VRRP backups are silent, so routers that are no nodes may stand by unseen.
+  var hasUnknownStandbys: Bool { safety == "vrrp" && nodes.count == 1 }
+
+  /// The master after a failover. A draining node takes the group back even in maintenance, but only while the drain
+  /// lasts, so it does not make up for a missing standby.
+  fileprivate var nextMaster: GroupNodeReport? {
+    guard !standbys.isEmpty else { return manualStandbys.first ?? replicas.min { $0.order < $1.order } }
+    return backups.first { $0.eligible == true || $0.draining != nil }
+  }
+
+  /// The forecast, if the failure of one serving node would take VIPs down.
+  var failoverProblem: String? {
+    if isAnycast {
+      guard reachableServers.count == 1 else { return nil }
+      return "if \(reachableServers[0]) fails now, the VIPs go down: no other node serves"
+    }
+    guard let master else { return nil }
+    let start: String = "if \(master) fails now,"
+    guard let next = nextMaster else {
+      return
+        "\(start) the VIPs go down\(hasUnknownStandbys ? " unless another VRRP router takes over" : ": there is no standby")"
+    }
+    if votes?.hasMajority(without: master) == false { return "\(start) the VIPs go down: quorum would be lost" }
+    if next.unrouted ?? 0 > 0 { return "\(start) VIPs go down: \(next.node) has no BGP session for them" }
+    if let lacking = next.lacking, lacking > member(master)?.lacking ?? lacking {
+      return "\(start) VIPs go down: \(next.node) cannot serve \(lacking) of them"
+    }
+    guard next.providerFails == true, !standbys.isEmpty else { return nil }
+    return "\(start) \(next.node) takes over, but its provider fails, so the cloud may not follow"
+  }
+}
+
+extension StatusReport {
+  /// What would happen to a group if a node that serves it died now.
+  package func forecast(for group: GroupReport) -> String {
+    if let problem = group.failoverProblem { return problem }
+    if group.isAnycast {
+      let count: Int = group.reachableServers.count
+      guard count > 0 else { return "no node serves and announces it, so the VIPs are down" }
+      return "if one of \(count) nodes fails now, the others get its clients once the routers drop its route"
+        + (group.usesBGP ? " (after a power failure, that takes the hold time)" : "")
+    }
+    if group.heartbeatsBlocked == true {
+      return "heartbeats are blocked: a takeover waits until the VIP stops answering"
+    }
+    guard let master = group.master, let next = group.nextMaster else { return "no master, so the VIPs are down" }
+    if next.otherRole != nil { return "if \(master) fails now, the VIPs follow as soon as a replica is promoted" }
+    if group.standbys.isEmpty {
+      return "if \(master) fails now, the VIPs are down until you run `baton handover \(group.name) --to \(next.node)`"
+    }
+    var text: String = "if \(master) fails now, \(next.node) takes over"
+    if let time = takeoverTime(of: group) { text += " within \(time.readable)" }
+    if group.usesBGP { text += ", plus the routers' delay" }
+    if group.provider != nil { text += ", plus the cloud's delay" }
+    if group.healthPort != nil { text += ", plus the load balancer's delay" }
+    if group.hooks?.contains(where: { $0.name == "before-promote" }) == true {
+      text += ", plus the run time of its before-promote hook"
+    }
+    return text + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
+  }
+
+  /// The longest outage if the master died now; nil without a successor. Assumes that heartbeat paths are symmetric.
+  package func takeoverTime(of group: GroupReport) -> Duration? {
+    // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
+    guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
+    guard group.standbys.first?.unrouted ?? 0 == 0 else { return nil }
+    let other = nodes.first { $0.name == (master == node ? next : master) }
+    // To the next 10 ms, so that it stays the same while the network is as it is.
+    return other?.detectionMilliseconds.map { .milliseconds(Int64(($0 / 10).rounded(.up)) * 10) }
+  }
+}

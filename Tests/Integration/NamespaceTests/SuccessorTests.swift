@@ -1,0 +1,52 @@
+// Three real nodes do what their status predicts.
+
+import Control
+import Glibc
+import Testbed
+import Testing
+
+extension BatonTests {
+  @Suite struct SuccessorTests {
+    /// Gamma wins by its greater address, or because beta lacks an interface.
+    @Test(arguments: [false, true])
+    func `the successor that diagnose names takes over`(lacksInterface: Bool) throws {
+      try DaemonPair.inLab(size: 3) { pair in
+        let (hosts, gamma) = (pair.lab.hosts, pair.lab.hosts[2])
+        var plan = DaemonPlan()
+        plan.priorities = [200, lacksInterface ? 150 : 100, 100]
+        plan.virtualAddresses += ["10.9.0.10/24 on v9"]
+        for host in hosts {
+          try pair.ip(host.namespace, "link", "add", "v9", "type", "veth", "peer", "name", "w9")
+          for interface in ["v9", "w9"] { try pair.ip(host.namespace, "link", "set", interface, "up") }
+          try pair.write(plan, on: host)
+        }
+        for host in hosts { try pair.start(on: host) }
+        try pair.waitUntilSettled(master: pair.alpha)
+        if lacksInterface { try pair.ip(pair.beta.namespace, "link", "del", "v9") }
+        for host in hosts {
+          try pair.wait(for: "the ranks on \(host.name)") {
+            pair.group(on: host)?.nodes.map(\.rank) == [1, 3, 2] && pair.status(of: host)?.safeToStop == true
+          }
+          #expect(try pair.diagnose(on: host).output.contains("if alpha fails now, gamma takes over"))
+        }
+        #expect(try packageWarnings(on: pair.alpha, pair) == "")
+
+        let before = try pair.lastEvent(of: pair.beta)
+        try pair.end(pair.alpha, by: SIGKILL)
+        try pair.wait(for: "gamma to take over") {
+          pair.has(Lab.virtualAddress, gamma) && pair.group(on: pair.beta)?.master == "gamma"
+        }
+        #expect(try !pair.journal(of: pair.beta, since: before).contains { $0.kind == "transition" })
+        #expect(pair.group(on: pair.beta)?.stopObstacle == .noMajority)
+        #expect(pair.group(on: gamma)?.stopObstacle == (lacksInterface ? .noStandby : .noMajority))
+        let warning = lacksInterface ? "group web has no standby" : "group web has no voter to spare"
+        #expect(try packageWarnings(on: gamma, pair).contains(warning))
+      }
+    }
+
+    private func packageWarnings(on host: Host, _ pair: DaemonPair) throws -> String {
+      let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce_restart batond "$3" 2>&1"#
+      return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host)])
+    }
+  }
+}

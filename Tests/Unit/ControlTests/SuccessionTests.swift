@@ -1,0 +1,70 @@
+// The tools follow the daemon's ranks and its verdict on a stop, and fall back beside an older daemon.
+
+import Control
+import Testing
+
+@testable import baton
+
+@Suite struct SuccessionTests {
+  /// Alpha is master; beta has the effective priority 60, and gamma 50.
+  private func status(_ change: (inout GroupReport) -> Void = { _ in }) -> StatusReport {
+    var status = Samples.status
+    var web = Samples.web
+    web.virtualAddresses[1].present = true
+    web.nodes[0].lacking = 0
+    (web.nodes[2].state, web.nodes[2].eligible, web.nodes[2].effectivePriority) = (.backup, true, 50)
+    change(&web)
+    status.groups = [web]
+    return status
+  }
+
+  private func obstacle(_ change: (inout GroupReport) -> Void) -> StopObstacle? {
+    status(change).withStopVerdict.groups[0].stopObstacle
+  }
+
+  @Test func `published ranks decide, and without them VIPs and priorities`() {
+    #expect(status().groups[0].standbyNames == ["beta", "gamma"])
+    #expect(status { $0.nodes[1].lacking = 1 }.groups[0].standbyNames == ["gamma", "beta"])
+    #expect(status { ($0.nodes[1].rank, $0.nodes[2].rank) = (3, 2) }.groups[0].standbyNames == ["gamma", "beta"])
+  }
+
+  @Test func `a successor with fewer VIPs than the master is a finding, and forbids a stop`() {
+    var status = status { ($0.nodes[1].lacking, $0.nodes[2].lacking) = (1, 1) }
+    #expect(status.findings.first?.severity == .exposed && status.withStopVerdict.safeToStop == false)
+    status.groups[0].nodes[0].lacking = 1
+    #expect(status.findings.first?.severity == .warning && status.withStopVerdict.safeToStop == true)
+  }
+
+  @Test func `each obstacle has its word`() {
+    let votes = VoteReport(
+      majority: 2,
+      inForce: true,
+      promisedTo: nil,
+      others: [.init(node: "beta", answer: .withheld)]
+    )
+    #expect(obstacle { $0.nodes.removeLast(2) } == .noStandby)
+    #expect(obstacle { ($0.safety, $0.nodes) = ("vrrp", [$0.nodes[0]]) } == .unknownStandby)
+    #expect(obstacle { ($0.state, $0.master, $0.votes) = (.witness, "beta", votes) } == .noMajority)
+    #expect(obstacle { ($0.state, $0.master, $0.votes) = (.witness, nil, votes) } == nil)
+  }
+
+  @Test func `the daemon's verdict is not recomputed`() {
+    var status = status { $0.stopObstacle = .noMajority }
+    status.safeToStop = false
+    #expect(status.withStopVerdict == status)
+  }
+
+  @Test func `status and diagnose show every finding once`() {
+    var status = Samples.status
+    status.lease?.timesLate = 1
+    status.groups[0].nodes[1].eligible = false
+    #expect(Set(status.findings.map(\.severity)) == [.notice, .warning, .exposed, .bad])
+    var diagnosis = Diagnosis()
+    diagnosis.take(status)
+    let lines = statusText(status, on: Canvas()).split(separator: "\n")
+    for finding in status.findings {
+      #expect(lines.count { $0 == finding.line } == 1)
+      #expect(diagnosis.items.count { $0.text == finding.line } == 1)
+    }
+  }
+}
