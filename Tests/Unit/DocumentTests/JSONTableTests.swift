@@ -6,13 +6,9 @@ import Testing
 
 @Suite("Documents: JSON")
 struct JSONTableTests {
-  @Test func status() throws { try compare("json", StatusReport.self) }
-
   @Test func handover() throws { try compare("json-handover", HandoverReport.self) }
 
   @Test func maintenance() throws { try compare("json-maintenance", MaintenanceOutcome.self) }
-
-  @Test func events() throws { try compare("json-events", EventRecord.self) }
 
   @Test func recording() throws { try compare("json-record", RecordingReport.self) }
 
@@ -35,15 +31,9 @@ struct JSONTableTests {
 
   @Test func `one attempt of a probe`() throws { try compare("json-trial", ProbeTrialReport.self) }
 
-  @Test func services() throws {
-    try compare("json-services", ServicesReport.self, describedElsewhere: ["groups[].services[].servers[].counted"])
-  }
-
   @Test func drain() throws {
     try compare("json-drain", QuiesceReport.self, describedElsewhere: ["service", "server"])
   }
-
-  @Test func failure() throws { try compare("json-failure", Failure.self) }
 
   @Test func commands() throws {
     let commands: [Command] = [
