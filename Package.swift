@@ -21,6 +21,17 @@ let hummingbird: Target.Dependency = .product(name: "HummingbirdCore", package: 
 let hummingbirdTLS: Target.Dependency = .product(name: "HummingbirdTLS", package: "hummingbird")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
+/// Optimising takes most of a release build's time, so targets that no failover waits for get less of it.
+func settings(of target: String) -> [SwiftSetting] {
+  switch target {
+  case "Drill", "failover-drill", "Fuzzing", "KeepalivedImport", "Rollout", "Testbed":
+    strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+  case "baton", "ConfigFile", "Control", "ControlServer", "Journal", "StatusServer":
+    strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+  default: strict
+  }
+}
+
 /// A folder of targets.
 struct Layer {
   let path: String
@@ -32,7 +43,7 @@ struct Layer {
       dependencies: dependencies,
       path: "\(path)/\(name)",
       resources: resources,
-      swiftSettings: strict
+      swiftSettings: settings(of: name)
     )
   }
 
@@ -45,7 +56,7 @@ struct Layer {
       name: name,
       dependencies: dependencies,
       path: "\(path)/\(name)",
-      swiftSettings: strict
+      swiftSettings: settings(of: name)
     )
   }
 
