@@ -22,6 +22,7 @@ build-tests:
 test: build-tests
 	etc/run-tests $(TESTS)
 	Tests/seeds
+	Tests/key-pairs .build/debug/baton
 	etc/hooks-test
 	etc/manual-test .build/debug/baton
 	Tests/System/Clouds/run .build/debug "contract: moves, (floating|alias)"
