@@ -35,6 +35,14 @@ import Testing
     #expect(status.findings.first?.severity == .warning && status.withStopVerdict.safeToStop == true)
   }
 
+  @Test func `the detection time of heartbeats is not promised for VRRP`() {
+    var status = status()
+    for index in status.nodes.indices { status.nodes[index].detectionMilliseconds = 180 }
+    #expect(status.takeoverTime(of: status.groups[0]) == .milliseconds(180))
+    status.groups[0].safety = "vrrp"
+    #expect(status.takeoverTime(of: status.groups[0]) == nil)
+  }
+
   @Test func `each obstacle has its word`() {
     let votes = VoteReport(
       majority: 2,

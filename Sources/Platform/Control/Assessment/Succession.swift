@@ -99,6 +99,8 @@ extension StatusReport {
 
   /// The longest outage if the master died now; nil without a successor. Assumes that heartbeat paths are symmetric.
   package func takeoverTime(of group: GroupReport) -> Duration? {
+    // A VRRP backup waits for missed advertisements, whatever the heartbeats say.
+    guard group.safety != "vrrp" else { return nil }
     // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
     guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
     guard group.standbys.first?.unrouted ?? 0 == 0 else { return nil }
