@@ -1,5 +1,5 @@
-// Keeps the cloud's view of one group in line with the election. It follows the election and has no say in it: whatever
-// the API answers, no node is demoted. One run of the provider is under way at a time.
+// Keeps the cloud's view of one group in line with the election. It follows the election: whatever the API answers,
+// no node is demoted. One run of the provider is under way at a time.
 
 import Base
 import Settings
@@ -129,6 +129,11 @@ package struct Reconciler: Sendable {
 
   /// Whether this node holds the group and the cloud is known to point here.
   package var isConfirmed: Bool { placement?.isConfirmed ?? false }
+
+  package var stage: ProviderStage {
+    if placement?.view == .here { return .placed }
+    return checkedAt == nil && checks.failure == nil ? .untried : .tried
+  }
 
   /// Whether the peers should be warned. A throttled check or look says nothing against this node.
   package var isFailing: Bool {

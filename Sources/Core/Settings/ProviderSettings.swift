@@ -12,6 +12,15 @@ package enum ProviderAction: String, Hashable, Sendable, CaseIterable {
   case check
 }
 
+/// How far a group's provider has come on a node.
+package enum ProviderStage: Hashable, Codable, Sendable {
+  /// No run has ended yet.
+  case untried
+  case tried
+  /// The node holds the group, and the cloud points at it.
+  case placed
+}
+
 /// The provider of a group.
 package struct ProviderSettings: Hashable, Codable, Sendable {
   /// The absolute path of the executable, and its arguments.

@@ -56,6 +56,8 @@ enum BlockType: UInt8, CaseIterable {
   case displaced = 41
   /// The sender keeps its sockets, and wants the group back if the takeover is provisional.
   case awaitsReturn = 42
+  /// The cloud is not known to point at the sender, which is master.
+  case awaitsCloud = 43
   /// The master asks its backups to probe afresh.
   case recheck = 45
   /// The sender has done so, and its weighted probes pass.
@@ -120,6 +122,7 @@ extension ByteWriter {
         }
       }
       if record.awaitsReturn { writer.writeBlock(BlockType.awaitsReturn.rawValue) { _ in } }
+      if record.awaitsCloud { writer.writeBlock(BlockType.awaitsCloud.rawValue) { _ in } }
       if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
       if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
       if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
@@ -266,6 +269,7 @@ extension ByteReader {
       record.role = readRole()
       return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
+    case .awaitsCloud: record.awaitsCloud = true
     case .recheck, .rechecked:
       guard let round = read(UInt32.self) else { return false }
       if type == .recheck { record.recheck = round } else { record.rechecked = round }

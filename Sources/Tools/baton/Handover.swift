@@ -29,7 +29,10 @@ struct Handover: ParsableCommand {
 
   @Flag(
     help:
-      "Declare the database on NODE, or on this node, the true primary. Writes that only another primary has are lost to clients."
+      """
+      Move even to a node whose provider fails. In a group that follows a primary, declare the database on NODE, or on \
+      this node, the true one: writes that only another primary has are lost to clients.
+      """
   )
   var force = false
 

@@ -61,6 +61,7 @@ package struct Context: Sendable {
   package var silentFamilies: Set<IPAddress.Family> = []
   /// The anycast groups whose real servers all have a verdict.
   package var probedGroups: Set<WireID> = []
+  var host = HostFacts()
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

@@ -211,7 +211,7 @@ extension Group {
     let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
     var isDue = false
     if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
-      addresses.missing == nil, isElectable(context), context.peers[master].isTwoWay
+      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
     {
       // This node could not accept the offer until it may vote.
       let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)

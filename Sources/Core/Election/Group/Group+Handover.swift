@@ -21,10 +21,12 @@ extension Group {
     case .offer:
       guard isHolding else { return false }
       // The answer may be the first report since a reload.
-      if !handover.cause.isForced, let missing = missingAddresses(on: handover.peer, context) {
-        let refusal: String = missing.refusal(toMove: settings.name, to: context.names[handover.peer])
+      // An operator's request was checked for handicaps where it was made, and may overrule them.
+      if !handover.cause.isForced,
+        let refusal = loss(on: handover.peer, inPlaceOf: context.here, isForced: handover.cause == .operator, context)
+      {
         failOffer(to: handover.peer, because: refusal, context, &outbox)
-        // It has refused nothing: it is asked again as soon as it has the addresses, or the group has to move.
+        // It has refused nothing: it is asked again as soon as nothing would be lost, or the group has to move.
         peers[handover.peer].refusedUntil = nil
         return true
       }
@@ -95,7 +97,45 @@ extension Group {
 
   /// The best successor for a move that nothing forces: no address is given up for it.
   func equalSuccessor(_ context: Context) -> Int? {
-    peers.bestSuccessor(context) { !isLessAble($0, context) && missingAddresses(on: $0, context) == nil }
+    peers.bestSuccessor(context) { !isLessAble($0, context) && isLossless($0, context) }
+  }
+
+  /// The best successor for a move that cannot wait.
+  func urgentSuccessor(_ context: Context) -> Int? {
+    equalSuccessor(context) ?? peers.bestSuccessor(context) { handicap(of: $0, beside: context.here, context) == nil }
+      ?? peers.bestSuccessor(context)
+  }
+
+  /// Whether a planned move may go from here to a node.
+  func isLossless(_ node: Int, _ context: Context) -> Bool {
+    missingAddresses(on: node, context) == nil && handicap(of: node, beside: context.here, context) == nil
+  }
+
+  /// The harm that a planned move would do, as a refusal; nil when it would do none.
+  ///
+  /// - Parameter isForced: Whether a handicap is accepted.
+  func loss(on node: Int, inPlaceOf master: Int, isForced: Bool, _ context: Context) -> String? {
+    let handicap: Handicap? = isForced ? nil : handicap(of: node, beside: master, context)
+    return peers.missingAddresses(on: node, of: master, settings)?.refusal(
+      toMove: settings.name,
+      to: context.names[node]
+    )
+      ?? handicap?.refusal(toMove: settings.name, to: context.names[node])
+  }
+
+  /// Either node may be this one.
+  func handicap(of node: Int, beside master: Int, _ context: Context) -> Handicap? {
+    let failures = { (node: Int) -> HookSet in
+      (node == context.here ? context.host.failedHooks[id] : peers[node].record?.failedHooks) ?? HookSet()
+    }
+    return Handicap(failures(node), master: failures(master))
+  }
+
+  /// Whether a failback to this node is known to do no harm. A restart forgets that the provider has failed, so its
+  /// first check is waited for.
+  func isFitToReplace(_ master: Int, _ context: Context) -> Bool {
+    addresses.missing == nil && context.host.providerStages[id] != .untried
+      && handicap(of: context.here, beside: master, context) == nil
   }
 
   /// The VIPs of this node that another one's configuration lacks.

@@ -79,7 +79,7 @@ extension Group {
     switch ineligibility {
     case .leaving?, .notParticipating?, .probePending?, .probeFailing?:
       guard let ineligibility else { return false }
-      if let successor = equalSuccessor(context) ?? peers.bestSuccessor(context) {
+      if let successor = urgentSuccessor(context) {
         return offer(to: successor, cause: ineligibility.cause, context, &outbox)
       }
       if delivery.servesOutDrain(DrainRules(self, context), &alarms) { return false }
@@ -137,12 +137,12 @@ extension Group {
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:
         guard delivery.rideThrough.displaced == Displacement(node: context.ids[node], isBarred: false),
-          peers.canSucceed(node, context), !isLessAble(node, context), missingAddresses(on: node, context) == nil
+          peers.canSucceed(node, context), !isLessAble(node, context), isLossless(node, context)
         else { continue }
         return offer(to: node, cause: .hiccup, context, &outbox)
       case .request where record.handoverPeer == context.ids[context.here]:
         guard !ignoresRanks, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
-          rank > own, missingAddresses(on: node, context) == nil,
+          rank > own, isLossless(node, context),
           rank.lacking < own.lacking || isRechecked(node, context, &outbox)
         else { continue }
         return offer(to: node, cause: isBetterRouted(node, context) ? .unrouted : .preempted, context, &outbox)
@@ -179,7 +179,7 @@ extension Group {
       return isLowered && isRechecked(successor, context, &outbox)
         && offer(to: successor, cause: .degraded, context, &outbox)
     }
-    // Only a failing probe is worth the VIPs that a successor's configuration lacks.
+    // Only a failing probe is worth the VIPs that a successor's configuration lacks, or its handicap.
     guard isLowered, let successor = peers.bestSuccessor(context),
       let rank = peers.eligibleRank(of: successor, context),
       rank > Rank(lacking: min(own.lacking, rank.lacking), priority: own.priority, address: own.address),

@@ -4,8 +4,14 @@ import Base
 
 extension Group {
   /// Begins a handover, or says why not. Without a target the best successor is taken; on a backup, this node.
-  mutating func operatorHandover(id request: UInt64, to target: Int?, _ context: Context, _ outbox: inout Outbox) {
-    if let refusal = refusal(of: target, context) {
+  mutating func operatorHandover(
+    id request: UInt64,
+    to target: Int?,
+    isForced: Bool = false,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    if let refusal = refusal(of: target, isForced: isForced, context) {
       return outbox.effects.append(.answer(request: request, .refused(refusal)))
     }
     let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
@@ -32,7 +38,11 @@ extension Group {
   }
 
   /// Declares a node's database the true primary, and moves the group there. Without a target that is this node.
+  /// Where there is no primary to choose, it only overrules a handicap.
   mutating func forcedHandover(id request: UInt64, to target: Int?, _ context: Context, _ outbox: inout Outbox) {
+    guard primary.isActive, primary.role != .writer, case .native = election else {
+      return operatorHandover(id: request, to: target, isForced: true, context, &outbox)
+    }
     let target: Int = target ?? context.here
     if let refusal = busyRefusal ?? refusalToForce(target, context) {
       return outbox.effects.append(.answer(request: request, .refused(refusal)))
@@ -63,36 +73,39 @@ extension Group {
   }
 
   /// Why a handover cannot be begun; nil when it can.
-  private func refusal(of target: Int?, _ context: Context) -> String? {
+  private func refusal(of target: Int?, isForced: Bool, _ context: Context) -> String? {
     let name: String = settings.name
     if let busyRefusal { return busyRefusal }
     switch election {
-    case .native: return isMaster ? refusalAsMaster(of: target, context) : refusalAsBackup(of: target, context)
+    case .native:
+      return isMaster
+        ? refusalAsMaster(of: target, isForced: isForced, context)
+        : refusalAsBackup(of: target, isForced: isForced, context)
     case .vrrp:
       guard isHolding else { return "VRRP cannot request \(name) from its master; run the handover on the master" }
       guard target == nil else { return "VRRP elects the next master of \(name); do not name a node" }
-      return peers.bestSuccessor(context).flatMap { loss(on: $0, inPlaceOf: context.here, context) }
+      return peers.bestSuccessor(context).flatMap { loss(on: $0, inPlaceOf: context.here, isForced: isForced, context) }
     case .anycast:
       return "\(name) is an anycast group, which every healthy node serves; "
         + "to take a node out, run `baton maintenance on` there"
     }
   }
 
-  private func refusalAsMaster(of target: Int?, _ context: Context) -> String? {
+  private func refusalAsMaster(of target: Int?, isForced: Bool, _ context: Context) -> String? {
     let name: String = settings.name
     if target == context.here { return "\(context.names[context.here]) is already master of \(name)" }
     guard let target = target ?? defaultSuccessor(context) else {
       return "no other node is ready to take \(name) over; `baton status \(name)` says why"
     }
-    return inability(of: target, inPlaceOf: context.here, context)
+    return inability(of: target, inPlaceOf: context.here, isForced: isForced, context)
   }
 
-  private func refusalAsBackup(of target: Int?, _ context: Context) -> String? {
+  private func refusalAsBackup(of target: Int?, isForced: Bool, _ context: Context) -> String? {
     let name: String = settings.name
     let target = target ?? context.here
     guard let master = peers.incumbent(context) else { return refusalWithoutMaster(of: target, context) }
     if target == master { return "\(context.names[master]) is already master of \(name)" }
-    return inability(of: target, inPlaceOf: master, context)
+    return inability(of: target, inPlaceOf: master, isForced: isForced, context)
   }
 
   /// A group without a master can be given only to a node that waits for that. Any other takes it by itself, or cannot.
@@ -123,12 +136,7 @@ extension Group {
       ? nil : "this node hears no majority of the voters; `baton status` says which are missing"
   }
 
-  /// The VIPs that a move would lose, as a refusal; nil when it would lose none.
-  private func loss(on node: Int, inPlaceOf master: Int, _ context: Context) -> String? {
-    peers.missingAddresses(on: node, of: master, settings)?.refusal(toMove: settings.name, to: context.names[node])
-  }
-
-  private func inability(of node: Int, inPlaceOf master: Int, _ context: Context) -> String? {
+  private func inability(of node: Int, inPlaceOf master: Int, isForced: Bool, _ context: Context) -> String? {
     let name = context.names[node]
     if node == context.here, let obstacle = obstacle(to: node, context) { return obstacle }
     if isLessAble(node, than: master, context) {
@@ -138,7 +146,7 @@ extension Group {
       return "\(name) cannot serve all addresses of \(settings.name) that \(context.names[master]) serves; "
         + "`baton status \(settings.name)` on \(name) says why"
     }
-    return obstacle(to: node, context) ?? loss(on: node, inPlaceOf: master, context)
+    return obstacle(to: node, context) ?? loss(on: node, inPlaceOf: master, isForced: isForced, context)
   }
 
   /// Why a node could not hold the group even at the operator's request; nil when it could.
@@ -179,7 +187,9 @@ extension Group {
       } else if !alarms.wait(for: .request, until: request.deadline, context) {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
         // The master's addresses may have been heard only since the request.
-        let loss: String? = peers.incumbent(context).flatMap { self.loss(on: request.target, inPlaceOf: $0, context) }
+        let loss: String? = peers.incumbent(context).flatMap {
+          self.loss(on: request.target, inPlaceOf: $0, isForced: true, context)
+        }
         let evidence: String? =
           isManual(request.target, context) && !isMaster && peers.incumbent(context) == nil
           ? evidenceOfMaster(context) : nil

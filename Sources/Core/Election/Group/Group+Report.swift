@@ -34,6 +34,7 @@ extension Group {
     let receiver: String? = node.map { context.names[$0] }
     delivery.report(in: &record, to: receiver, offer: offer, at: context.now)
     if isMaster { record.recheck = probes.recheck.question }
+    if isMaster, let stage = context.host.providerStages[id] { record.awaitsCloud = stage != .placed }
     record.role = primary.record(to: receiver)
     if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
     record.holdsFailback = handovers.isPreemptionHeld && settings.preempt

@@ -50,7 +50,7 @@ extension Group {
   private func mayPreempt(_ context: Context) -> Bool {
     guard settings.preempt, !handovers.isPreemptionHeld, ineligibility(context) == nil else { return false }
     // Under VRRP, preemption is also how a master gives way whose probes have lowered its priority.
-    if addresses.missing != nil, let master = peers.incumbent(context).flatMap({ peers[$0].record }),
+    if let node = peers.incumbent(context), !isFitToReplace(node, context), let master = peers[node].record,
       master.effectivePriority >= master.priority
     {
       return false
@@ -159,9 +159,9 @@ extension Group {
     return rank.lacking == 0 && rank.priority > Self.lackingPriority && !wouldLoseAddresses(context)
   }
 
-  /// Whether the node that VRRP would elect next lacks some of the VIPs.
+  /// Whether the node that VRRP would elect next lacks some of the VIPs, or has a handicap.
   private func wouldLoseAddresses(_ context: Context) -> Bool {
-    peers.bestSuccessor(context).flatMap { missingAddresses(on: $0, context) } != nil
+    peers.bestSuccessor(context).map { !isLossless($0, context) } ?? false
   }
 
   /// Lets go and becomes a backup once `before-release` has run. Whether it lets go now.

@@ -60,6 +60,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var probeList: WireID?
   /// The hooks whose last run has failed on the sender.
   package var failedHooks = HookSet()
+  /// Whether the sender is master, and the cloud is not known to point at it yet.
+  package var awaitsCloud: Bool = false
   /// The kind of reason for the sender's state.
   package var reason: UInt8
   /// What the sender finds when it asks the receiver's service; nil where it does not ask, or has found nothing yet.

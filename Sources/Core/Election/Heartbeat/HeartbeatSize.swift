@@ -67,6 +67,7 @@ extension GroupRecord {
     if awaitsOperator { size += Self.blockSize }
     if isAnycast { size += Self.blockSize }
     if displaced != nil { size += Self.blockSize + 5 }
+    if awaitsCloud { size += Self.blockSize }
     if awaitsReturn { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }

@@ -1,4 +1,4 @@
-// What the agent knows of its host and the node only passes on to the peers.
+// What the agent knows of its host and the node passes on to the peers.
 
 import Base
 import Settings
@@ -13,6 +13,16 @@ package enum HostNews: Hashable, Codable, Sendable {
   case failedHooks(group: WireID, HookSet)
   /// Whether a group's provider fails.
   case providerFails(group: WireID, Bool)
+  /// Nil when the group no longer has a provider.
+  case providerStage(group: WireID, ProviderStage?)
+
+  /// The group whose planned moves depend on the news.
+  var group: WireID? {
+    switch self {
+    case .providerFails(let group, _), .providerStage(let group, _): group
+    case .keys, .fileRefused, .failedHooks: nil
+    }
+  }
 }
 
 /// The facts as they stand. A node that was not told its keys says nothing of its host.
@@ -23,6 +33,7 @@ package struct HostFacts: Hashable, Codable, Sendable {
   package private(set) var worstLateness: Duration = .zero
   /// Only groups that have any.
   package private(set) var failedHooks: [WireID: HookSet] = [:]
+  private(set) var providerStages: [WireID: ProviderStage] = [:]
 
   /// - Returns: Whether anything has changed.
   mutating func take(_ news: HostNews) -> Bool {
@@ -31,6 +42,7 @@ package struct HostFacts: Hashable, Codable, Sendable {
     case .fileRefused(let new): return exchange(&hasRefusedFile, with: new) != new
     case .failedHooks(let group, let hooks):
       return setFailures(hooks.with(provider: failedHooks[group]?.hasProvider ?? false), of: group)
+    case .providerStage(let group, let new): return exchange(&providerStages[group], with: new) != new
     case .providerFails(let group, let fails):
       return setFailures(failedHooks[group, default: HookSet()].with(provider: fails), of: group)
     }

@@ -219,7 +219,10 @@ package struct Node: Hashable, Codable, Sendable {
     case .forcedHandover(let request, let id, let target): hand(id, over: target, request, isForced: true, &turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
-    case .host(let news): if host.take(news), !schedule.isMute { repeatSoon(at: turn.now) }
+    case .host(let news):
+      guard host.take(news), !schedule.isMute else { break }
+      repeatSoon(at: turn.now)
+      if let id = news.group { update(id, &turn) { _, _, _ in } }
     case .serversProbed(let probed):
       let new: Set<WireID> = probed.subtracting(exchange(&probedGroups, with: probed))
       update(new.compactMap(index).sorted(), &turn)
@@ -330,7 +333,8 @@ package struct Node: Hashable, Codable, Sendable {
       hardwareAddresses: links.hardwareAddresses,
       routedFamilies: links.routedFamilies,
       silentFamilies: links.silentFamilies,
-      probedGroups: probedGroups
+      probedGroups: probedGroups,
+      host: host
     )
   }
 

@@ -76,9 +76,6 @@ extension Group {
   /// Why a handover cannot be forced; nil when it can.
   func refusalToForce(_ target: Int, _ context: Context) -> String? {
     let name: String = context.names[target]
-    guard primary.isActive, case .native = election else {
-      return "--force chooses between two primaries, and \(settings.name) does not compare any; leave it out"
-    }
     guard target == context.here || context.peers[target].isTwoWay else {
       return "\(name) is unreachable from this node"
     }

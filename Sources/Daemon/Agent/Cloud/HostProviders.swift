@@ -65,7 +65,7 @@ final class HostProviders: HostService {
       leaseEnd: { [kernel] in kernel.deadline },
       note: { [journal = services.journal] in journal.note(.provider(group: $0, $1)) },
       confirm: { [connections] in connections.notePlacement(of: $0, isConfirmed: $1) },
-      warnPeers: { group, isFailing in bound.execute { $0.handle(.host(.providerFails(group: group, isFailing))) } }
+      tellNode: { news in bound.execute { $0.handle(.host(news)) } }
     )
     return ProviderService(on: services.hookLoop, outlets)
   }

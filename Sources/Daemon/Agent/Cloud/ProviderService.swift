@@ -2,6 +2,7 @@
 
 import Base
 import Cloud
+import Election
 import NIOCore
 import Settings
 import Synchronization
@@ -22,7 +23,7 @@ final class ProviderService: Sendable {
     let note: @Sendable (String, ProviderEvent) -> Void
     /// Called with whether the cloud is known to send these VIPs here.
     let confirm: @Sendable ([IPAddress], Bool) -> Void
-    let warnPeers: @Sendable (WireID, Bool) -> Void
+    let tellNode: @Sendable (HostNews) -> Void
   }
 
   private struct Entry {
@@ -35,6 +36,7 @@ final class ProviderService: Sendable {
     /// What the outlets were last told.
     var confirmed: [IPAddress] = []
     var isFailing: Bool = false
+    var stage: ProviderStage?
   }
 
   private let eventLoop: any EventLoop
@@ -89,7 +91,8 @@ final class ProviderService: Sendable {
     entry.timer?.cancel()
     entry.command?.abandon()
     if !entry.confirmed.isEmpty { outlets.confirm(entry.confirmed, false) }
-    if entry.isFailing { outlets.warnPeers(id, false) }
+    if entry.isFailing { outlets.tellNode(.providerFails(group: id, false)) }
+    outlets.tellNode(.providerStage(group: id, nil))
     published.withLock { $0[id] = nil }
   }
 
@@ -164,7 +167,12 @@ final class ProviderService: Sendable {
     }
     if entry.reconciler.isFailing != entry.isFailing {
       entry.isFailing.toggle()
-      outlets.warnPeers(id, entry.isFailing)
+      outlets.tellNode(.providerFails(group: id, entry.isFailing))
+    }
+    // The failure goes first, or a failback could slip in between the two.
+    if entry.reconciler.stage != entry.stage {
+      entry.stage = entry.reconciler.stage
+      outlets.tellNode(.providerStage(group: id, entry.stage))
     }
   }
 }

@@ -79,9 +79,16 @@ struct OperatorRequests {
     let maintenance = node.maintenance
     // A master that drains has withdrawn from an anycast group.
     let held: [GroupStatus] = maintenance.isOn ? node.groups.filter { $0.state == .master && $0.drain == nil } : []
-    let obstacles: [String] = held.flatMap { group in
-      group.missing.sorted { $0.key < $1.key }
-        .map { $1.refusal(toMove: group.settings.name, to: node.settings.nodes[$0].name) }
+    let obstacles: [String] = held.flatMap { (group: GroupStatus) -> [String] in
+      let name: String = group.settings.name
+      let own: HookSet = node.host.failedHooks[WireID(name: name)] ?? HookSet()
+      return node.settings.nodes.enumerated().compactMap { index, other in
+        group.missing[index]?.refusal(toMove: name, to: other.name)
+          ?? group.records[index].flatMap { Handicap($0.failedHooks, master: own) }?.refusal(
+            toMove: name,
+            to: other.name
+          )
+      }
     }
     let report = MaintenanceOutcome(
       node: node.settings.node.name,
