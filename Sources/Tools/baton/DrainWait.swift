@@ -4,13 +4,15 @@ import Base
 import Control
 import Glibc
 
-/// Follows a node that has given groups away, until it serves none of their clients.
+/// Follows a node that has given groups away, until it serves none of their clients and its successors do.
 struct DrainWait {
   /// How far the node has come.
   enum Progress: Equatable {
     case done
     /// What it is still busy with, a sentence each. A drain without connections is waited for in silence.
     case pending([String])
+    /// Why no successor serves. An election or a retry may still mend that.
+    case unserved(String)
     /// Why waiting is of no use.
     case stuck(String, hint: String)
   }
@@ -22,6 +24,7 @@ struct DrainWait {
 
   private static let pollMicroseconds: UInt32 = 100_000
   private static let mostNotes: Int = 8
+  private static let longestUnserved: Duration = .seconds(5)
 
   func progress(in status: StatusReport) -> Progress {
     if group == nil, !status.maintenance.on {
@@ -39,11 +42,30 @@ struct DrainWait {
       } else if own.state == .master {
         if let obstacle = obstacle(toLeaving: report) { return obstacle }
         notes.append("\(node) is handing \(report.name) over")
+      } else if let master = report.master.flatMap(report.member), master.awaitsCloud == true,
+        master.providerFails != true
+      {
+        notes.append("waiting for the cloud to send \(report.name) to \(master.node)")
       }
     }
     let more: Int = notes.count - Self.mostNotes
     if more > 0 { notes = notes.prefix(Self.mostNotes) + ["and \(counted(more, "more group"))"] }
-    return notes.isEmpty && !isDraining ? .done : .pending(notes)
+    guard notes.isEmpty, !isDraining else { return .pending(notes) }
+    return status.groups.filter { group == nil || $0.name == group }.compactMap(outage).first.map { .unserved($0) }
+      ?? .done
+  }
+
+  /// Why a group that the node has left may not be served.
+  private func outage(of report: GroupReport) -> String? {
+    guard report.member(node)?.priority ?? 0 > 0 else { return nil }
+    guard let name = report.master else { return "no node serves \(report.name)" }
+    guard !report.isAnycast, let master = report.member(name) else { return nil }
+    let start: String = "\(name) is master of \(report.name), but"
+    if master.providerFails == true { return "\(start) its provider fails" }
+    if master.awaitsCloud == true { return "\(start) the cloud has not followed" }
+    if master.lacksPrograms == true { return "\(start) cannot run a program that the takeover needs" }
+    if master.unrouted ?? 0 > 0 { return "\(start) lacks a BGP session" }
+    return master.failedHooks?.contains("master") == true ? "\(start) its master hook has failed" : nil
   }
 
   /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the
@@ -53,9 +75,7 @@ struct DrainWait {
     let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
     guard report.successors.isEmpty else { return nil }
-    let lacks: [String] = report.standbys.compactMap { standby in
-      standby.missingAddresses.map { "; the configuration of \(standby.node) lacks \($0)" }
-    }
+    let lacks: [String] = report.nodes.filter { $0.node != node }.compactMap(report.obstacle).map { "; " + $0 }
     return .stuck("no other node can take \(report.name) from \(node)" + lacks.joined(), hint: hint)
   }
 
@@ -69,7 +89,10 @@ struct DrainWait {
   /// The last line of a wait that has succeeded.
   func conclusion(in status: StatusReport) -> String {
     let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
-    guard others > 0 else { return "\(node) serves no clients, and can be rebooted" }
+    guard others > 0 else {
+      return "\(node) serves no clients"
+        + (status.groups.compactMap(outage).first.map { "; " + $0 } ?? ", and can be rebooted")
+    }
     return
       "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
       + "before a reboot, run `baton maintenance on --wait` there"
@@ -99,6 +122,7 @@ struct DrainWait {
   func wait(_ daemon: DaemonOptions, isQuiet: Bool) throws {
     var shown: (counts: [Int?], time: Timestamp)?
     var told: Set<String> = []
+    var unservedSince: Timestamp?
     while true {
       let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status(group: group) }
       for loss in losses(in: status) where !isQuiet && told.insert(loss).inserted { Terminal.write(loss + "\n") }
@@ -107,10 +131,17 @@ struct DrainWait {
         guard !isQuiet else { return }
         let whole: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
         return Terminal.write(conclusion(in: whole) + "\n")
+      case .unserved(let cause):
+        let since: Timestamp = unservedSince ?? status.time
+        unservedSince = since
+        guard status.time - since >= Self.longestUnserved else { break }
+        Terminal.complain(cause, hint: "keep \(node) running, since it may be needed again; see `baton status`")
+        throw Exit.failed
       case .stuck(let cause, let hint):
         Terminal.complain(cause, hint: hint)
         throw Exit.failed
       case .pending(let notes):
+        unservedSince = nil
         let counts: [Int?] = status.groups.map { $0.draining(on: node)?.connections }
         let isNews: Bool = shown.map { $0.counts != counts && status.time - $0.time >= .seconds(1) } ?? true
         if isNews, !isQuiet, !notes.isEmpty, !status.groups.contains(where: isUncounted) {

@@ -30,7 +30,8 @@ struct Handover: ParsableCommand {
   @Flag(
     help:
       """
-      Move even to a node whose provider fails. In a group that follows a primary, declare the database on NODE, or on \
+      Move even to a node whose provider fails, or whose hooks cannot run. \
+      In a group that follows a primary, declare the database on NODE, or on \
       this node, the true one: writes that only another primary has are lost to clients.
       """
   )

@@ -74,6 +74,28 @@ extension BatonTests {
       }
     }
 
+    @Test("Maintenance waits for the standby's credentials, and then for the cloud")
+    func maintenance() throws {
+      try DaemonPair.inLab { pair in
+        let cloud = try FileCloud(for: pair)
+        var plan = DaemonPlan()
+        plan.provider = cloud.provider(", timeout: 2s")
+        try cloud.set("denied-beta")
+        try start(pair, plan, cloud)
+        try pair.wait(for: "beta's failure") { pair.group(on: pair.alpha)?.nodes.last?.providerFails == true }
+        #expect(try pair.baton(pair.beta, "handover", "web").status == 1)
+        #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 1)
+        #expect(pair.isHeld(by: pair.alpha))
+
+        try cloud.set("slow-beta")
+        cloud.clear("denied-beta")
+        try pair.wait(for: "beta's request") { cloud["pid"] != nil }
+        cloud.clear("slow-beta")
+        #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 0)
+        #expect(cloud["holder"] == "beta")
+      }
+    }
+
     @Test("A group without a local address reports bad credentials, outlasts the API and a reload, and fails over")
     func withoutLocalAddress() throws {
       try DaemonPair.inLab { pair in

@@ -38,6 +38,36 @@ import Testing
     }
   }
 
+  @Test func `both wait for the cloud`() {
+    var status = status(master: "beta")
+    status.groups[0].nodes[1].awaitsCloud = true
+    for wait in [handover, maintenance] {
+      #expect(wait.progress(in: status) == .pending(["waiting for the cloud to send web to beta"]))
+    }
+  }
+
+  @Test(arguments: ["provider", "hook", "program", "BGP", "no node"])
+  func `no reboot is advised while the successor does not serve`(fault: String) {
+    var status = status(master: "beta")
+    switch fault {
+    case "provider": (status.groups[0].nodes[1].providerFails, status.groups[0].nodes[1].awaitsCloud) = (true, true)
+    case "hook": status.groups[0].nodes[1].failedHooks = ["master"]
+    case "program": status.groups[0].nodes[1].lacksPrograms = true
+    case "BGP": status.groups[0].nodes[1].unrouted = 1
+    default: status.groups[0].master = nil
+    }
+    let cause = if case .unserved(let cause) = maintenance.progress(in: status) { cause } else { "" }
+    #expect(cause.contains(fault) && !handover.conclusion(in: status).contains("rebooted"))
+  }
+
+  @Test func `maintenance fails when only the standby's provider does`() {
+    var status = status(master: "alpha")
+    status.groups[0].nodes[1].providerFails = true
+    #expect(isStuck(maintenance, status))
+    status.groups[0].nodes[0].providerFails = true
+    #expect(!isStuck(maintenance, status))
+  }
+
   @Test func `a drain without connections is waited for, and not mentioned`() {
     let idle: StatusReport = status(master: "beta", connections: 0)
     #expect(handover.progress(in: idle) == .pending([]))

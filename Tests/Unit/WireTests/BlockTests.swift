@@ -119,6 +119,14 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(32, [1]))) }
 }
 
+@Test func `waiting for the cloud is a block of its own`() throws {
+  var record = plainRecord()
+  record.awaitsCloud = true
+  let bytes: [UInt8] = block(1, plain + block(43, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}
+
 @Test func `anycast is a block of its own`() throws {
   var record: GroupRecord = plainRecord()
   record.isAnycast = true

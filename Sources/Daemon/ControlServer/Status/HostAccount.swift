@@ -64,6 +64,7 @@ struct HostAccount {
       report.drainLoss = DrainLossReport(connections: loss.connections.map { Int($0) }, cause: loss.cause.text)
     }
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
+    report.awaitsCloud = group.settings.delivery.provider == nil ? nil : group.records[index]?.awaitsCloud
     report.providerFails = group.settings.delivery.provider == nil ? nil : failures(in: group)?.hasProvider
     return report
   }

@@ -41,6 +41,7 @@ extension GroupReport {
       list.add(isDown ? .bad : .warning, text, labels: [node: "lacks a BGP session"])
     }
     if member.providerFails == true, !isHere {
+      if member.awaitsCloud == true { list.add(.bad, "the cloud is not known to point at master \(node)") }
       let text: String = "the provider fails on \(node); `baton status` there says how"
       list.add(.warning, text, labels: [node: "provider fails"])
     }

@@ -11,9 +11,7 @@ package enum StopObstacle: String, LenientWord {
 
   fileprivate init?(_ group: GroupReport, stopping node: String) {
     // VIPs that the successor's configuration lacks do not count: a rollout removes a VIP on the standbys first.
-    let next: GroupNodeReport? = group.cover(for: node).first
-    let losesCloud: Bool = next?.providerFails == true && group.member(node)?.providerFails != true
-    if group.state == .master, next == nil || losesCloud {
+    if group.state == .master, group.cover(for: node).isEmpty {
       self = group.hasUnknownStandbys ? .unknownStandby : .noStandby
     } else {
       guard group.master != nil, group.votes?.hasMajority(without: node) == false else { return nil }

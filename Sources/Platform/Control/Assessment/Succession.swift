@@ -27,13 +27,29 @@ extension GroupReport {
   /// The standbys that a handover, maintenance or failback may go to.
   package var successors: [GroupNodeReport] { electedMaster.map(cover)?.filter { $0.missingAddresses == nil } ?? [] }
 
+  /// Why no planned move goes to a standby, where its state does not show that.
+  package func obstacle(to standby: GroupNodeReport) -> String? {
+    standby.missingAddresses.map { "the configuration of \(standby.node) lacks \($0)" }
+      ?? master.flatMap { handicap(of: standby, beside: $0) }
+  }
+
+  /// The election's `Handicap`, in words.
+  private func handicap(of other: GroupNodeReport, beside node: String) -> String? {
+    if other.lacksPrograms == true { return "a hook or the provider cannot run on \(other.node)" }
+    return other.providerFails == true && member(node)?.providerFails != true
+      ? "the provider fails on \(other.node)" : nil
+  }
+
   /// The nodes that serve the group, and have a BGP session for every VIP that needs one.
   var reachableServers: [String] { nodes.filter { $0.state == .master && $0.unrouted ?? 0 == 0 }.map(\.node) }
 
   /// The nodes on which clients would reach as many VIPs as on this one.
   func cover(for node: String) -> [GroupNodeReport] {
     let others: [GroupNodeReport] = isAnycast ? nodes.filter { $0.state == .master && $0.eligible == true } : standbys
-    return others.filter { $0.node != node && $0.unreachable <= member(node)?.unreachable ?? 0 }
+    // A VRRP master cannot choose its successor.
+    return others.prefix(safety == "vrrp" ? 1 : .max).filter {
+      $0.node != node && $0.unreachable <= member(node)?.unreachable ?? 0 && handicap(of: $0, beside: node) == nil
+    }
   }
 
   /// VRRP backups are silent, so routers that are no nodes may stand by unseen.
