@@ -177,7 +177,14 @@ extension FirstConfiguration {
   }
 
   private var safety: String {
-    guard let witness else { return "" }
+    guard let witness else {
+      guard nodes.count >= 4 else { return "" }
+      return """
+        # In a network partition, only the majority serves with `quorum`, and every side with `available`.
+        safety: \(nodes.count.isMultiple(of: 2) ? "available" : "quorum")
+
+        """
+    }
     return """
       # In a network partition, only the majority serves the VIPs. \(witness.name) votes but holds no VIPs.
       safety: quorum

@@ -57,7 +57,11 @@ struct Diagnosis {
     case _?:
       add(.warning, "\(path) is valid, but differs from the running configuration", "run `baton reload`")
     }
-    for warning in configuration.warnings { add(.warning, warning.message, warning.suggestion) }
+    // The daemon reports some of them too.
+    let said: [String] = items.map(\.text)
+    for warning in configuration.warnings where !said.contains(where: { $0.hasPrefix(warning.message) }) {
+      add(.warning, warning.message, warning.suggestion)
+    }
     if let advice = TimeoutAdvice(configuration.settings) { add(.warning, advice.problem, advice.remedy) }
   }
 

@@ -20,6 +20,8 @@ final class FakeCluster: Console {
   /// How many more changes are made before all connections are lost; nil for no end.
   var changesLeft: Int?
   private(set) var changes: Int = 0
+  /// Whether a daemon has run without a quorum after any step.
+  private(set) var lackedQuorum = false
   private var ticks: Int64 = 0
   private var parsed: [[UInt8]: ClusterFile] = [:]
 
@@ -64,6 +66,7 @@ final class FakeCluster: Console {
   /// Two that run without hearing each other could both be master, and so could two majorities without a common voter.
   func checkSafety() {
     for one in daemons {
+      if !one.file.settings.hasQuorum { lackedQuorum = true }
       for other in daemons where one.node < other.node {
         #expect(one.hears(other) && other.hears(one), "\(one.node) and \(other.node) after \(orders)")
         guard one.file.settings.hasQuorum, other.file.settings.hasQuorum else { continue }
@@ -257,7 +260,8 @@ final class FakeHost: RemoteHost {
         isEligible: ranking.contains(own.node) ? true : nil,
         standbys: Array(ranking.dropFirst()),
         stopObstacle: ranking == [own.node] ? .noStandby : nil,
-        present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : []
+        present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : [],
+        hasQuorum: group.safety == .quorum
       )
     }
     return state

@@ -1,6 +1,7 @@
 // Builds status reports. The node and the hooks are read on their own loops, and the report is assembled on the control
 // loop to keep that cost off the heartbeat loop.
 
+import ConfigFile
 import Control
 import Journal
 import NIOCore
@@ -87,6 +88,7 @@ package final class StatusService: Sendable {
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
     report.actions = actions.isEnabled
     report.bgp = BGPAccount(snapshot).report
+    report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = files.value

@@ -81,6 +81,9 @@ struct Advice {
   }
 
   private func adviseOnMajority() {
+    if let advice = SafetyAdvice(settings), let last = draft.nodes.last {
+      diagnostics.warning(at: last.name.position, advice.problem, advice.remedy)
+    }
     let count = settings.nodes.count
     guard let position = draft.quorumPositions.first, count.isMultiple(of: 2) else { return }
     diagnostics.warning(

@@ -5,7 +5,7 @@ import Settings
 
 extension Draft {
   /// The kernel counts a lease in whole ticks. At 5 ms what is left of one is at times shorter than the way to the voters and back.
-  fileprivate static let shortestQuorum: Duration = .milliseconds(10)
+  static let shortestQuorum: Duration = .milliseconds(10)
 
   /// Quorum with an arbiter, or where a majority survives the loss of a node and the number of nodes is odd.
   var defaultSafety: Safety {

@@ -10,6 +10,7 @@ extension StatusReport {
     list.add(.warning, unappliedFile?.note, labels: [node: label])
     if maintenance.on { list.add(.warning, "\(node) is in maintenance \(maintenance.endText(at: time))") }
     for member in nodes { list.add(.warning, missingKeyNote(member)) }
+    list.add(.warning, safetyProblem)
     list.add(.notice, mixedVersions)
     list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
     list.add(journal?.problem == nil ? .notice : .warning, journal?.note)

@@ -46,6 +46,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   @Nullable package var bgp: BGPReport? = nil
   /// Whether none of `groups` has a `stopObstacle`; nil from a daemon before 0.3.0.
   @Nullable package var safeToStop: Bool? = nil
+  /// Set where four or more nodes leave `safety` to its default.
+  @Nullable package var safetyProblem: String? = nil
 
   package init(
     time: Timestamp,

@@ -25,6 +25,7 @@ package struct DaemonState: Hashable, Sendable {
     var stopObstacle: StopObstacle?
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
+    var hasQuorum: Bool = false
   }
 
   var cluster: String
@@ -80,7 +81,8 @@ extension DaemonState {
         isEligible: group.member(report.node)?.eligible,
         standbys: group.standbys.map(\.node),
         stopObstacle: group.stopObstacle,
-        present: Set(group.virtualAddresses.filter(\.present).map(\.address))
+        present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
+        hasQuorum: group.safety == "quorum"
       )
     }
   }

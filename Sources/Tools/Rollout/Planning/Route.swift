@@ -128,6 +128,12 @@ struct Route {
     let served: [ConfigurationTree.Entry]? = tree["groups"]?.entries.filter { $0.value["priority"]?.entries != [] }
     tree["groups"] = .mapping(served ?? [])
     let hasQuorum: Bool = target.settings.hasQuorum && (names.count > 2 || target.settings.arbiter != nil)
+    // The default would suspend the quorum on the way from three nodes to five.
+    if names.count.isMultiple(of: 2),
+      target.settings.groups.contains(where: { $0.isSafetyDefault && $0.safety == .quorum })
+    {
+      tree["safety"] = .scalar(Safety.quorum.rawValue)
+    }
     return try target.intermediate(hasQuorum ? tree : Self.withoutQuorum(tree))
   }
 }

@@ -26,6 +26,26 @@ struct SafetyRules {
     }
   }
 
+  /// Whether a default would end a quorum that is in force. A group with a new name may be a renamed one.
+  var dropsQuorum: Bool {
+    let daemons: [DaemonState] = cluster.running.compactMap(\.daemon)
+    return target.settings.groups.contains { (group: GroupSettings) -> Bool in
+      guard group.isSafetyDefault, group.safety == .available, group.supports(.quorum) else { return false }
+      return daemons.contains { $0.groups[group.name]?.hasQuorum ?? $0.groups.values.contains(where: \.hasQuorum) }
+    }
+  }
+
+  /// Not part of `check`, since a rollback must be able to restore any file. A pair has no choice, and is only warned.
+  func checkQuorum() throws(RolloutError) {
+    guard target.names.count > 2, dropsQuorum else { return }
+    throw RolloutError(
+      .failed,
+      "the cluster has a quorum, and would lose it because this file does not set `safety`; nothing was changed",
+      hint: SafetyAdvice(target.settings)?.remedy
+        ?? "keep the gate and an interval of 10ms or more, or write `safety: available` to accept split brain"
+    )
+  }
+
   /// The nodes that are heard, though their hosts were not looked at.
   var skippedAlive: Set<String> {
     target.names.filter { cluster.hosts[$0] == nil && !cluster.listeners(of: $0).isEmpty }

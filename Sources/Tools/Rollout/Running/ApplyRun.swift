@@ -30,6 +30,7 @@ package struct ApplyRun {
     guard isSourceUnchanged() else {
       throw RolloutError(.failed, "the file has changed since this run began", hint: "look at it, and run this again")
     }
+    try SafetyRules(cluster: cluster, target: target).checkQuorum()
     let rounds: [Round] = try ApplyPlanner.plan(cluster, to: target, localKey: localKey)
     let runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
     let hasSteps: Bool = rounds.contains { !$0.steps.isEmpty }

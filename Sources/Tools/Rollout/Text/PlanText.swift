@@ -19,7 +19,9 @@ struct PlanText {
     var warnings: [String] = lost.sorted().map {
       "\($0) leaves the cluster and cannot be reached. It must not start again with its old file."
     }
-    if SafetyRules(cluster: cluster, target: target).changesMembers {
+    let rules = SafetyRules(cluster: cluster, target: target)
+    if rules.dropsQuorum { warnings.append("The quorum ends: a network partition will cause split brain.") }
+    if rules.changesMembers {
       warnings += target.names.subtracting(cluster.hosts.keys).sorted().map {
         "\($0) is skipped. With its old file it may not hear the others, and take the VIPs: give it the new one before it starts."
       }
