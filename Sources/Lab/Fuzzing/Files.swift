@@ -59,7 +59,7 @@ enum Files {
     let result = Import(Array(files.prefix(1)), options: options) { pattern, _ in
       files.filter { pattern == "*" || $0.path == pattern }
     }
-    let report = ImportReport(result.findings)
+    let report = ImportReport(result.findings, isVerbose: true)
     for line in report.mistakes + report.lines + result.text.split(separator: "\n").map(String.init) {
       let isPrintable = line.unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7f }
       try promise(isPrintable, "not printable: \(line.debugDescription)")

@@ -72,10 +72,12 @@ private func `any setting in which hosts differ is named`(setting: String) throw
   #expect(pair.remarks.contains { $0.contains("differs in") && $0.contains("`\(setting.prefix { $0 != " " })`") })
 }
 
-@Test(arguments: ["test ! -f ", "/bin/sh -c 'cat <", "/bin/up --state="], ["/tmp", "/var/tmp", "/root"])
-private func `a path that the service cannot see is named`(start: String, folder: String) throws {
-  let script: String = start + folder + "/pause" + (start.contains("'") ? "'" : "")
-  #expect(try ImportedPair(script: script).says("`\(folder)/pause` is not visible"))
+@Test(arguments: ["/tmp", "/var/tmp", "/root", "/home/ann"])
+private func `a path that only scripts see is left to a script, or named`(folder: String) throws {
+  let pair = try ImportedPair(script: "test ! -f \(folder)/pause")
+  #expect(pair.mentions("exec:") && pair.remarks.isEmpty)
+  #expect(try ImportedPair("track_file { f }", outside: ["track_file f { file \(folder)/f }"]).says("systemd hides"))
+  #expect(try ImportedPair("notify \(folder)/tell").says("runs as root") == (folder != "/root"))
 }
 
 @Test func `a tracked file without a weight is a fault`() throws {

@@ -10,6 +10,7 @@ struct ImportedPair {
   let lines: [String]
   /// Warnings and decisions.
   let remarks: [String]
+  private let configuration: NodeConfiguration
 
   /// - Parameters:
   ///   - both: Lines of both hosts' instances.
@@ -42,7 +43,7 @@ struct ImportedPair {
     options.readScript = { scripts[$0] }
     let result = Import(files, options: options) { _, _ in [] }
     try #require(!result.hasMistakes, "\(ImportReport(result.findings).mistakes)")
-    _ = try NodeConfiguration.parse(text: result.text, fileName: "baton.yaml", hostName: "lb2")
+    configuration = try NodeConfiguration.parse(text: result.text, fileName: "baton.yaml", hostName: "lb2")
     lines = result.text.split(separator: "\n").map { line in
       line.prefix { $0 != "#" }.split(separator: " ").joined(separator: " ")
     }
@@ -56,6 +57,10 @@ struct ImportedPair {
       outside: ["vrrp_script up {§script \"\(script)\"§\(settings)§}"],
       scripts: scripts
     )
+  }
+
+  func hook(_ name: String) -> [String] {
+    configuration.settings.groups[0].hooks[.init(rawValue: name) ?? .conflict]?.arguments ?? []
   }
 
   func has(_ wanted: String...) -> Bool { wanted.allSatisfy(lines.contains) }

@@ -40,8 +40,6 @@ func `mail is sent where keepalived sends it`(instance: String, global: String, 
   let unaddressed = try ImportedPair("smtp_alert")
   #expect(mailing(unaddressed) == [] && unaddressed.says("no mail without `notification_email`"))
   #expect(try ImportedPair("smtp_alert", outside: [globals(), globals(to: "ops")]).says("not the same on all hosts"))
-  let unprivileged = try ImportedPair("smtp_alert§notify_master /bin/up ann", outside: [globals()])
-  #expect(unprivileged.says("is sent as ann"))
   #expect(!(try ImportedPair("smtp_alert", outside: [globals("script_user ann")]).mentions("user:")))
 }
 

@@ -11,7 +11,7 @@ private let keeps = ProcessInfo.processInfo.environment["BATON_KEEP_SAMPLES"] !=
 @Test(arguments: Sample.all)
 func `a sample becomes what is beside it`(sample: Sample) throws {
   let result = sample.read()
-  let report = ImportReport(result.findings)
+  let report = ImportReport(result.findings, isVerbose: true)
   let lines = report.mistakes + (report.mistakes.isEmpty ? [] : [""]) + report.lines
   let text = lines.joined(separator: "\n")
   if keeps {

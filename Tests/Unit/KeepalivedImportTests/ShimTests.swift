@@ -21,6 +21,7 @@ private func run(to state: String, because reason: String) throws -> String {
   ("master", "the group had no master", "MASTER"),
   ("backup", "startup complete, all peers are up", "BACKUP"),
   ("fault", "probe `nginx` fails", "FAULT"),
+  ("fault", "probe db fails: the database system is shutting down", "FAULT"),
   ("fault", "the agent is shutting down", "STOP"),
   ("fault", "handed over to alpha: the agent is shutting down", "STOP"),
 ])

@@ -71,8 +71,7 @@ struct ShellLine {
   init(_ written: String) {
     let text: String = Self.withPlainQuotes(written)
     let arguments: [String] = Words.ofCommand(text)
-    let namesShell: Bool =
-      arguments.count == 3 && ["sh", "bash", "dash"].contains(Self.name(of: arguments[0])) && arguments[1] == "-c"
+    let namesShell: Bool = Self.namesShell(arguments)
     guard namesShell || Self.hasShellSyntax(text) else {
       (command, words) = (Program.command(arguments), arguments)
       (lacksShell, hasOperators, stoppedKeepalived) = (false, false, false)
@@ -94,8 +93,12 @@ struct ShellLine {
     hasOperators = tokens.contains(where: \.isOperator)
   }
 
+  static func namesShell(_ words: [String]) -> Bool {
+    words.count == 3 && ["sh", "bash", "dash"].contains(name(of: words[0])) && words[1] == "-c"
+  }
+
   /// `script "sh -c \"a | b\""` groups words by its escaped quotes.
-  private static func withPlainQuotes(_ text: String) -> String {
+  static func withPlainQuotes(_ text: String) -> String {
     let parts: [Substring] = text.split(separator: "\"", omittingEmptySubsequences: false)
     guard let last = parts.last, parts.dropLast().allSatisfy({ $0.hasSuffix("\\") }) else { return text }
     return parts.dropLast().map { String($0.dropLast()) + "\"" }.joined() + last

@@ -31,10 +31,10 @@ enum KeepalivedControl {
       Use(command: ShellLine($0.subject).command, place: $0.place, isCheck: true, isSuspect: true)
     }
     for program in notifications.flatMap({ $0.programs.values.sorted { $0.place.line < $1.place.line } }) {
-      uses.append(Use(command: Program.command(program.arguments), place: program.place))
+      uses.append(Use(command: program.command, place: program.place))
     }
     for program in members.compactMap({ $0.programs["server-down"] }) {
-      uses.append(Use(command: Program.command(program.arguments), place: program.place, isSuspect: true))
+      uses.append(Use(command: program.command, place: program.place, isSuspect: true))
     }
     for check in members.flatMap(\.checks) where check.kind == .program {
       uses.append(Use(command: ShellLine(check.command).command, place: check.place))

@@ -91,7 +91,9 @@ struct NativeProbe: Hashable {
   }
 
   private static func file(_ path: String, mustExist: Bool) -> NativeProbe? {
-    guard path.hasPrefix("/"), !path.contains(where: { "?[{".contains($0) }) else { return nil }
+    guard path.hasPrefix("/"), !Program.isHiddenFromProbes(path), !path.contains(where: { "?[{".contains($0) }) else {
+      return nil
+    }
     let must = Setting("must", .text(mustExist ? "exist" : "not-exist"))
     return NativeProbe([Setting("file", .mapping([Setting("path", .text(path)), must]))])
   }

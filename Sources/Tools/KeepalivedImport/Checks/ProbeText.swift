@@ -17,6 +17,7 @@ struct ProbeText {
   let check: Check?
   /// The user that programs run as, unless the check names one.
   let user: String
+  let target: CheckTarget
   private(set) var settings: [Setting] = []
   /// What stands above the probe.
   private(set) var remark: String?
@@ -25,9 +26,11 @@ struct ProbeText {
   private(set) var raises: Int = 0
   private(set) var findings: [Finding] = []
   private var stoppedKeepalived: Bool = false
+  /// Whether all hosts asked the same node or VIP, so that the result said nothing about any one of them.
+  private var askedOneHost: Bool = false
 
-  init(tracker: Tracker, check: Check?, user: String) {
-    (self.tracker, self.check, self.user) = (tracker, check, user)
+  init(tracker: Tracker, check: Check?, user: String, target: CheckTarget) {
+    (self.tracker, self.check, self.user, self.target) = (tracker, check, user, target)
   }
 
   /// - Parameter ignored: The circumstance in which keepalived does not let the weight count; nil when it counts.
@@ -45,6 +48,9 @@ struct ProbeText {
         "is tracked in `reverse`, which no probe does",
         "invert the check itself, and remove `on-failure`"
       )
+    } else if askedOneHost {
+      settings.append(Setting("on-failure", .text("ignore")))
+      raises = ignored == nil ? max(weight, 0) : 0
     } else if stoppedKeepalived {
       // Its status was always 0, so its weight never changed anything.
       raises = ignored == nil ? max(weight, 0) : 0
@@ -85,7 +91,6 @@ struct ProbeText {
 
   private mutating func addFile(weight: Int) {
     let path: String = check?.subject ?? ""
-    noteHidden([path])
     if weight == 0, !isReversed {
       let test: String = "! grep -qs '^[[:space:]]*[-+]*0*[1-9]' " + Program.quotedForShell([path])
       settings = [Setting("exec", .list(Program.shell(test).map(Value.text))), Setting("user", .text("root"))]
@@ -96,6 +101,9 @@ struct ProbeText {
     }
     settings = [Setting("file", .text(path))]
     effect = .number
+    if Program.isHiddenFromProbes(path) {
+      note(.decision, "reads \(quoted(path)), which systemd hides from a `file` probe", "move the file to `/run`")
+    }
     guard weight != 1 || isReversed else { return }
     note(
       .decision,
@@ -105,6 +113,7 @@ struct ProbeText {
   }
 
   private mutating func addDebounce(_ time: Duration) {
+    if time > .seconds(60) { note(.warning, "fails sooner now: `debounce` is cut to Baton's limit of a minute") }
     settings.append(Setting("debounce", .text(DurationText.format(min(time, .seconds(60))))))
   }
 
@@ -125,12 +134,13 @@ struct ProbeText {
         "failed over by stopping keepalived; it fails instead now, and the host returns when it passes again"
       )
     }
-    noteHidden(line.command)
+    findings += Program.complaints(about: line.command, user: check.user ?? user, at: check.place)
     noteLimits(check)
     let interval = min(max(check.interval ?? .seconds(1), .milliseconds(10)), .seconds(3600))
     let timeout: Duration = check.timeout.flatMap { $0 > .zero ? $0 : nil } ?? interval
-    guard let native = NativeProbe(line) else {
-      settings = [Setting("exec", .list(line.command.map(Value.text))), Setting("user", .text(check.user ?? user))]
+    let (command, native): ([String], NativeProbe?) = share(line, written: check.subject)
+    guard let native else {
+      settings = [Setting("exec", .list(command.map(Value.text))), Setting("user", .text(check.user ?? user))]
       return addRhythm(interval, timeout: timeout)
     }
     settings = native.settings
@@ -142,6 +152,38 @@ struct ProbeText {
     if native.key == "process" { addDebounce(max(.seconds(1), interval * (fall - 1))) }
     if rise > 1 { settings.append(Setting("interval", .text(DurationText.format(interval)))) }
     settings.append(Setting("rise", .number(rise)))
+  }
+
+  /// The check in a form that is right on every host: a command, and the probe that can replace it.
+  private mutating func share(_ line: ShellLine, written: String) -> ([String], NativeProbe?) {
+    let native: NativeProbe? = NativeProbe(line)
+    switch target {
+    case .unremarkable: return (line.command, native)
+    case .perHost(let command):
+      note(
+        .warning,
+        "names another address on each host, so its probe picks the host's command by `ip address`",
+        "if it asks a local service that listens on 127.0.0.1, a probe of that address is simpler"
+      )
+      return (command, nil)
+    case .shared(let address, let role):
+      let text: String = "names \(address), \(role), on all hosts"
+      guard let native, ["http", "tcp", "gateway"].contains(native.key) else {
+        note(.warning, text, "if it connects there, all hosts fail together: let it ask 127.0.0.1")
+        return (line.command, native)
+      }
+      // The service may not listen on loopback, so the changed probe must not count before somebody has looked.
+      askedOneHost = true
+      let loopback: IPAddress? = IPAddress(address.family == .v4 ? "127.0.0.1" : "::1")
+      let local = ShellLine(CheckTarget.replacingAddresses(in: written) { $0 == address ? loopback : nil })
+      let advice: String = native.key == "gateway" ? "let it ping a router" : "it asks loopback now; see that it passes"
+      note(
+        .decision,
+        text + ", which would fail together, so its probe is only shown",
+        advice + ", then remove `on-failure: ignore`"
+      )
+      return (line.command, NativeProbe(local))
+    }
   }
 
   private var rise: Int { min(check?.rise ?? 1, 100) }
@@ -157,10 +199,5 @@ struct ProbeText {
   private mutating func noteLimits(_ check: Check) {
     guard max(check.rise ?? 1, check.fall ?? 1) > 100 || check.interval ?? .zero > .seconds(3600) else { return }
     note(.warning, "is cut to Baton's limits: 100 for `rise` and `fall`, and an hour for `interval`")
-  }
-
-  private mutating func noteHidden(_ command: [String]) {
-    guard let path = Program.hidden(in: command) else { return }
-    findings.append(Program.complaint(about: path, at: check?.place ?? tracker.place))
   }
 }

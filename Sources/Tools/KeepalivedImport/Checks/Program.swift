@@ -10,24 +10,22 @@ enum Program {
     return first.contains("/") ? ["/etc/keepalived/" + first] + words.dropFirst() : ["/usr/bin/env"] + words
   }
 
-  /// A path that Baton's services do not see, also within an option or a line of shell.
-  static func hidden(in command: [String]) -> String? {
-    let folders: [String] = ["/root/", "/home/", "/tmp/", "/var/tmp/", "/run/user/", "/var/run/user/"]
-    let parts: [Substring] = command.flatMap { $0.split { $0.isWhitespace || "='\"`<>|&;():".contains($0) } }
-    return parts.first { part in folders.contains { part.hasPrefix($0) } }.map(String.init)
-  }
+  private static let usersFolders: [String] = ["/home/", "/tmp/", "/var/tmp/", "/run/user/", "/var/run/user/"]
+
+  /// Whether only scripts see the path: a `file` probe runs in the sandbox of Baton's services.
+  static func isHiddenFromProbes(_ path: String) -> Bool { (usersFolders + ["/root/"]).contains { path.hasPrefix($0) } }
 
   static let lackOfShell: String =
     "needs a shell, which keepalived 2 does not start; Baton's file reads it as a shell would"
   static let adviceOnShell: String = "keepalived passed `|`, `>` and `$` on as arguments; run the check once by hand"
 
-  static func complaint(about path: String, at place: Place) -> Finding {
-    Finding(
-      .warning,
-      at: place,
-      "\(quoted(path)) is not visible to Baton's services: home directories and `/tmp` are hidden from them",
-      advice: "move it, to `/usr/local/lib` for example"
-    )
+  /// Without `enable_script_security`, keepalived runs anybody's file as root.
+  static func complaints(about command: [String], user: String, at place: Place) -> [Finding] {
+    guard user == "root", let path = command.first, usersFolders.contains(where: { path.hasPrefix($0) }) else {
+      return []
+    }
+    let text: String = "\(quoted(path)) runs as root, which Baton refuses if another user can change or replace it"
+    return [Finding(.warning, at: place, text, advice: "move it to `/usr/local/bin`, and let root own it")]
   }
 
   static func needsBash(_ line: String) -> Bool {

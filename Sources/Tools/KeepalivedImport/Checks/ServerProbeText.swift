@@ -162,7 +162,7 @@ struct ServerProbeText {
       )
     }
     var command = line.command
-    if let path = Program.hidden(in: command) { findings.append(Program.complaint(about: path, at: check.place)) }
+    findings += Program.complaints(about: command, user: check.user ?? user, at: check.place)
     // These two words would be taken for the server's address and port.
     if command.contains(where: { ["server", "port"].contains($0) }) {
       command = Program.shell(Program.quotedForShell(command))

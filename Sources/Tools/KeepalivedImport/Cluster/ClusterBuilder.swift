@@ -18,8 +18,8 @@ struct ClusterBuilder {
     cluster.nodes = hosts.map {
       ClusterFile.Node(name: $0.name, addresses: $0.addresses, bind: $0.bind, source: $0.file?.path)
     }
-    cluster.startupDelay = files.compactMap(\.startupDelay).max()
-    cluster.carrierDelay = files.compactMap(\.carrierDelay).max()
+    cluster.startupDelay = longest(files.compactMap(\.startupDelay), as: "startup-delay", limit: .seconds(3600))
+    cluster.carrierDelay = longest(files.compactMap(\.carrierDelay), as: "carrier-delay", limit: .seconds(60))
     cluster.isRealtime = files.contains(where: \.isRealtime)
     if !options.keepsVRRP { cluster.interval = interval(files.flatMap(\.instances)) }
     cluster.timeout = timeout(files, keepsVRRP: options.keepsVRRP)
@@ -37,6 +37,12 @@ struct ClusterBuilder {
     noteUntracked()
     findings += HostDifferences.inCluster(hosts, keepsVRRP: options.keepsVRRP)
     for file in files { findings += KeepalivedControl.findings(in: file, readScript: options.readScript) }
+  }
+
+  private mutating func longest(_ delays: [Duration], as key: String, limit: Duration) -> Duration? {
+    guard let delay = delays.max(), delay > limit else { return delays.max() }
+    findings.append(Finding(.warning, at: nil, "`\(key)` is cut to Baton's limit of \(DurationText.format(limit))"))
+    return limit
   }
 
   /// The shortest silence that moves an instance, so that no hiccup moves a group which keepalived would have left

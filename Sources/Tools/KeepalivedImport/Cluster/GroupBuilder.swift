@@ -20,7 +20,12 @@ struct GroupBuilder {
     for router in bundle.routers { addRouting(of: router) }
     addVirtualMAC()
     if result.addresses.isEmpty {
-      note(.mistake, "has no virtual address", "add one; a group without an address has nothing to move")
+      note(
+        .mistake,
+        "has no virtual address, and a group needs one or a `provider`",
+        "if a script moves a cloud's address, import with `--force` and replace that hook with a `provider` (see the "
+          + "guide \"Clouds\"); to run only scripts, add an unused address to `virtual_ipaddress`"
+      )
     }
     compareNumbers()
     var probes = ProbeBuilder(

@@ -11,8 +11,8 @@ struct HookBuilder {
   private(set) var result: [Setting] = []
   private(set) var findings: [Finding] = []
 
-  /// keepalived sets no limit. Some scripts start a service and wait for it.
-  private static let timeout = "1m"
+  /// The start of the line that tells a stop from a fault. A probe may report that its service is shutting down, too.
+  private static let atStop: String = "case $BATON_REASON in *'the agent is shutting down')"
 
   init(bundle: Bundle, hosts: [Host], priorities: [ClusterFile.Priority], shim: String) {
     (self.bundle, self.hosts, self.priorities, self.shim) = (bundle, hosts, priorities, shim)
@@ -41,10 +41,10 @@ struct HookBuilder {
       ("master", commands(.master, on: main)), ("backup", commands(.backup, on: main)), ("fault", faults(on: main)),
     ]
     let users = Set(found.flatMap(\.1).map(\.user))
-    for program in notifications(on: main).flatMap(\.programs.programs.values) {
-      guard let path = Program.hidden(in: program.arguments) else { continue }
-      findings.append(Program.complaint(about: path, at: program.place))
+    let scripts: [NotifyScript] = notifications(on: main).flatMap { source in
+      Notifications.Event.allCases.compactMap { source.programs.programs[$0] }
     }
+    for script in scripts { findings += script.findings(defaultUser: hosts[main].file?.programUser ?? "root") }
     for (hook, commands) in found {
       // Mail comes last, so that it delays no script.
       let all: [[String]] = commands.map(\.arguments) + [mails[hook]].compactMap(\.self)
@@ -52,10 +52,7 @@ struct HookBuilder {
     }
     guard !result.isEmpty else { return }
     let user: String = users.min() ?? "root"
-    if !mails.isEmpty {
-      findings += MailAlerts.complaints(aboutUser: user, at: bundle.instances(on: main).first?.place)
-    }
-    result.append(Setting("timeout", .text(Self.timeout)))
+    result.append(Setting("timeout", .text(NotifyScript.timeout)))
     if user != "root" { result.append(Setting("user", .text(user))) }
     guard users.count > 1 else { return }
     findings.append(
@@ -110,10 +107,10 @@ struct HookBuilder {
     var result: [Command] = []
     for (type, name, notifications) in notifications(on: host) {
       if let program = notifications.programs[event] {
-        result.append(Command(arguments: Program.command(program.arguments), user: program.user ?? user))
+        result.append(Command(arguments: program.command, user: program.user ?? user))
       }
       if withAny, let program = notifications.programs[.any] {
-        let arguments = [shim, type, name, ranks] + Program.command(program.arguments)
+        let arguments = [shim, type, name, ranks] + program.command
         result.append(Command(arguments: arguments, user: program.user ?? user))
       }
     }
@@ -125,30 +122,20 @@ struct HookBuilder {
     let stops = commands(.stop, on: host, withAny: false)
     let faults = commands(.fault, on: host, withAny: false)
     let anyway = commands(.fault, on: host).filter { !faults.contains($0) }
-    guard stops != faults, !stops.isEmpty || !faults.isEmpty else { return faults + anyway }
-    guard let stop = stops.first, let fault = faults.first else {
-      let word = stops.isEmpty ? "notify_fault" : "notify_stop"
-      findings.append(
-        Finding(
-          .warning,
-          at: bundle.instances(on: host).first?.place,
-          word: word,
-          stops.isEmpty
-            ? "the script for a fault also runs when the agent stops"
-            : "the script for a stop also runs when the host enters the fault state"
-        )
-      )
-      return stops + faults + anyway
+    guard stops != faults, let user = (stops + faults).map(\.user).min() else { return faults + anyway }
+    if let stop = notifications(on: host).compactMap({ $0.programs.programs[.stop] }).first {
+      let text: String = "the script does not run when the agent stops on a host that is in the fault state already"
+      let advice: String = "if it must, run it by `ExecStopPost=+` in `systemctl edit batond` instead"
+      findings.append(Finding(.warning, at: stop.place, word: "notify_stop", text, advice: advice))
     }
     if Set((stops + faults).map(\.user)).count > 1 {
       let text: String = "the scripts for a stop and for a fault run as different users, and are one `fault` hook now"
-      let advice: String = "check that both work as \(min(stop.user, fault.user))"
+      let advice: String = "check that both work as \(user)"
       findings.append(Finding(.warning, at: bundle.instances(on: host).first?.place, text, advice: advice))
     }
-    let line =
-      "case $BATON_REASON in *\"shutting down\"*) \(Self.line(stops.map(\.arguments)));; "
-      + "*) \(Self.line(faults.map(\.arguments)));; esac"
-    return [Command(arguments: ["/bin/sh", "-c", line], user: min(stop.user, fault.user))] + anyway
+    let line: String =
+      "\(Self.atStop) \(Self.line(stops.map(\.arguments)));; *) \(Self.line(faults.map(\.arguments)));; esac"
+    return [Command(arguments: ["/bin/sh", "-c", line], user: user)] + anyway
   }
 
   /// Several commands need a shell that runs one after the other.
@@ -158,8 +145,8 @@ struct HookBuilder {
 
   private static func line(_ commands: [[String]]) -> String {
     commands.map { command in
-      // What is a line of shell already need not be run by another one.
-      command.count == 3 && command.starts(with: ["/bin/sh", "-c"]) ? command[2] : Program.quotedForShell(command)
+      // A user's line keeps its own shell, since an `exit` or a final `&` in it would break the commands after it.
+      command.count == 3 && command[2].hasPrefix(atStop) ? command[2] : Program.quotedForShell(command)
     }.joined(separator: "; ")
   }
 }

@@ -12,6 +12,7 @@ struct ProbeBuilder {
   private(set) var effects: Set<ProbeText.Effect> = []
   /// The interfaces of tracked addresses, which Baton watches without a probe.
   private let watched: Set<String>
+  private let virtualAddresses: [IPAddress]
   /// In the order of the probes.
   private var known: [Known] = []
 
@@ -27,6 +28,7 @@ struct ProbeBuilder {
 
   init(bundle: Bundle, hosts: [Host], addresses: [ClusterFile.Address], mainInterface: String) {
     (self.bundle, self.hosts) = (bundle, hosts)
+    virtualAddresses = addresses.map(\.address)
     watched = Set(addresses.filter(\.isTracked).map { $0.interface ?? mainInterface })
   }
 
@@ -77,7 +79,8 @@ struct ProbeBuilder {
     } else if entry.check == nil {
       return noteUndefined(tracker, on: host)
     }
-    var probe = ProbeText(tracker: tracker, check: entry.check, user: hosts[host].file?.programUser ?? "root")
+    let user: String = hosts[host].file?.programUser ?? "root"
+    var probe = ProbeText(tracker: tracker, check: entry.check, user: user, target: target(of: tracker))
     probe.build(weight: entry.weight, ignored: entry.ignored)
     findings += probe.findings
     raised[host, default: 0] += probe.raises
@@ -89,6 +92,12 @@ struct ProbeBuilder {
     known.append(Known(key: key, settings: probe.settings, hosts: [host]))
     effects.insert(probe.effect)
     result.append(ClusterFile.Probe(name: freeName(for: tracker), remark: probe.remark, settings: probe.settings))
+  }
+
+  private func target(of tracker: Tracker) -> CheckTarget {
+    guard tracker.kind == .script else { return .unremarkable }
+    let members: [Host] = bundle.members.map { hosts[$0] } + hosts.filter { $0.file == nil }
+    return CheckTarget(ofScript: tracker.name, hosts: members, virtualAddresses: virtualAddresses)
   }
 
   private func freeName(for tracker: Tracker) -> String {

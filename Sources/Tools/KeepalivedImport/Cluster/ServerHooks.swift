@@ -24,14 +24,8 @@ struct ServerHooks {
     for member in text.members {
       for hook in ["server-up", "server-down"] {
         let program = member.programs[hook]
-        if let program, let path = Program.hidden(in: program.arguments) {
-          findings.append(Program.complaint(about: path, at: program.place))
-        }
-        let commands: [[String]] = [program.map { Program.command($0.arguments) }, mail.command(for: member)]
-          .compactMap(\.self)
-        if let program, mail.command(for: member) != nil {
-          findings += MailAlerts.complaints(aboutUser: program.user ?? user, at: program.place)
-        }
+        findings += program?.findings(defaultUser: user) ?? []
+        let commands: [[String]] = [program?.command, mail.command(for: member)].compactMap(\.self)
         entries[group, default: []].append(
           Entry(
             server: "\(service) \(text.name(of: member))",
@@ -58,8 +52,7 @@ struct ServerHooks {
       if user != "root" || others.contains(where: { $0.key == "user" }) {
         settings.append(Setting("user", .text(user)))
       }
-      // keepalived sets no limit.
-      settings.append(Setting("timeout", .text("1m")))
+      settings.append(Setting("timeout", .text(NotifyScript.timeout)))
       return Setting(hook, .mapping(settings))
     }
   }

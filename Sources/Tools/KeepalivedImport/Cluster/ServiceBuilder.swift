@@ -74,7 +74,7 @@ struct ServiceBuilder {
   /// - Returns: The service's name; nil when it is there already.
   private mutating func keep(_ text: ServiceText, _ key: Key, of server: VirtualServer, on host: Int) -> String? {
     let isRepeated = !seen[host, default: []].insert(key).inserted
-    let hooks: [[String: [String]]] = text.members.map { $0.programs.mapValues(\.arguments) }
+    let hooks: [[String: [String]]] = text.members.map { $0.programs.mapValues(\.command) }
     if let first = known[key] {
       if isRepeated {
         note(.mistake, server, "is there twice", "keep one of the two")

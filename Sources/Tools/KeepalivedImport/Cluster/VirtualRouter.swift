@@ -137,5 +137,5 @@ private struct Behaviour: Hashable {
 
 extension Notifications {
   /// What runs at each event, wherever it stands.
-  var commands: [Event: [String]] { programs.mapValues(\.arguments) }
+  var commands: [Event: [String]] { programs.mapValues(\.command) }
 }

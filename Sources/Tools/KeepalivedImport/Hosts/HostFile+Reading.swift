@@ -93,7 +93,7 @@ extension Notifications {
   /// `notify_master "/etc/keepalived/hook.sh master" user group`
   mutating func read(_ statement: Statement) {
     if statement.name == "smtp_alert" { sendsMail = BlockReader.isOn(statement) }
-    guard let event = Event(rawValue: statement.name), let program = Program(statement) else { return }
+    guard let event = Event(rawValue: statement.name), let program = NotifyScript(statement) else { return }
     programs[event] = program
   }
 }

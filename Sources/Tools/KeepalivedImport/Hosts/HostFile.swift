@@ -158,14 +158,7 @@ struct Notifications: Hashable {
     case any = "notify"
   }
 
-  struct Program: Hashable {
-    var arguments: [String]
-    /// Nil when the file's default holds.
-    var user: String?
-    let place: Place
-  }
-
-  var programs: [Event: Program] = [:]
+  var programs: [Event: NotifyScript] = [:]
   /// `smtp_alert`; nil when the file's default holds.
   var sendsMail: Bool?
 }

@@ -66,13 +66,6 @@ struct MailAlerts {
 
   // MARK: The report
 
-  /// Hooks cannot gain privileges, which `sendmail` usually needs unless root runs it.
-  static func complaints(aboutUser user: String, at place: Place?) -> [Finding] {
-    guard user != "root" else { return [] }
-    let text: String = "mail is sent as \(user), like the notify script, and `sendmail` may need root for that"
-    return [Finding(.warning, at: place, text, advice: "try it with a handover; if it fails, run the hook as root")]
-  }
-
   /// The findings of a file that has been read, with what has become of its words about mail.
   func revised(findingsOf file: HostFile) -> [Finding] {
     let isAsked: Bool = (file.instances.map(\.notifications) + file.syncGroups.map(\.notifications)).contains(

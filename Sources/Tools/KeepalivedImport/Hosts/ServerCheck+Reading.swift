@@ -98,12 +98,3 @@ extension CheckRhythm {
     }
   }
 }
-
-extension Notifications.Program {
-  /// `notify_up "/usr/local/bin/up now" user group`; nil without a program.
-  init?(_ statement: Statement) {
-    let arguments = Words.ofCommand(statement.value ?? "")
-    guard !arguments.isEmpty else { return nil }
-    self.init(arguments: arguments, user: statement.arguments.dropFirst().first, place: statement.place)
-  }
-}

@@ -120,8 +120,8 @@ extension VirtualServer.Member {
       case "inhibit_on_failure": keepsConnections = BlockReader.isOn(statement)
       case "virtualhost": virtualHost = statement.value
       case "smtp_alert": sendsMail = BlockReader.isOn(statement)
-      case "notify_up": programs["server-up"] = Notifications.Program(statement)
-      case "notify_down": programs["server-down"] = Notifications.Program(statement)
+      case "notify_up": programs["server-up"] = NotifyScript(statement)
+      case "notify_down": programs["server-down"] = NotifyScript(statement)
       default:
         if let check = ServerCheck(statement, &reader) { checks.append(check) }
         rhythm.read(statement, &reader)

@@ -42,7 +42,7 @@ struct VirtualServer {
     var virtualHost: String?
     var checks: [ServerCheck] = []
     /// `notify_up` and `notify_down`, by the names of Baton's hooks.
-    var programs: [String: Notifications.Program] = [:]
+    var programs: [String: NotifyScript] = [:]
     /// `smtp_alert`; nil when the file's default holds.
     var sendsMail: Bool?
   }

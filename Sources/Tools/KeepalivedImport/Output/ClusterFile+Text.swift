@@ -22,10 +22,10 @@ extension ClusterFile {
     }
     if !heartbeat.isEmpty { lines.append("heartbeat: { \(heartbeat.joined(separator: ", ")) }  # was: advert_int") }
     if let startupDelay, startupDelay > .zero {
-      lines.append("startup-delay: \(DurationText.format(min(startupDelay, .seconds(3600))))")
+      lines.append("startup-delay: \(DurationText.format(startupDelay))")
     }
     if let carrierDelay, carrierDelay > .zero {
-      lines.append("carrier-delay: \(DurationText.format(min(carrierDelay, .seconds(60))))")
+      lines.append("carrier-delay: \(DurationText.format(carrierDelay))")
     }
     if isRealtime { lines.append("realtime: true") }
     if let connectionSync { lines.append("connection-sync: " + Value.text(connectionSync).text) }
@@ -55,7 +55,7 @@ extension ClusterFile {
 extension ClusterFile.Group {
   fileprivate var lines: [String] {
     var lines = ["  \(name):"] + remarks.map { "    # was: " + Remark.line($0) }
-    lines += ["    interface: " + Value.text(interface).text, "    virtual-addresses:"]
+    if !addresses.isEmpty { lines += ["    interface: " + Value.text(interface).text, "    virtual-addresses:"] }
     lines += addresses.map { "      - " + $0.value.text }
     lines += vrrp.map { "    \($0.key): \($0.value.text)" }
     lines += Self.list("routes", routes) + Self.list("rules", rules)

@@ -4,9 +4,13 @@ import Base
 
 package struct ImportReport {
   private let findings: [Finding]
+  private let isVerbose: Bool
 
-  package init(_ findings: [Finding]) {
-    self.findings = findings
+  /// One misplaced brace, or a file of another kind, can cause an error in every line.
+  private static let mostMistakes: Int = 20
+
+  package init(_ findings: [Finding], isVerbose: Bool = false) {
+    (self.findings, self.isVerbose) = (findings, isVerbose)
   }
 
   /// One thing to say, with all that it is about.
@@ -19,20 +23,25 @@ package struct ImportReport {
 
   /// Mistakes, each as `FILE:LINE: error: what is wrong; what to do`.
   package var mistakes: [String] {
-    findings.filter { $0.kind == .mistake }.map { finding in
+    let all: [String] = findings.filter { $0.kind == .mistake }.map { finding in
       "\(finding.place.map { "\($0): " } ?? "")error: \(finding.text)\(finding.advice.map { "; \($0)" } ?? "")"
     }.map(Self.printable)
+    guard !isVerbose, all.count > Self.mostMistakes else { return all }
+    let rest: String = "and \(counted(all.count - Self.mostMistakes, "more error")); --verbose lists all"
+    return Array(all.prefix(Self.mostMistakes)) + [rest]
   }
 
-  /// The non-empty sections. The most severe comes last, where a terminal still shows it.
+  /// The non-empty sections, the most urgent first.
   package var lines: [String] {
-    let sections: [(Finding.Kind, String)] = [
-      (.translated, "TRANSLATED"),
-      (.dropped, "LEFT OUT: not needed with Baton"),
-      (.warning, "WORTH A LOOK"),
-      (.decision, "NEEDS YOUR DECISION: Baton does not have it"),
-    ]
-    return sections.flatMap { kind, title -> [String] in
+    let urgent: [String] = sections([(.decision, "NEEDS YOUR DECISION"), (.warning, "WORTH A LOOK")])
+    guard isVerbose else {
+      return urgent + ["`--verbose --output -` also lists what was translated, and what Baton does not need.", ""]
+    }
+    return urgent + sections([(.dropped, "LEFT OUT: not needed with Baton"), (.translated, "TRANSLATED")])
+  }
+
+  private func sections(_ titles: [(Finding.Kind, String)]) -> [String] {
+    titles.flatMap { kind, title -> [String] in
       let entries = entries(of: kind)
       return entries.isEmpty ? [] : [title] + entries.flatMap { Self.lines(for: $0, kind) } + [""]
     }.map(Self.printable)

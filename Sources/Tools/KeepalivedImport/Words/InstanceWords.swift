@@ -60,7 +60,7 @@ extension KnownWords {
     (
       .decision(
         "a group needs an address",
-        advice: "give it one, or let a hook with `before-promote` move a cloud's address"
+        advice: "give it one, or let a `provider` move a cloud's address"
       ),
       ["no_virtual_ipaddress"]
     ),

@@ -17,7 +17,7 @@ struct ImportFiles: ParsableCommand {
 
         baton import keepalived lb1/keepalived.conf lb2/keepalived.conf --node lb1=192.0.2.11 --node lb2=192.0.2.12
 
-      The report accounts for every keyword: translated, omitted (with the reason), or left for you to decide. Nothing \
+      The report lists what needs your attention; with --verbose it accounts for every keyword. Nothing \
       that the files refer to is run or changed, and existing files are never overwritten. Parse errors are reported \
       with their line; the exit status is then 5 and nothing is written.
       """
@@ -59,6 +59,9 @@ struct ImportFiles: ParsableCommand {
   @Flag(help: "Write the file despite parse errors, omitting what could not be read.")
   var force = false
 
+  @Flag(name: .shortAndLong, help: "Also list what was translated or is not needed, and all errors.")
+  var verbose: Bool = false
+
   func run() throws {
     do throws(FirstFilesError) {
       if output != "-" { try FirstFiles(output).check() }
@@ -76,12 +79,13 @@ struct ImportFiles: ParsableCommand {
   }
 
   private func finish(_ result: Import) throws(FirstFilesError) {
-    let report = ImportReport(result.findings)
-    let mistakes = result.hasMistakes ? report.mistakes : Self.mistakes(in: result)
-    Terminal.complain(mistakes)
-    guard mistakes.isEmpty || force else {
+    let findings: [KeepalivedImport.Finding] = result.findings + (result.hasMistakes ? [] : Self.mistakes(in: result))
+    let report = ImportReport(findings, isVerbose: verbose)
+    let mistakes: Int = findings.count { $0.kind == .mistake }
+    Terminal.complain(report.mistakes)
+    guard mistakes == 0 || force else {
       throw FirstFilesError(
-        message: "\(counted(mistakes.count, "mistake")), so nothing is written",
+        message: "\(counted(mistakes, "mistake")), so nothing is written",
         hint: "do what the messages say, or leave out what they name with --force",
         exit: Exit.invalidConfiguration
       )
@@ -92,13 +96,16 @@ struct ImportFiles: ParsableCommand {
     } else {
       let files = FirstFiles(output)
       try files.write(text: result.text)
-      Terminal.write(
-        (report.lines + MoveSteps(nodes: result.nodes, files, keepsVRRP: electionProtocol == .vrrp).lines).joined(
-          separator: "\n"
-        ) + "\n"
+      let written = try? NodeConfiguration.parse(
+        text: result.text,
+        fileName: output,
+        hostName: "",
+        node: result.nodes.first
       )
+      let steps = MoveSteps(nodes: result.nodes, files, settings: written?.settings)
+      Terminal.write((report.lines + steps.lines).joined(separator: "\n") + "\n")
     }
-    guard !mistakes.isEmpty else { return }
+    guard mistakes > 0 else { return }
     throw FirstFilesError(
       message: "the configuration lacks what the messages above name",
       hint: nil,
@@ -107,9 +114,9 @@ struct ImportFiles: ParsableCommand {
   }
 
   /// What `batond` would refuse in the result.
-  private static func mistakes(in result: Import) -> [String] {
+  private static func mistakes(in result: Import) -> [KeepalivedImport.Finding] {
     FirstFiles.mistakes(in: result.text, as: "baton.yaml", node: result.nodes.first).map {
-      "error: " + $0.message + ($0.suggestion.map { "; " + $0 } ?? "")
+      .init(.mistake, at: nil, $0.message, advice: $0.suggestion)
     }
   }
 

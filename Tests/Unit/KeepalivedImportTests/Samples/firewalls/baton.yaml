@@ -37,5 +37,5 @@ groups:
     hooks:
       master: [/bin/sh, "-c", "/etc/conntrackd/primary-backup.sh primary; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
       backup: [/usr/lib/baton/keepalived-notify, GROUP, gateway, fw1=150 fw2=100, /usr/local/bin/tell, the team]
-      fault: [/bin/sh, "-c", "/etc/conntrackd/primary-backup.sh fault; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
+      fault: [/bin/sh, "-c", "case $BATON_REASON in *'the agent is shutting down') ;; *) /etc/conntrackd/primary-backup.sh fault;; esac; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
       timeout: 1m

@@ -29,5 +29,5 @@ groups:
     hooks:
       master: [/bin/sh, "-c", "/etc/keepalived/role.sh 'read write' db; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]
       backup: [/bin/sh, "-c", "/etc/keepalived/role.sh 'read only' db; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]
-      fault: [/bin/sh, "-c", "case $BATON_REASON in *\"shutting down\"*) /etc/keepalived/stopped.sh;; *) /etc/keepalived/role.sh none db;; esac; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]
+      fault: [/bin/sh, "-c", "case $BATON_REASON in *'the agent is shutting down') /etc/keepalived/stopped.sh;; *) /etc/keepalived/role.sh none db;; esac; /usr/lib/baton/keepalived-notify INSTANCE db 'db1=150 db2=100' /etc/keepalived/notify.sh"]
       timeout: 1m

@@ -12,8 +12,6 @@ nodes:
 groups:
   VI_1:
     # was: vrrp_instance VI_1
-    interface: eth0
-    virtual-addresses:
     priority: { NAME-1: 254 }
     probes:
       eth0:
@@ -22,8 +20,6 @@ groups:
     when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
   VI_2:
     # was: vrrp_instance VI_2
-    interface: eth0
-    virtual-addresses:
     priority: { NAME-1: 100 }
     probes:
       eth0:
