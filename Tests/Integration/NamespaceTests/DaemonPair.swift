@@ -187,7 +187,7 @@ final class DaemonPair {
   }
 
   /// Runs a program to its end.
-  private static func ending(_ command: [String]) throws -> (status: Int, output: String) {
+  static func ending(_ command: [String]) throws -> (status: Int, output: String) {
     let script = #""$@"; echo "ended with $?""#
     let said = try Tool.run(["sh", "-c", script, "sh"] + command)
     let lines = said.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
