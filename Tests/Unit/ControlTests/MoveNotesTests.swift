@@ -33,11 +33,15 @@ import Testing
     for text in texts(status) { #expect(text.contains("nobody serves 1 VIP that master beta cannot use")) }
   }
 
-  @Test func `a standby that lacks a VIP is a warning, and maintenance does not wait for it`() {
+  @Test func `a standby that lacks a VIP fails diagnose, and maintenance does not wait for it`() {
     var status: StatusReport = status { $0.nodes[1].missingAddresses = "10.0.0.100" }
     status.maintenance.on = true
     for text in texts(status) + [status.forecast(for: status.groups[0])] { #expect(text.contains("lacks 10.0.0.100")) }
-    #expect(status.groups[0].findings(on: "alpha").contains { $0.text.contains("beta lacks 10.0.0.100") })
+    #expect(
+      status.groups[0].findings(on: "alpha").contains {
+        $0.severity == .exposed && $0.text.contains("beta lacks 10.0.0.100")
+      }
+    )
     guard case .stuck(let cause, _) = DrainWait(node: "alpha", group: nil).progress(in: status) else {
       Issue.record("it would wait for ever")
       return

@@ -43,6 +43,12 @@ import Testing
     #expect(status.takeoverTime(of: status.groups[0]) == nil)
   }
 
+  @Test(arguments: ["alpha", "beta"]) func `a deaf master or successor fails diagnose`(master: String) {
+    var status = status { $0.master = master }
+    status.nodes[1].hearsUs = false
+    #expect(status.findings.first { $0.text.contains("does not receive") }?.severity == .exposed)
+  }
+
   @Test func `each obstacle has its word`() {
     let votes = VoteReport(
       majority: 2,

@@ -53,7 +53,9 @@ extension StatusReport {
     if peer.hearsUs == false {
       let text: String =
         "\(name) does not receive the heartbeats of \(node); check the firewalls in that direction, and the keys"
-      list.add(.warning, text, labels: [name: "does not hear \(node)"])
+      // A node that receives nothing may receive no clients either. Without a quorum it soon makes itself master.
+      let isNeeded: Bool = groups.contains { $0.master == name || $0.master == node && $0.standbys.first?.node == name }
+      list.add(isNeeded ? .exposed : .warning, text, labels: [name: "does not hear \(node)"])
     }
     if peer.fileRefused == true {
       let text: String = "\(name) has refused its configuration file; `baton status` there says why"

@@ -76,6 +76,9 @@ extension GroupReport {
     }
     if votes?.hasMajority(without: master) == false { return "\(start) the VIPs go down: quorum would be lost" }
     if next.unrouted ?? 0 > 0 { return "\(start) VIPs go down: \(next.node) has no BGP session for them" }
+    if let missing = next.missingAddresses {
+      return "\(start) VIPs go down: the configuration of \(next.node) lacks \(missing)"
+    }
     if let lacking = next.lacking, lacking > member(master)?.lacking ?? lacking {
       return "\(start) VIPs go down: \(next.node) cannot serve \(lacking) of them"
     }
@@ -110,7 +113,7 @@ extension StatusReport {
     if group.hooks?.contains(where: { $0.name == "before-promote" }) == true {
       text += ", plus the run time of its before-promote hook"
     }
-    return text + (next.missingAddresses.map { ", but its configuration lacks \($0)" } ?? "")
+    return text
   }
 
   /// The longest outage if the master died now; nil without a successor. Assumes that heartbeat paths are symmetric.
