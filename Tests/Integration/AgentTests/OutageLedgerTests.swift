@@ -142,4 +142,44 @@ struct OutageLedgerTests {
       MeasuredOutage(first.notice(at: now), groups: first.groups, at: now) == first && first.cause.text == "asked?"
     )
   }
+
+  @Test(arguments: [(9_000, "no node held it", true), (3_000, "no node held it", false), (9_000, "no majority", false)])
+  func `a standby adds what a restarted master has missed`(start: Int, cause: String, isAdded: Bool) {
+    var stage = Stage()
+    stage.seeBeta(at: 10)
+    stage.note(.peerDead(node: "beta", silence: .milliseconds(200), challenges: 5), at: 1_200)
+    stage.note(.peerAlive(node: "beta"), at: 9_100)
+    stage.seeBeta(at: 9_501)
+    #expect(stage.found == [])
+    let from = Instant(nanoseconds: Int64(start) * 1_000_000)
+    let told = MeasuredOutage(
+      groups: ["web"],
+      from: from,
+      until: from + .milliseconds(500),
+      cause: .init(.unknown, cause)
+    )
+    for _ in 0..<2 { stage.ledger.complete(told, measuredBy: "beta") }
+    #expect(stage.found == (isAdded ? [[1_000, 8_500]] : []))
+  }
+
+  @Test(arguments: [false, true])
+  func `time without a route counts, unless another node has one`(isShared: Bool) {
+    var stage = Stage()
+    stage.isShared = isShared
+    stage.take(at: 10)
+    stage.ledger.unrouted = ["web"]
+    for time: Int64 in [1_000, 2_000] { stage.note(.reconfigured, at: time) }
+    stage.ledger.unrouted = []
+    stage.note(.reconfigured, at: 7_000)
+    #expect(stage.found == (isShared ? [] : [[1_000, -1], [1_000, 6_000]]))
+  }
+
+  @Test func `a takeover without a route does not end the outage`() {
+    var stage = Stage()
+    stage.ledger.unrouted = ["web"]
+    stage.seeBeta(at: 10)
+    stage.note(.peerDead(node: "beta", silence: .milliseconds(200), challenges: 5), at: 1_200)
+    stage.take(at: 1_201)
+    #expect(stage.found == [[1_000, -1]])
+  }
 }

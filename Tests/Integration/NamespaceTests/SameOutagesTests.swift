@@ -1,6 +1,7 @@
 // Both hosts of a real pair report the same outages, each from its own journal.
 
 import Control
+import Drill
 import FoundationEssentials
 import Glibc
 import Testbed
@@ -56,6 +57,30 @@ struct SameOutagesTests {
       try pair.end(alpha, by: SIGTERM)
       try pair.start(on: alpha)
       #expect(try outages(6, of: pair, since: start)[4].cause.hasSuffix("the agent is shutting down"))
+    }
+  }
+
+  @Test("A standby that restarts learns of an outage that goes on")
+  func ongoing() throws {
+    try DaemonPair.inLab { pair in
+      var plan = DaemonPlan()
+      let broken = pair.alpha.directory + "/broken"
+      plan.probes =
+        "{ app: { exec: [/usr/bin/test, '!', -e, \(broken)], user: root, interval: 500ms, fall: 1, rise: 1 } }"
+      for host in pair.lab.hosts {
+        try pair.write(plan, on: host)
+        try pair.start(on: host)
+      }
+      try pair.waitUntilSettled(master: pair.alpha)
+      _ = try pair.baton(pair.beta, "maintenance", "on")
+      try Files.write("", to: broken)
+      let knows = { pair.events(of: pair.beta, since: 0).has("outage", ["origin": "software"]) }
+      try pair.wait(for: "beta to be told") { knows() }
+      // Until the notice is no longer repeated.
+      try pair.exchange(10)
+      try pair.end(pair.beta, by: SIGTERM)
+      try pair.start(on: pair.beta)
+      try pair.wait(for: "beta to be told again") { knows() }
     }
   }
 

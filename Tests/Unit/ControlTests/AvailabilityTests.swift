@@ -135,4 +135,18 @@ struct AvailabilityReportTests {
     ]
   )
   func percentages(percent: Double, text: String) { #expect(percentText(percent) == text) }
+
+  @Test func `a completed outage has the length that its witness gave it`() throws {
+    let parts = [
+      outage("1", began: 101, lasted: 1.002, notedAgo: 99), outage("2", began: 108, lasted: 8, notedAgo: 98),
+    ]
+    #expect(try report([[beta[0]] + parts]).outages.map(\.seconds) == [8])
+  }
+
+  @Test func `the end of another node's outage does not end the master's`() throws {
+    var other = outage("2", began: 204, lasted: 2, notedAgo: 199)
+    other.fields["node"] = "gamma"
+    let journal = [beta[0], outage("1", began: 203, lasted: nil, notedAgo: 200), other]
+    #expect(try report([journal]).outages.map(\.until) == [nil])
+  }
 }

@@ -4,9 +4,17 @@
 import Base
 
 extension Group {
-  /// Whether this is an anycast group that another node serves, so that what happens here is no outage.
+  /// Whether this is an anycast group that another node serves.
   package var isServedElsewhere: Bool {
     !election.hasOneMaster && peers.contains { AnycastElection.isServing($0.record) }
+  }
+
+  /// Whether that node also has a route for its clients.
+  package var isReachableElsewhere: Bool {
+    !election.hasOneMaster
+      && peers.contains { peer in
+        AnycastElection.isServing(peer.record) && Int(peer.record?.unrouted ?? 0) < settings.virtualAddresses.count
+      }
   }
 
   /// Begins to serve when nothing speaks against it. Whether the state changed.

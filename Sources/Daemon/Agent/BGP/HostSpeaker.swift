@@ -153,7 +153,9 @@ final class HostSpeaker: HostService {
     let carried = Set(established.flatMap(\.families))
     let heard: [IPAddress.Family] = established.filter { !$0.isSilent }.flatMap(\.families)
     let input: Input = .bgpSessions(carried, silent: carried.subtracting(heard))
-    if exchange(&told, with: input) != input { driver.handle(input) }
+    guard exchange(&told, with: input) != input else { return }
+    driver.hearSessions?(carried, driver)
+    driver.handle(input)
   }
 }
 

@@ -27,6 +27,7 @@ final class LocalNode {
     driver = NodeDriver(node, on: eventLoop, host: effects)
     self.effects = effects
     driver.hearOutages = effects.outages.hear
+    driver.hearSessions = effects.outages.note(routed:for:)
   }
 
   /// This node, for other threads.
@@ -41,6 +42,7 @@ final class LocalNode {
       FlightLog.warmUp()
     }
     effects.transport.listen(driver)
+    effects.outages.note(routed: [], for: driver)
     isRealtime = opened?.isRealtime ?? false
     if let opened { host?.start(on: opened, for: driver) }
     driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])

@@ -45,6 +45,8 @@ final class NodeDriver: HeartbeatReceiver {
   var recorder: FlightRecorder?
   /// Gets the heartbeats that tell of outages, after the node.
   var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
+  /// Gets the address families that have a BGP session, before the node.
+  var hearSessions: ((Set<IPAddress.Family>, NodeDriver) -> Void)?
   private var timer: (at: Instant, task: NIOScheduledCallback)?
   private var requests = OperatorRequests()
   /// How late the timer fired.
@@ -91,9 +93,9 @@ final class NodeDriver: HeartbeatReceiver {
   func holds(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
   }
-  /// Whether a group is an anycast group that another node serves.
+  /// Whether a group is an anycast group that clients reach on another node.
   func isServedElsewhere(_ group: WireID) -> Bool {
-    ask { node in node.index(of: group).map { node.groups[$0].isServedElsewhere } ?? false }
+    ask { node in node.index(of: group).map { node.groups[$0].isReachableElsewhere } ?? false }
   }
   /// What the configuration says of a group; nil when it is not configured (any more).
   func settings(of group: WireID) -> GroupSettings? {

@@ -24,6 +24,8 @@ final class OutageExchange {
   /// The ids of the last outages that have arrived.
   private var heard: [UInt64] = []
   private var hasTimer: Bool = false
+  /// The address families that have a BGP session.
+  private var routed: Set<IPAddress.Family> = []
 
   /// How often each is sent, and how many wait for a peer at most.
   private static let repeats: Int = 8
@@ -47,17 +49,48 @@ final class OutageExchange {
   }
 
   func note(_ event: Event, for driver: NodeDriver) {
-    if case .reconfigured = event { forgetRemoved(driver) }
+    switch event {
+    case .reconfigured: reconfigure(driver)
+    case .peerAlive(let peer), .peerRestarted(let peer):
+      // The peer's journal has ended these outages at its restart, or at this node's silence.
+      outboxes[peer]?.waiting.removeAll { $0.outage.length == nil }
+      enqueue(MeasuredOutage.digest(ledger.ongoing), for: peer)
+    default: break
+    }
     ledger.note(
       event,
       at: BootClock.now,
       isServedElsewhere: { driver.isServedElsewhere(WireID(name: $0)) },
       health: { driver.health(of: WireID(name: $0)) }
     )
-    if !ledger.found.isEmpty { setTimer(for: driver) }
+    if !ledger.found.isEmpty || !ledger.unrouted.isEmpty { setTimer(for: driver) }
   }
 
-  private func forgetRemoved(_ driver: NodeDriver) {
+  func note(routed families: Set<IPAddress.Family>, for driver: NodeDriver) {
+    routed = families
+    let former: Set<String> = ledger.unrouted
+    findUnrouted(driver.settings)
+    review(former.symmetricDifference(ledger.unrouted), for: driver)
+  }
+
+  private func findUnrouted(_ settings: ClusterSettings) {
+    let groups: [GroupSettings] = settings.ownGroups.filter { group in
+      group.delivery.bgp != nil && !group.virtualAddresses.contains { routed.contains($0.address.family) }
+    }
+    ledger.unrouted = Set(groups.map(\.name))
+  }
+
+  private func review(_ groups: Set<String>, for driver: NodeDriver) {
+    let now: Instant = BootClock.now
+    for group in groups {
+      let id = WireID(name: group)
+      ledger.review(group, { _ in driver.isServedElsewhere(id) ? nil : driver.health(of: id) }, at: now)
+    }
+    if !groups.isEmpty { setTimer(for: driver) }
+  }
+
+  private func reconfigure(_ driver: NodeDriver) {
+    findUnrouted(driver.settings)
     ledger.keep(groups: Set(driver.settings.groups.map(\.name))) { name in
       driver.health(of: WireID(name: name.group))?.index(of: name.probe) != nil
     }
@@ -71,11 +104,14 @@ final class OutageExchange {
     ledger.found = []
     guard !outages.isEmpty else { return }
     for outage in outages { journal.note(.outage(outage, by: settings.node.name, at: BootClock.now)) }
-    for peer in settings.peers.map({ settings.nodes[$0].name }) {
-      var outbox: Outbox = outboxes[peer] ?? Outbox()
-      outbox.waiting = (outbox.waiting + outages.map { ($0, 0) }).suffix(Self.capacity)
-      outboxes[peer] = outbox
-    }
+    for peer in settings.peers { enqueue(outages, for: settings.nodes[peer].name) }
+  }
+
+  private func enqueue(_ outages: [MeasuredOutage], for peer: String) {
+    guard !outages.isEmpty else { return }
+    var outbox: Outbox = outboxes[peer] ?? Outbox()
+    outbox.waiting = (outbox.waiting + outages.map { ($0, 0) }).suffix(Self.capacity)
+    outboxes[peer] = outbox
   }
 
   /// That an outage has begun is no news once it is over.
@@ -92,6 +128,12 @@ final class OutageExchange {
 
   private func wake(_ driver: NodeDriver) {
     hasTimer = false
+    // No event says that the other nodes of an anycast group have lost or regained their sessions.
+    let shared: Set<String> = ledger.unrouted.filter { name in
+      let id = WireID(name: name)
+      return driver.holds(id) && driver.settings(of: id)?.delivery.isAnycast == true
+    }
+    review(shared, for: driver)
     publish(for: driver)
     for peer in driver.settings.peers {
       // Heartbeats that are full of groups would never have room.
@@ -144,7 +186,11 @@ final class OutageExchange {
         .filter { notice.length != nil || ledger.mayHold($0, peer) }
       guard !groups.isEmpty else { continue }
       let now: Instant = BootClock.now
-      journal.note(.outage(MeasuredOutage(notice, groups: groups, at: now), by: peer, at: now))
+      let outage = MeasuredOutage(notice, groups: groups, at: now)
+      journal.note(.outage(outage, by: peer, at: now))
+      // A witness gets fewer heartbeats, so it would date the beginning too early.
+      if !driver.settings.node.isWitness { ledger.complete(outage, measuredBy: peer) }
     }
+    if !ledger.found.isEmpty { setTimer(for: driver) }
   }
 }

@@ -1,8 +1,10 @@
 // Measures the outages that this node is best placed to measure, and leaves the others to its peers.
 //
 // The old master measures a move that it made on purpose: it alone knows since when its service had failed, and it
-// hears the successor begin. The new master measures all others, since the old one is dead or out of hearing. No clock
-// and no I/O. An anycast group has an outage only while no node serves it.
+// hears the successor begin. The new master measures all others, since the old one is dead or out of hearing. A node that
+// saw an outage begin before the new master started adds that part.
+//
+// No clock and no I/O. An anycast group has an outage only while no node serves it.
 
 import Base
 import Control
@@ -22,6 +24,10 @@ package struct OutageLedger {
   private struct Standing {
     var holder: Holder = .unknown
     var outage: (since: Instant, cause: OutageCause)?
+    /// Whether this master has reported that the outage goes on.
+    var isAnnounced: Bool = false
+    /// The outage that the present master ended, if it was not heard when that began.
+    var witnessed: (since: Instant, until: Instant, cause: OutageCause)?
 
     mutating func begin(at time: Instant, _ cause: OutageCause) { outage = outage ?? (time, cause) }
   }
@@ -35,8 +41,12 @@ package struct OutageLedger {
   private var firstFailures: [ProbeName: (time: Instant, isTimeout: Bool)] = [:]
   /// What was found, and has not been taken yet.
   package var found: [MeasuredOutage] = []
+  /// The groups for which this node has no BGP session at all.
+  package var unrouted: Set<String> = []
 
   private static let vacancy = OutageCause(.unknown, "no node held it")
+  /// How much later than its promotion a new master may be seen.
+  private static let sightingDelay: Duration = .seconds(2)
 
   /// - Parameter node: The name of this node.
   package init(node: String, at now: Instant) { (self.node, started) = (node, now) }
@@ -74,12 +84,17 @@ package struct OutageLedger {
     case .transition(let group, from: .master, _, _, let reason): release(group, because: reason, at: now)
     case .probeChanged(let group, _, _, _, _), .probeSeen(let group, _, _, _), .kept(let group, _):
       review(group, health, at: now)
-    case .reconfigured: for group in standings.keys where isFailing(group) { review(group, health, at: now) }
+    case .reconfigured:
+      for group in standings.keys where isFailing(group) || unrouted.contains(group) { review(group, health, at: now) }
     case .masterSeen(let group, let master, _):
       if case .released(let time)? = standings[group]?.holder, let since = heardSince[master], since <= time {
         end(group, at: now)
       }
-      standings[group] = Standing(holder: .node(master))
+      var standing = Standing(holder: .node(master))
+      if let outage = standings[group]?.outage, heardSince[master] ?? now > outage.since {
+        standing.witnessed = (outage.since, now, outage.cause)
+      }
+      standings[group] = standing
     case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
     case .vacant(let group, let span):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
@@ -97,15 +112,37 @@ package struct OutageLedger {
     }
   }
 
+  /// Adds the beginning to an outage that a new master could measure only from its own start. Without that master's
+  /// report nothing is added: this node may just have been cut off.
+  package mutating func complete(_ outage: MeasuredOutage, measuredBy peer: String) {
+    guard let length = outage.length, outage.cause == Self.vacancy else { return }
+    let end: Instant = outage.from + length
+    for group in outage.groups where standings[group]?.holder == .node(peer) {
+      guard let seen = standings[group]?.witnessed, seen.since < outage.from, outage.from < seen.until,
+        seen.until - end < Self.sightingDelay
+      else { continue }
+      standings[group]?.witnessed = nil
+      found.append(MeasuredOutage(groups: [group], from: seen.since, until: end, cause: seen.cause))
+    }
+  }
+
   /// Forgets the groups and probes that are not configured any more.
   package mutating func keep(groups: Set<String>, probes: (ProbeName) -> Bool) {
     standings = standings.filter { groups.contains($0.key) }
     firstFailures = firstFailures.filter { probes($0.key) }
   }
 
-  /// Whether this node holds a group whose service fails here.
+  /// Whether this node holds a group whose service fails here, or that has no route.
   package func isFailing(_ group: String) -> Bool {
     if case .here? = standings[group]?.holder { standings[group]?.outage != nil } else { false }
+  }
+
+  /// The outages of the groups held here that are not over.
+  package var ongoing: [MeasuredOutage] {
+    standings.compactMap { group, standing in
+      guard let outage = standing.outage, isFailing(group) else { return nil }
+      return MeasuredOutage(groups: [group], from: outage.since, until: nil, cause: outage.cause)
+    }
   }
 
   /// Whether a peer may be the master of a group, as far as is known here.
@@ -123,7 +160,7 @@ package struct OutageLedger {
       // The group has had a master before, and this agent has listened for one in vain.
       standing.begin(at: started, Self.vacancy)
     }
-    standing.holder = .here(since: now)
+    (standing.holder, standing.isAnnounced) = (.here(since: now), false)
     standings[group] = standing
   }
 
@@ -137,26 +174,38 @@ package struct OutageLedger {
     standings[group] = standing
   }
 
-  /// Begins or ends the outage of a group that is held here, as its probes say.
-  private mutating func review(_ group: String, _ health: (String) -> GroupHealth?, at now: Instant) {
+  /// Begins or ends the outage of a group that is held here, as its probes and routes say.
+  ///
+  /// - Parameter health: Nil for a group that clients reach on another node.
+  package mutating func review(_ group: String, _ health: (String) -> GroupHealth?, at now: Instant) {
     guard case .here(let since)? = standings[group]?.holder else { return }
-    guard let health = health(group), let fault = health.fault, let outcome = fault.outcome else {
+    guard let health = health(group), let failure = failure(of: group, health, at: now) else {
       return end(group, at: now)
     }
-    guard standings[group]?.outage == nil else { return }
+    standings[group]?.begin(at: max(failure.since, since), failure.cause)
+    guard let outage = standings[group]?.outage, standings[group]?.isAnnounced == false else { return }
+    standings[group]?.isAnnounced = true
+    found.append(MeasuredOutage(groups: [group], from: outage.since, until: nil, cause: outage.cause))
+  }
+
+  private func failure(of group: String, _ health: GroupHealth, at now: Instant) -> (
+    since: Instant, cause: OutageCause
+  )? {
+    guard let fault = health.fault, let outcome = fault.outcome else {
+      return unrouted.contains(group) ? (now, OutageCause(.environment, "no route: \(node) has no BGP session")) : nil
+    }
     var start: Instant = now
     if let first = firstFailures[ProbeName(group: group, probe: fault.name)], let index = health.index(of: fault.name) {
       // An attempt that timed out was not served from its beginning.
       start = first.time - (first.isTimeout ? health.probes[index].specification.timeout : .zero)
     }
-    let cause = OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)")
-    standings[group]?.begin(at: max(start, since), cause)
-    found.append(MeasuredOutage(groups: [group], from: max(start, since), until: nil, cause: cause))
+    return (start, OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)"))
   }
 
   private mutating func end(_ group: String, at now: Instant) {
     guard let outage = standings[group]?.outage else { return }
     standings[group]?.outage = nil
+    standings[group]?.isAnnounced = false
     found.append(MeasuredOutage(groups: [group], from: outage.since, until: now, cause: outage.cause))
   }
 

@@ -15,6 +15,8 @@ struct NotedOutages {
 
   /// By how much the times of one outage may differ between the node that measured it and another.
   private static let tolerance: Duration = .milliseconds(100)
+  /// By how much two notices may differ about one moment: they are delayed, and the journal counts milliseconds.
+  private static let jitter: Duration = .milliseconds(20)
 
   /// Takes a journal's next record that concerns the group, or the node.
   mutating func take(_ record: EventRecord) {
@@ -27,7 +29,9 @@ struct NotedOutages {
       ongoing = (Outage(from: from, until: from, cause: cause), record.fields["node"] ?? "")
       return
     }
-    if let start = ongoing?.outage.from, start < from + length + Self.tolerance {
+    if let start = ongoing?.outage.from, ongoing?.master == record.fields["node"],
+      start < from + length + Self.tolerance
+    {
       if from < start + Self.tolerance { ongoing = nil } else { finish(at: from + length) }
     }
     if measured[id] == nil { measured[id] = Outage(from: from, until: from + length, cause: cause) }
@@ -58,7 +62,7 @@ struct NotedOutages {
   ///
   /// - Parameter end: An inferred outage that lasts until then is not over.
   func replacing(_ inferred: [Availability.Outage], until end: Instant) -> [Availability.Outage] {
-    var noted: [Outage] = Self.union(Array(measured.values))
+    var noted: [Outage] = Self.union(Array(measured.values), jitter: Self.jitter)
     var others: [Outage] = []
     var first: Int = 0
     for outage in Self.union(inferred + unfinished) {
@@ -75,18 +79,20 @@ struct NotedOutages {
       if outage.from + Self.tolerance < noted[match].from { noted[match].from = outage.from }
       if noted[match].cause.origin == .unknown, outage.cause.origin != .unknown { noted[match].cause = outage.cause }
     }
-    return Self.union(noted + others)
+    return Self.union(noted + others + unfinished.filter { $0.until >= end })
   }
 
   /// Merges outages that overlap or touch, keeping the cause of the first.
-  private static func union(_ outages: [Outage]) -> [Outage] {
+  ///
+  /// - Parameter jitter: A later end within this span is the same end, so that all journals keep the first's length.
+  private static func union(_ outages: [Outage], jitter: Duration = .zero) -> [Outage] {
     var union: [Outage] = []
     for outage in outages.sorted(by: { $0.from < $1.from }) {
       guard let last = union.indices.last, outage.from <= union[last].until else {
         union.append(outage)
         continue
       }
-      union[last].until = max(union[last].until, outage.until)
+      if outage.until > union[last].until + jitter { union[last].until = outage.until }
       if union[last].cause.origin == .unknown, outage.cause.origin != .unknown { union[last].cause = outage.cause }
     }
     return union
