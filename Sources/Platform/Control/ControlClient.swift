@@ -150,7 +150,7 @@ extension ControlClient {
 extension Response {
   /// The status in this answer; anything else is thrown.
   package func statusReport() throws(ControlError) -> StatusReport {
-    if case .status(let report) = self { return report }
+    if case .status(let report) = self { return report.withTiesBroken }
     throw asError
   }
 

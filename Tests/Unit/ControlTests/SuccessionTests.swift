@@ -81,4 +81,28 @@ import Testing
       #expect(diagnosis.items.count { $0.text == finding.line } == 1)
     }
   }
+
+  @Test(arguments: [("10.0.0.10", "gamma"), ("9.0.0.3", "beta"), ("", "beta")])
+  func `without ranks the greater address breaks a tie`(address: String, first: String) throws {
+    var status = status { $0.nodes[2].effectivePriority = 60 }
+    status.nodes[2].paths = status.nodes[1].paths
+    status.nodes[2].paths[0].remote = address
+    #expect(try Response.status(status).statusReport().groups[0].standbyNames.first == first)
+  }
+
+  @Test func `faults of the host are red, and only warnings for diagnose`() {
+    var status = status { $0.state = .fault }
+    status.lease?.gate = .unavailable
+    status.lease?.guardian = nil
+    status.unappliedFile = UnappliedFile(path: "baton.yaml", cause: .invalid, reason: "typo")
+    status.nodes[1].paths[0].problem = "EPERM"
+    let canvas = Canvas(isColoured: true)
+    for text in [statusText(status, on: canvas), groupText(status.groups[0], in: status, on: canvas)] {
+      for words in ["is unavailable", "guardian", "typo", "EPERM", "fault state"] {
+        let lines = text.split(separator: "\n").filter { $0.contains(words) }
+        #expect(lines.map { $0.prefix(5) } == [canvas.paint("x", .bad).prefix(5)], "\(words)")
+        #expect(status.findings.first { $0.text.contains(words) }?.severity == .warning)
+      }
+    }
+  }
 }

@@ -45,6 +45,13 @@ struct PageTests {
     #expect(page(status).contains(notice.text) && page(status).contains("<h1>Healthy</h1>"))
   }
 
+  @Test(arguments: [JournalReport(lost: 2), JournalReport(problem: "ENOSPC")])
+  func `a failed write to the journal degrades it`(journal: JournalReport) {
+    var status = Sample.status()
+    status.journal = journal
+    #expect(page(status).contains("<h1>Degraded</h1>"))
+  }
+
   @Test func `two masters are a breakdown`() {
     var group = Sample.group()
     group.nodes[1].state = .master

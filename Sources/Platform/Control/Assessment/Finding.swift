@@ -22,6 +22,8 @@ package struct Finding: Hashable, Sendable {
   package var groups: [String]
   /// Short forms for the nodes' cards on the page, by node.
   package var labels: [String: String]
+  /// Whether a part of this host has failed. Status prints that in red, even if a failover would still work.
+  package var isFault: Bool = false
 
   package init(severity: Severity, text: String, groups: [String] = [], labels: [String: String] = [:]) {
     (self.severity, self.text, self.groups, self.labels) = (severity, text, groups, labels)
@@ -33,8 +35,16 @@ package struct Finding: Hashable, Sendable {
 
 extension [Finding] {
   /// Adds nothing if `text` is nil.
-  mutating func add(_ severity: Finding.Severity, _ text: String?, labels: [String: String] = [:]) {
-    if let text { append(Finding(severity: severity, text: text, labels: labels)) }
+  mutating func add(
+    _ severity: Finding.Severity,
+    _ text: String?,
+    labels: [String: String] = [:],
+    isFault: Bool = false
+  ) {
+    guard let text else { return }
+    var finding = Finding(severity: severity, text: text, labels: labels)
+    finding.isFault = isFault
+    append(finding)
   }
 
   /// Most severe first, with one entry for a problem that several groups share.

@@ -21,7 +21,7 @@ extension GroupReport {
     if state == .fault, otherRole(of: node) == nil {
       let probe: ProbeReport? = probes.first { $0.verdict == .failing && $0.consequence == "ineligible" }
       let cause: String? = probe.map { "probe \($0.name) fails\($0.lastOutcome.map { ": \($0)" } ?? "")" }
-      list.add(.warning, "\(node) is in fault state: \(cause ?? reason)")
+      list.add(.warning, "\(node) is in fault state: \(cause ?? reason)", isFault: true)
     }
     for probe in probes { list.add(.warning, probe.warning.map { "probe \(probe.name): \($0)" }) }
     for index in list.indices { list[index].groups = [name] }

@@ -7,13 +7,13 @@ extension StatusReport {
     var list: [Finding] = nodes.filter { !$0.isHere }.flatMap(peerFindings)
     let label: String =
       unappliedFile?.isRefused == true ? "refused its file on disk" : "its file on disk is not in force"
-    list.add(.warning, unappliedFile?.note, labels: [node: label])
+    list.add(.warning, unappliedFile?.note, labels: [node: label], isFault: unappliedFile?.isRefused == true)
     if maintenance.on { list.add(.warning, "\(node) is in maintenance \(maintenance.endText(at: time))") }
     for member in nodes { list.add(.warning, missingKeyNote(member)) }
     list.add(.warning, safetyProblem)
     list.add(.notice, mixedVersions)
     list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
-    list.add(journal?.problem == nil ? .notice : .warning, journal?.note)
+    list.add(.warning, journal?.note)
     list.add(.warning, bgp?.problem.map { "the BGP speaker is not running: \($0)" })
     for session in bgp?.sessions ?? [] where bgp?.problem == nil {
       list.add(.warning, session.trouble.map { "BGP session with \(session.title) is down: \($0)" })
@@ -27,9 +27,15 @@ extension StatusReport {
     case .on: break
     case .off: list.add(.warning, "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
     case .unavailable:
-      list.add(.warning, "the gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")")
+      list.add(
+        .warning,
+        "the gate (self-fencing) is unavailable: \(lease.gateProblem ?? "unknown cause")",
+        isFault: true
+      )
     }
-    if lease.guardian == nil { list.add(.warning, "the guardian (watchdog process) is not running on \(node)") }
+    if lease.guardian == nil {
+      list.add(.warning, "the guardian (watchdog process) is not running on \(node)", isFault: true)
+    }
     list.add(.notice, lease.renewalProblem.map { "lease is renewed by transactions in nf_tables: \($0)" })
     if lease.timesLate > 0 {
       list.add(.notice, "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time"))")
@@ -44,7 +50,7 @@ extension StatusReport {
     for path in peer.paths {
       let isSilent: Bool = peer.state == .alive && (path.state == .down || path.state == .unknown)
       let problem: String? = path.problem ?? (isSilent ? "no heartbeats received" : nil)
-      list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" })
+      list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" }, isFault: path.problem != nil)
     }
     if peer.configurationMatches == false {
       let text: String = "the configuration of \(name) differs from this node's"

@@ -52,6 +52,20 @@ extension GroupReport {
     }
   }
 
+  fileprivate mutating func breakTies(by addresses: [String: IPAddress]) {
+    guard nodes.allSatisfy({ $0.rank == nil }),
+      zip(backups, backups.dropFirst()).contains(where: { $0.order == $1.order })
+    else { return }
+    var candidates: [(index: Int, order: (Int, Int, Int, IPAddress))] = []
+    for (index, member) in nodes.enumerated() where member.eligible == true || member.awaitsHandover == true {
+      guard let address = addresses[member.node] else { return }
+      let tier: Int = member.eligible == true ? 1 : 0
+      candidates.append((index, (tier, -member.unreachable, member.effectivePriority ?? 0, address)))
+    }
+    candidates.sort { $0.order > $1.order }
+    for (place, candidate) in candidates.enumerated() { nodes[candidate.index].rank = place + 1 }
+  }
+
   /// VRRP backups are silent, so routers that are no nodes may stand by unseen.
   var hasUnknownStandbys: Bool { safety == "vrrp" && nodes.count == 1 }
 
@@ -88,6 +102,19 @@ extension GroupReport {
 }
 
 extension StatusReport {
+  /// An older daemon's report, with ranks in the groups where the election decides by the nodes' first addresses.
+  var withTiesBroken: StatusReport {
+    var addresses: [String: IPAddress] = [:]
+    for peer in nodes {
+      guard let path = peer.paths.first else { continue }
+      addresses[peer.name] = IPAddress(path.remote)
+      addresses[node] = IPAddress(path.local)
+    }
+    var report: StatusReport = self
+    for index in groups.indices { report.groups[index].breakTies(by: addresses) }
+    return report
+  }
+
   /// What would happen to a group if a node that serves it died now.
   package func forecast(for group: GroupReport) -> String {
     if let problem = group.failoverProblem { return problem }

@@ -22,9 +22,14 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   let holder: String = group.holder.prefix + canvas.paint(group.holder.subject, group.master == nil ? .bad : .good)
   let term: String = group.isAnycast ? "" : "\(group.master == report.node ? " (local)" : ""), term \(group.term)"
   let state: String = report.localState(in: group, for: (report.time - group.since).readable)
-  var lines: [String] = ["\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, .plain)]
-  for finding in (report.findings.filter(\.groups.isEmpty) + group.findings(on: report.node)).merged {
-    lines.append(canvas.paint(finding.text, finding.severity.style))
+  let isFault: Bool = group.state == .fault && group.otherRole(of: report.node) == nil
+  var lines: [String] = [
+    "\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, isFault ? .bad : .plain),
+  ]
+  // The line above names the fault already.
+  let own: [Finding] = group.findings(on: report.node).filter { !$0.isFault }
+  for finding in (report.findings.filter(\.groups.isEmpty) + own).merged {
+    lines.append(canvas.paint(finding.text, finding.style))
   }
   lines += group.moveNotes
   if let note = group.providerNote(on: report.node) { lines.append(note) }

@@ -60,7 +60,11 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
     lines.append(canvas.paint("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
   }
   // Findings stay out of the tables, where a narrow terminal would cut off the remedy at their end.
-  return lines + report.findings.map { canvas.paint($0.line, $0.severity.style) }
+  return lines + report.findings.map { canvas.paint($0.line, $0.style) }
+}
+
+extension Finding {
+  var style: Style { isFault ? .bad : severity.style }
 }
 
 extension Finding.Severity {
