@@ -4,6 +4,7 @@ import ConfigFile
 import Control
 import Journal
 import Synchronization
+import System
 
 /// Verifies the action token, and notes each use in the journal. Any thread may use it.
 package final class ActionGuard: Sendable {
@@ -25,7 +26,8 @@ package final class ActionGuard: Sendable {
       return Failure(.notPermitted, "the action token is for `handover`, `maintenance` and `drain` only")
     }
     let isAdmitted: Bool = expected.matches(given)
-    note(ActionEvent(command, user: peer.user, isAdmitted: isAdmitted))
+    let program: String? = RunningProcess.with(id: peer.process)?.name
+    note(ActionEvent(command, user: peer.user, program: program, isAdmitted: isAdmitted))
     guard !isAdmitted else { return nil }
     return Failure(.notPermitted, "the action token is wrong", hint: "use the one in this node's action-token-file")
   }

@@ -138,7 +138,7 @@ package func text(of event: Event) -> String {
   case .probeWeighs(let group, let probe, let weight): "\(group): probe \(probe) adds \(weight)"
   case .probeSeen(let group, let probe, let node, let verdict):
     "\(group): \(node) finds of probe \(probe) here: \(verdict)"
-  case .linkChanged(let interface, let isUp): "link \(interface) is \(isUp ? "up" : "down")"
+  case .linkChanged(let interface, let isUp, _): "link \(interface) is \(isUp ? "up" : "down")"
   case .maintenance(let on): "maintenance \(on ? "begins" : "ends")"
   case .late(let span): "was \(span.readable) late"
   case .stoodStill(let span, let node): "stood still for \(span.readable), as \(node)'s clock shows"

@@ -29,7 +29,7 @@ struct ActionTokenTests {
     ]
     #expect(
       stage.journal.last(10, after: nil).filter { $0.kind == "action" }.map(\.message)
-        == expected.map { "requested with the action token: \($0) (user 900)" }
+        == expected.map { "requested with the action token: \($0) (on the control socket, UID 900)" }
     )
   }
 

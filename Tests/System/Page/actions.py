@@ -124,9 +124,9 @@ def are_refused(pair: Pair, page: Page) -> list[str]:
         for mode, outcome in (("cors", "blocked"), ("no-cors", "opaque")):
             assert page.browser.execute_async_script(attempt, ADDRESS + MAINTENANCE, token, mode) == outcome
         assert not status(pair)["maintenance"]["on"]
-        assert "maintenance refused: wrong action token" in journal(pair), journal(pair)
+        assert "maintenance refused: wrong action token (from the status page)" in journal(pair), journal(pair)
         assert "maintenance" in ask_as_reader(pair, command="maintenance", on=False, token=token)
-        assert "maintenance off (user 65534)" in journal(pair), journal(pair)
+        assert "maintenance off (on the control socket, UID 65534)" in journal(pair), journal(pair)
     assert post(MAINTENANCE, {"Baton-Action-Token": token})[0] == 403
     print("actions are refused    without the token, with a wrong one, from another origin, and for other commands")
     return complaints

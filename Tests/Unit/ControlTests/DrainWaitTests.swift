@@ -109,7 +109,7 @@ import Testing
   @Test func `drained and reset connections are told apart`() {
     #expect(
       ConnectionsReport(listed: 0, aborted: 1, tickled: 0, drained: 40).note
-        == "drained 40 connections, and reset 1 connection (1 aborted as old master)"
+        == "drained 40 connections, and reset 1 connection"
     )
   }
 }

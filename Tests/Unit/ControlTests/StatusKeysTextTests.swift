@@ -22,7 +22,7 @@ import Testing
     for words in [
       "no such address", "3 events could not be kept on disk", "gate (self-fencing) is off",
       "baton.yaml is not in force: cluster cannot change", "web: a route is missing",
-      "alpha has reset 8 connections (8 aborted as old master)", "two primaries", "bad token",
+      "alpha has reset 8 connections", "two primaries", "bad token",
     ] {
       #expect(text.contains(words))
     }

@@ -91,7 +91,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     var later: AddressAvailability = self
     for interface in context.fadingInterfaces { later.setLink(interface, isUp: false, at: context.now) }
     later.review(settings)
-    guard case .linkDown(let interface)? = later.shortage(settings, context) else { return nil }
+    guard case .linkDown(let interface, _)? = later.shortage(settings, context) else { return nil }
     return interface
   }
 }

@@ -12,8 +12,8 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case ownAddressLost
   /// This host cannot send or receive the advertisements of a VRRP group, for this cause.
   case vrrpUnavailable(String)
-  /// An interface of the group's addresses has no carrier or is missing.
-  case linkDown(interface: String)
+  /// An interface of the group's addresses has no carrier or is missing. Only reports tell the two apart.
+  case linkDown(interface: String, isMissing: Bool = false)
   /// The same, and the carrier may be back in a moment: a master goes on, and a backup does not take over.
   case linkFading(interface: String)
   /// This host cannot have an address of the group.
@@ -87,7 +87,8 @@ extension Ineligibility: CustomStringConvertible {
     case .leaving: "the agent is shutting down"
     case .ownAddressLost: "this host has lost its own address"
     case .vrrpUnavailable(let cause): "VRRP is unavailable: \(cause)"
-    case .linkDown(let interface): "interface \(interface) has no carrier"
+    case .linkDown(let interface, let isMissing):
+      "interface \(interface) \(isMissing ? "does not exist" : "has no carrier")"
     case .linkFading(let interface): "interface \(interface) has no carrier (waiting for carrier-delay)"
     case .addressBarred(let address, let bar): "\(address) \(bar)"
     case .probePending(let name): "probe \(name) has no result yet"
@@ -109,7 +110,7 @@ extension Ineligibility: CustomStringConvertible {
     case .leaving: "the shutdown was cancelled"
     case .ownAddressLost: "this host has its own address again"
     case .vrrpUnavailable: "VRRP is available again"
-    case .linkDown(let interface), .linkFading(let interface): "interface \(interface) has a carrier again"
+    case .linkDown(let interface, _), .linkFading(let interface): "interface \(interface) has a carrier again"
     case .addressBarred(let address, _): "\(address) is available again"
     case .probePending(let name): "probe \(name) is no longer pending"
     case .probeFailing(let name, _): "probe \(name) recovered"

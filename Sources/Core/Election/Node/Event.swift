@@ -67,7 +67,7 @@ package enum Event: Hashable, Sendable {
   case probeWeighs(group: String, probe: String, weight: Int)
   /// Another node has come to a verdict on the service here.
   case probeSeen(group: String, probe: String, by: String, verdict: ProbeVerdict)
-  case linkChanged(interface: String, isUp: Bool)
+  case linkChanged(interface: String, isUp: Bool, isMissing: Bool = false)
   case maintenance(on: Bool)
   /// This agent ran late.
   case late(Duration)

@@ -12,7 +12,7 @@ import System
 
 /// Changes addresses for a node, and reports to it what others change. Used on the heartbeat loop only.
 final class HostNetwork {
-  private var view = HostView()
+  private(set) var view = HostView()
   /// Whether the node's own addresses are here.
   private(set) var own = OwnAddresses()
   /// The kernel's answers that the node has not got yet.
@@ -127,6 +127,11 @@ final class HostNetwork {
           driver.handle(.link(interface: name, isUp: link.isUp))
         }
       case .linkRemoved(let name):
+        if view.interfaces.contains(name), view.exists(name), !view.isUp(name) {
+          // The node sees no change. Its event about the carrier is still queued, and comes first.
+          let removal: Event = .linkChanged(interface: name, isUp: false, isMissing: true)
+          driver.eventLoop.execute { [journal] in journal.note(removal) }
+        }
         view.forgetLink(name)
         mayNeedRoutes = mayNeedRoutes || hasRoutes
         reportReach(to: driver)

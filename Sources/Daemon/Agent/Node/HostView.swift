@@ -89,6 +89,10 @@ struct HostView: Sendable {
   /// Whether an interface is up under this name.
   func isUp(_ interface: String) -> Bool { links.values.contains { $0.isUp && $0.names.contains(interface) } }
 
+  func exists(_ interface: String) -> Bool { links.values.contains { $0.names.contains(interface) } }
+
+  var missingInterfaces: Set<String> { interfaces.subtracting(links.values.lazy.flatMap(\.names)) }
+
   func names(of index: Int32) -> [String] { links[index]?.names ?? [] }
 
   /// Why this host cannot take certain VIPs. A VIP already held stays held, even if another program adds it too.

@@ -91,6 +91,7 @@ final class LocalNode {
     guard let host else { return snapshot }
     for part in host.parts { part.report(to: &snapshot) }
     snapshot.present = host.network.present
+    snapshot.missingInterfaces = host.network.view.missingInterfaces
     snapshot.ownAddresses = host.network.own.faults
     snapshot.missingRouting = host.network.missingRouting
     snapshot.isRealtime = isRealtime

@@ -57,7 +57,8 @@ final class NodeEffects: EffectHandler {
     case .keepVoters(let names): services.store.keepVoters(names)
     case .keepMaintenance(let on, let until):
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
-    case .journal(let event):
+    case .journal(let plain):
+      let event: Event = plain.marking { host?.network.view.exists($0) == false }
       events.add(event, on: driver.eventLoop)
       outages.note(event, for: driver)
       return host?.carryOut(effect, for: driver)

@@ -28,7 +28,7 @@ extension Snapshot {
       priority: group.settings.priorities[settings.here] ?? 0,
       effectivePriority: group.effectivePriority,
       virtualAddresses: addresses(of: group),
-      reason: "\(group.reason)",
+      reason: "\(group.reason.marking(missing: missingInterfaces))",
       since: wallClock(group.since),
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
@@ -134,21 +134,23 @@ extension Snapshot {
   }
 
   /// What an arbiter that does not answer means, and nodes that do not vote where there is one.
-  private func missingVotes(_ missing: [String], with loss: ArbiterLoss) -> [String] {
+  private func missingVotes(_ missing: [String], with loss: ArbiterLoss, isServed: Bool) -> [String] {
+    let risk: String = isServed ? "a node failure now would take the VIPs down: " : ""
     let words = missing.isEmpty ? nil : abstention(of: missing)
     guard let fault = arbiter?.fault else {
       if let dispute = node.arbiterDispute {
         return [
           words.map { "no majority: \($0), and \(dispute)" }
-            ?? "a node failure now would take the VIPs down: \(dispute)"
+            ?? "\(risk)\(dispute)"
         ]
       }
-      return words.map { ["\($0), and the arbiter decides; if that fails as well, the VIPs go down"] } ?? arbiterWarning
+      let forecast: String = isServed ? "; if that fails as well, the VIPs go down" : ""
+      return words.map { ["\($0), and the arbiter decides\(forecast)"] } ?? arbiterWarning
     }
     let span = arbiter?.failsSince.map { node.time - $0 } ?? .zero
     let problem = "the arbiter has not answered for \(span.readable): \(fault)"
     if let words { return ["no majority: \(words), and \(problem)"] }
-    return [loss == .drop ? "no majority: \(problem)" : "a node failure now would take the VIPs down: \(problem)"]
+    return [loss == .drop ? "no majority: \(problem)" : risk + problem]
   }
 
   private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
@@ -185,11 +187,16 @@ extension Snapshot {
     }
     let count = settings.nodes.count
     let missing = silent + unaware
-    if let loss = settings.arbiter?.onLoss { return missingVotes(missing, with: loss) + strayEndpoints }
+    // VIPs that are down already get no forecast.
+    let isServed: Bool = group.master != nil
+    if let loss = settings.arbiter?.onLoss {
+      return missingVotes(missing, with: loss, isServed: isServed) + strayEndpoints
+    }
     guard !missing.isEmpty else { return [] }
     let words = abstention(of: missing)
     let (rest, spare) = (count - missing.count, count - missing.count - settings.majority)
     if spare < 0 { return ["no majority: \(words); \(rest) of \(count) do"] }
+    guard isServed else { return [words] }
     return ["\(words); " + (spare == 0 ? "if one more fails, the VIPs go down" : "\(spare) more may fail")]
   }
 
@@ -203,7 +210,9 @@ extension Snapshot {
 
   /// Why some of the addresses cannot be served here. A thousand of them may have the same trouble.
   private func gaps(of group: GroupStatus) -> [String] {
-    let shown = group.gaps.prefix(4).map { "not all addresses can be served here: \($0)" }
+    let shown = group.gaps.prefix(4).map {
+      "not all addresses can be served here: \($0.marking(missing: missingInterfaces))"
+    }
     let more = group.gaps.count - shown.count
     return more > 0 ? shown + ["\(more) more addresses cannot be served here"] : shown
   }

@@ -18,6 +18,8 @@ package struct Snapshot: Sendable {
   package let time: Timestamp = .now
   /// The configured addresses that the kernel has.
   package var present: Set<VirtualAddress> = []
+  /// The configured interfaces that this host does not have.
+  package var missingInterfaces: Set<String> = []
   /// How many datagrams were refused before the node looked at them, by cause.
   package var refusals: [String: UInt64] = [:]
   /// The id of the key that signs for each live peer, by its position.

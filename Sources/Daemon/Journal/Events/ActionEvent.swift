@@ -9,18 +9,21 @@ package struct ActionEvent: Sendable {
   let message: String
   let fields: [String: String]
 
-  /// - Parameter user: The user that connected to the control socket; usually baton-web.
-  package init(_ command: Command, user: UInt32, isAdmitted: Bool) {
+  /// - Parameters:
+  ///   - user: The user that connected to the control socket.
+  ///   - program: The name of its process, if that is visible.
+  package init(_ command: Command, user: UInt32, program: String? = nil, isAdmitted: Bool) {
+    let source: String = program == "baton-web" ? "from the status page" : "on the control socket, UID \(user)"
     self.isAdmitted = isAdmitted
     fields = ["command": command.name, "user": "\(user)", "result": isAdmitted ? "admitted" : "refused"]
     guard isAdmitted else {
       // Without the sender's words all refusals read alike, so a flood of them is summed up and displaces nothing.
-      (group, message) = (nil, "\(command.name) refused: wrong action token (user \(user))")
+      (group, message) = (nil, "\(command.name) refused: wrong action token (\(source))")
       return
     }
     let (name, request): (String?, String) = Self.describe(command)
     group = name.map { String($0.unicodeScalars.prefix(Self.textLimit)) }
-    message = "requested with the action token: \(String(request.unicodeScalars.prefix(Self.textLimit))) (user \(user))"
+    message = "requested with the action token: \(String(request.unicodeScalars.prefix(Self.textLimit))) (\(source))"
   }
 
   /// The names in a request have not been looked up yet, and may be of any length.

@@ -41,7 +41,7 @@ extension Event {
     case .drainEnded(_, let end, _, _, _): end.isFailure ? .warning : .info
     case .drainSkipped, .forwardingFailed: .warning
     case .arbiterDisputed(let dispute): dispute == nil ? .info : .warning
-    case .linkChanged(_, let isUp): isUp ? .info : .warning
+    case .linkChanged(_, let isUp, _): isUp ? .info : .warning
     case .addressBarred(_, _, let bar): bar == nil ? .info : .warning
     }
   }
@@ -127,8 +127,7 @@ extension Event {
     case .addressRepaired(let group, let address):
       "\(group): another program removed \(address); restored"
     case .addressClaimed(let group, let claim, let yields):
-      "\(group): address conflict: \(claim)"
-        + (yields ? "; releasing the group" : "")
+      "\(group): address conflict: \(claim)" + (yields ? "; releasing the group" : "")
     case .addressBarred(let group, let address, let bar):
       "\(group): \(address) \(bar.map(String.init(describing:)) ?? "is available again")"
     case .addressesFailed(let group, let cause): "\(group): \(cause)"
@@ -151,7 +150,8 @@ extension Event {
         + (verdict == .passed ? "passes" : "fails: \(verdict)")
     case .probeWeighs(let group, let probe, let weight):
       "\(group): probe \(probe) adds \(weight == 0 ? "nothing" : "\(weight)") to the priority"
-    case .linkChanged(let interface, let isUp): "interface \(interface) \(isUp ? "has a carrier" : "lost its carrier")"
+    case .linkChanged(let interface, _, isMissing: true): "interface \(interface) does not exist"
+    case .linkChanged(let name, let isUp, _): "interface \(name) \(isUp ? "has a carrier" : "lost its carrier")"
     case .maintenance(let on): on ? "maintenance began" : "maintenance ended"
     case .late(let lateness): "the agent woke up \(lateness.readable) late"
     case .stoodStill(let span, let node):
@@ -218,7 +218,7 @@ extension Event {
     case .probeSeen(_, let probe, let node, let verdict):
       ["probe": probe, "by": node, "verdict": verdict == .passed ? "passing" : "failing", "outcome": "\(verdict)"]
     case .probeWeighs(_, let probe, let weight): ["probe": probe, "weight": "\(weight)"]
-    case .linkChanged(let interface, let isUp): ["interface": interface, "carrier": isUp ? "up" : "down"]
+    case .linkChanged(let interface, let isUp, _): ["interface": interface, "carrier": isUp ? "up" : "down"]
     case .maintenance(let on): ["on": "\(on)"]
     case .late(let lateness): ["latenessMicroseconds": "\(lateness.nanoseconds / 1000)"]
     case .stoodStill(let span, let node):

@@ -194,7 +194,7 @@ final class ReasonCheck {
   private func complaint(_ ineligibility: Ineligibility, _ name: String, _ host: Int, _ world: World) -> String? {
     let state = world.hosts[host]
     switch ineligibility {
-    case .linkDown(let interface):
+    case .linkDown(let interface, _):
       return linkMayHaveChanged(host, world) || state.linksDown.contains(interface) ? nil : "it has a carrier"
     case .ownAddressLost:
       return state.hasAddresses && heldUpAt(host, world) < world.now - patience(world).nanoseconds

@@ -15,18 +15,12 @@ package struct ConnectionsReport: Codable, Hashable, Sendable {
     (self.listed, self.aborted, self.tickled, self.drained) = (listed, aborted, tickled, drained)
   }
 
-  /// `drained 40 connections, and reset 1 connection (1 aborted as old master)`; nil when there is nothing to say.
+  /// `drained 40 connections, and reset 1 connection`; nil when there is nothing to say.
   package var note: String? {
     let finished: String? = drained > 0 ? "drained \(counted(Int(clamping: drained), "connection"))" : nil
-    let parts: [String] = [finished, resetNote].compactMap(\.self)
+    let reset: String? = aborted > 0 ? "reset \(counted(Int(clamping: aborted), "connection"))" : nil
+    let told: String? = tickled > 0 ? "told \(counted(Int(clamping: tickled), "client")) to reconnect" : nil
+    let parts: [String] = [finished, reset, told].compactMap(\.self)
     return parts.isEmpty ? nil : parts.joined(separator: ", and ")
-  }
-
-  /// `reset 3 connections (3 tickled as new master)`; nil when there were none.
-  private var resetNote: String? {
-    let parts: [String] = [(aborted, "aborted as old master"), (tickled, "tickled as new master")]
-      .filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
-    guard !parts.isEmpty else { return nil }
-    return "reset \(counted(Int(clamping: aborted &+ tickled), "connection")) (\(parts.joined(separator: ", ")))"
   }
 }

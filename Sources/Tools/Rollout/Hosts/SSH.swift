@@ -11,6 +11,8 @@ package struct SSH {
 
   /// Runs its first argument in bash, as root.
   private static let becomeRoot: String = #"test "$(id -u)" = 0 || set -- sudo -n; exec "$@" bash --norc -c "$0""#
+  /// The packages of the other programs that a host needs.
+  private static let packages: [String: String] = ["systemctl": "systemd", "flock": "util-linux"]
   /// Settings that tell whether ~/.ssh/config has an entry for a name.
   private static let hostSettings: [String] = ["user", "port", "identityfile", "proxyjump", "proxycommand"]
   /// Without these, a host that is off or a path that fails would be waited for without end.
@@ -85,7 +87,7 @@ package struct SSH {
       throw RolloutError(
         .failed,
         "\(node) has no \(quoted(tool))",
-        hint: "each host needs Baton, systemd and util-linux"
+        hint: "install the package \(Self.packages[tool] ?? "baton") on \(node)"
       )
     }
     return ShellHost(node: node, session)
