@@ -168,7 +168,9 @@ final class AgentWatch: Sendable {
     let records = serviceRecords.withLock { $0 }
     guard let status = view.status, let last = records.last else { return false }
     let from = status.time + (.zero - Self.availabilitySpan)
-    let groups: [GroupReport] = status.groups.count <= Self.availabilityLimit ? status.groups : []
+    // The headline needs the outages, however many groups there are.
+    let isFew: Bool = status.groups.count <= Self.availabilityLimit
+    let groups = Array(status.groups.filter { isFew || $0.mayBeDown }.prefix(Self.availabilityLimit))
     // The status may be older than the last record.
     let until: Timestamp = max(status.time, last.time + .milliseconds(1))
     let reports = AvailabilityReport.all(groups, [records], from: from, until: until)

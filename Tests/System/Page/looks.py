@@ -155,6 +155,37 @@ def history(pair: Pair, page: Page) -> list[str]:
     return page.keep("history") + page.keep("history-phone", width=390)
 
 
+def outage(pair: Pair, page: Page) -> list[str]:
+    def text(selector: str) -> str:
+        return page.browser.execute_script("return document.querySelector(arguments[0]).innerText", selector)
+
+    def last_outage(host: str) -> dict:
+        return json.loads(pair.baton(host, "report", "--json"))[0]["outages"][-1]
+
+    pair.baton("alpha", "handover", "web", "--to", "beta")
+    page.wait("handover in")
+    assert page.browser.find_elements("css selector", "rect.handover")
+    pair.services["alpha"].send_signal(signal.SIGKILL)
+    wait_on_card(page, "alpha", "host bad")
+    complaints = page.keep("before-outage")
+    wait_for("beta's daemon to be gone", lambda: not pair.kill_daemon("beta"))
+    page.wait("web has been down for")
+    assert last_outage("alpha")["cause"] in text("#verdict"), text("#verdict")
+    assert "alpha cannot take over" in text("#verdict") and page.browser.title == "web is down: shop"
+    assert "VIPs go down" not in page.text() and page.text().count("beta does not vote") == 1, page.text()
+    complaints += page.keep("outage") + page.keep("outage-phone", "dark", width=390)
+    pair.daemons["beta"] = pair.daemon("beta")
+    page.wait("Degraded")
+    wait_for("equal reports", lambda: abs(last_outage("alpha")["seconds"] - last_outage("beta")["seconds"]) < 0.5)
+    wait_for("one event for the outage", lambda: "no node held it" not in text("#events"))
+    pair.services["alpha"] = pair.serve("alpha")
+    page.wait("Healthy")
+    pair.baton("alpha", "handover", "web", "--to", "alpha")
+    page.wait("web from beta to alpha")
+    print("an outage              page: web is down, for how long and why; both nodes report the same length")
+    return complaints + page.keep("after-outage")
+
+
 # Each leaves the cluster healthy.
 CASES = {
     "first sight": first_sight,
@@ -163,5 +194,6 @@ CASES = {
     "hidden arguments": hidden_arguments,
     "the dashboard": dashboard,
     "history": history,
+    "an outage": outage,
     "a refused file": refused_file,
 }

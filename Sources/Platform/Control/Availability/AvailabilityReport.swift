@@ -17,6 +17,9 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     package var cause: String
     /// Whether it was part of a hiccup that was ridden through, so that the old master's connections went on.
     @Nullable package var riddenThrough: Bool? = false
+
+    /// A planned move that was over before a client repeats its SYN. It counts, but is no cause for alarm.
+    package var isHandover: Bool { planned && until != nil && seconds < 1 }
   }
 
   /// A time of which nothing is known.

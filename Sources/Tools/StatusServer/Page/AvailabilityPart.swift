@@ -31,7 +31,7 @@ struct AvailabilityPart {
     return """
       <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(budget)</p>\(strip)\
       <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \
-      <span class="unknown">no data</span></p>\(outages)</div>
+      <span class="handover">handover</span> <span class="unknown">no data</span></p>\(outages)</div>
       """
   }
 
@@ -52,8 +52,10 @@ struct AvailabilityPart {
   private var strip: HTML {
     let start: Timestamp = report.until + .seconds(-scale.seconds)
     let gaps: [HTML] = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, least: 0) }
-    let bars: [HTML] = report.outages.suffix(500).map {
-      bar("unserved", $0.from, $0.until ?? report.until, least: Self.least)
+    let shown = report.outages.suffix(500)
+    // Outages are drawn last, so that no failback covers one.
+    let bars: [HTML] = (shown.filter(\.isHandover) + shown.filter { !$0.isHandover }).map {
+      bar($0.isHandover ? "handover" : "unserved", $0.from, $0.until ?? report.until, least: Self.least)
     }
     let ticks: [HTML] = zip(["0", "33.3", "66.7", "100"], scale.labels.map { "\($0) ago" } + ["now"]).map { x, label in
       let anchor: String = x == "0" ? "start" : x == "100" ? "end" : "middle"
@@ -77,8 +79,11 @@ struct AvailabilityPart {
   /// In words, because a finger cannot hover over a bar.
   private var outages: HTML {
     var items: [HTML] = report.outages.suffix(Self.listed).reversed().map { outage in
-      let length: String = Duration.seconds(outage.seconds).readable + (outage.until == nil ? " and ongoing" : "")
-      return "<li>\(timeElement(outage.from)) outage of \(length): \(outage.cause)</li>"
+      // The headline has the length so far, and is more recent than this report.
+      if outage.until == nil { return "<li>\(timeElement(outage.from)) ongoing outage: \(outage.cause)</li>" }
+      let length: String = Duration.seconds(outage.seconds).readable
+      let kind: String = outage.isHandover ? "handover in" : "outage of"
+      return "<li>\(timeElement(outage.from)) \(kind) \(length): \(outage.cause)</li>"
     }
     let more: Int = report.outages.count - items.count
     if more > 0 { items.append("<li>and \(more) earlier; <code>baton report</code> lists them</li>") }

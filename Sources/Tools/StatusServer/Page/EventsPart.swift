@@ -7,13 +7,37 @@ struct EventsPart {
   /// How many events are shown at first sight; the others are folded.
   private static let unfolded: Int = 12
 
-  private let events: [EventRecord]
+  private var events: [(last: EventRecord, count: Int)] = []
 
   /// - Parameter events: Oldest first.
-  init(_ events: [EventRecord]) { self.events = events.filter { $0.level != .debug }.reversed() }
+  init(_ events: [EventRecord]) {
+    // A warning that recurs while nothing else happens is shown once.
+    var places: [String: Int] = [:]
+    var outageStarts: [String: Timestamp] = [:]
+    for event in events.reversed() where event.level != .debug {
+      if event.kind == "outage", event.fields["lengthMicroseconds"] != nil, let group = event.group,
+        let age = event.fields["ageMicroseconds"].flatMap({ Int64($0) }), (0..<1 << 50).contains(age)
+      {
+        // A restarted master knows only the end of an outage, and a later event has all of it.
+        let start: Timestamp = event.time + .microseconds(-age)
+        if let whole = outageStarts[group], whole < start, event.fields["origin"] == "unknown" { continue }
+        outageStarts[group] = start
+      }
+      if let place = places[event.message] {
+        self.events[place].count += 1
+        continue
+      }
+      if event.level == .warning || event.level == .error {
+        places[event.message] = self.events.count
+      } else {
+        places = [:]
+      }
+      self.events.append((event, 1))
+    }
+  }
 
   var html: HTML {
-    let items: [HTML] = events.map(item)
+    let items: [HTML] = events.map { item($0.last, count: $0.count) }
     let earlier: [HTML] = Array(items.dropFirst(Self.unfolded))
     let fold: HTML =
       "<details id=\"earlier\"><summary>\(counted(earlier.count, "earlier event"))</summary><ol>\(earlier)</ol></details>"
@@ -25,10 +49,10 @@ struct EventsPart {
       """
   }
 
-  private func item(_ event: EventRecord) -> HTML {
+  private func item(_ event: EventRecord, count: Int) -> HTML {
     """
     <li class="\(event.level.rawValue)\(event.kind == "start" ? " start" : "")">\(timeElement(event.time)) \
-    <span>\(event.message)</span></li>
+    <span>\(event.message)\(count > 1 ? " (\(count) times)" : "")</span></li>
     """
   }
 }

@@ -10,9 +10,10 @@ struct GroupsPart {
   private let status: StatusReport
   /// By the group's name.
   private let availability: [String: AvailabilityReport]
+  private let down: Set<String>
 
-  init(_ status: StatusReport, _ availability: [AvailabilityReport]) {
-    self.status = status
+  init(_ status: StatusReport, _ availability: [AvailabilityReport], down: Set<String> = []) {
+    (self.status, self.down) = (status, down)
     self.availability = Dictionary(availability.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
   }
 
@@ -35,9 +36,8 @@ struct GroupsPart {
     let next = group.standbyNames.joined(separator: ", ")
     let time = status.takeoverTime(of: group).map { " (failover within \($0.readable))" } ?? ""
     let announced: Int = group.virtualAddresses.count { $0.announced == true }
-    let notes = findings.map { "<li class=\"\($0.severity.tone)\">\($0.text)</li>" as HTML }
     return """
-      <li id="group-\(group.name)" class="\(findings.first?.severity.tone ?? "good")">\
+      <li id="group-\(group.name)" class="\(down.contains(group.name) ? "bad" : findings.first?.severity.tone ?? "good")">\
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
       <p class="holder">\(group.holder.prefix)<b>\(group.holder.subject)</b>\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
@@ -46,7 +46,6 @@ struct GroupsPart {
       \(group.moveNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.providerNote(on: status.node).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
-      \(notes.isEmpty ? "" : "<ul class=\"notes\">\(notes)</ul>" as HTML)\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>
       """
   }

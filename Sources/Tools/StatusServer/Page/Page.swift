@@ -30,16 +30,20 @@ struct Page: Sendable {
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
     let findings: [Finding] = (status.findings + (view.services?.findings ?? [])).merged
     let (tone, verdict) = Self.judge(findings)
-    let title = "\(stale == nil ? verdict : "no response"): \(status.cluster)"
+    let outage = OutageHeadline(status, view.availability)
+    let summary: HTML = tone == "good" ? "<p>\(Self.summary(status.groups))</p>" : ""
+    let headline: HTML = outage?.html ?? "<h1>\(verdict)</h1>\(summary)"
+    let title = "\(stale == nil ? outage?.title ?? verdict : "no response"): \(status.cluster)"
     self.title = title
     parts = [
       Part(
         name: "verdict",
-        html: stale.map { Self.verdict(status, $0, title) } ?? Self.verdict(status, view.changes, tone, verdict, title)
+        html: stale.map { Self.verdict(status, $0, title) }
+          ?? Self.verdict(status, view.changes, outage == nil ? tone : "bad", headline, title)
       ),
-      Part(name: "findings", html: Self.list(findings)),
+      Part(name: "findings", html: Self.list(stale == nil ? outage?.remaining(findings) ?? findings : findings)),
       Part(name: "hosts", html: HostsPart(status: status, findings: findings).html),
-      Part(name: "groups", html: GroupsPart(status, view.availability).html),
+      Part(name: "groups", html: GroupsPart(status, view.availability, down: outage?.groups ?? []).html),
       Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
       Part(name: "actions", html: ActionsPart(status: status, services: view.services, isStale: stale != nil).html),
@@ -76,12 +80,12 @@ struct Page: Sendable {
     _ status: StatusReport,
     _ changes: [MasterChange],
     _ tone: String,
-    _ verdict: String,
+    _ headline: HTML,
     _ title: String
   ) -> HTML {
     """
     <header id="verdict" class="\(tone)" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
-    <div role="status"><h1>\(verdict)</h1>\(tone == "good" ? "<p>\(summary(status.groups))</p>" : "" as HTML)</div>\
+    <div role="status">\(headline)</div>\
     \(changes.map { line($0, at: status.time) })\
     <p class="faint">as seen from \(status.node) at <time datetime="\(status.time)">\(clock(status)) UTC</time></p></header>
     """
@@ -104,7 +108,7 @@ struct Page: Sendable {
     // The line names both nodes already.
     let cause: String? = change.cause?.replacing("handed over to \(change.to): ", with: "")
       .replacing("handed over by \(change.from): ", with: "")
-    let outage: String = change.outage.map { ", outage \($0.readable)" } ?? ""
+    let outage: String = change.outage.map { "\(change.isPlanned == true ? " in" : ", outage") \($0.readable)" } ?? ""
     return """
       <p class="change"><b>Last \(kind) \(time):</b> \(change.group) from \(change.from) to \(change.to)\(outage)\
       \(cause.map { " (\($0))" } ?? "")</p>
@@ -124,11 +128,12 @@ struct Page: Sendable {
 
   private static func list(_ findings: [Finding]) -> HTML {
     let items = findings.map { finding -> HTML in
-      let groups = HTML(finding.groups.prefix(8).map { " <a href=\"#group-\($0)\">\($0)</a>" })
-      let more = finding.groups.count - 8
+      let links: [HTML] = finding.groups.map { " <a href=\"#group-\($0)\">\($0)</a>" }
+      let (groups, rest) = (HTML(links.prefix(8)), HTML(links.dropFirst(8)))
+      let more: HTML = rest.isEmpty ? "" : "<details><summary>and \(links.count - 8) more</summary>\(rest)</details>"
       return """
         <li class="\(finding.severity.tone)">\(finding.text)\
-        \(finding.groups.isEmpty ? "" : ": \(groups)" as HTML)\(more > 0 ? " and \(more) more" : "")</li>
+        \(finding.groups.isEmpty ? "" : ": \(groups)" as HTML)\(more)</li>
         """
     }
     guard !items.isEmpty else { return "<ul id=\"findings\" hidden></ul>" }

@@ -35,7 +35,7 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
   for outage in report.outages {
     table.add(
       Cell("\(outage.from)"),
-      Cell(Duration.seconds(outage.seconds).readable, outage.planned ? .plain : .warning),
+      Cell(Duration.seconds(outage.seconds).readable, outage.isHandover ? .plain : .warning),
       outage.until == nil
         ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : outage.riddenThrough == true ? "hiccup" : ""),
       Cell(outage.origin == "people" ? "operator" : outage.origin, outage.origin == "unknown" ? .faint : .plain),
