@@ -9,6 +9,7 @@ package struct FileContent {
   package let bytes: [UInt8]
   /// The permission bits, as in `0o600`.
   package let permissions: mode_t
+  package let group: gid_t
 
   /// Reads a file.
   ///
@@ -25,7 +26,7 @@ package struct FileContent {
     case S_IFDIR: throw FileError("cannot read it", code: EISDIR)
     default: throw FileError(message: "is not a regular file")
     }
-    permissions = information.st_mode & 0o7777
+    (permissions, group) = (information.st_mode & 0o7777, information.st_gid)
     bytes = try Self.read(descriptor, limit: limit)
   }
 

@@ -200,7 +200,7 @@ final class FakeHost: RemoteHost {
     files.keys.filter { $0.hasPrefix(UsualPaths.witness) && $0.hasSuffix(".yaml") }.sorted()
   }
 
-  func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile {
+  func write(_ bytes: [UInt8], to path: String, access: FileAccess) throws(RolloutError) -> HostFile {
     try cluster.willChange()
     put(bytes, at: path)
     return files[path] ?? HostFile(bytes: bytes, changed: cluster.tick())

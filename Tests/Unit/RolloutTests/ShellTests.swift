@@ -26,20 +26,43 @@ import Testing
     let path: String = directory + "/new/-it's \"$(echo)\" `x` \\ é\n*"
     let bytes: [UInt8] = (0..<5000).map { UInt8(truncatingIfNeeded: $0) }
     #expect(try host.read(path) == nil && host.missing([path, directory]) == [path])
-    let written: HostFile = try host.write(bytes, to: path, mode: 0o600)
+    let written: HostFile = try host.write(bytes, to: path, access: .rootOnly)
     #expect(try host.read(path) == written && mode(path) == 0o600)
     #expect(try Array(Data(contentsOf: URL(fileURLWithPath: path))) == bytes)
     #expect(throws: RolloutError.self) { try host.read(self.directory) }
-    #expect(throws: RolloutError.self) { try host.write(bytes, to: path + "/below", mode: 0o600) }
+    #expect(throws: RolloutError.self) { try host.write(bytes, to: path + "/below", access: .rootOnly) }
   }
 
   @Test func `a file keeps its mode, and a link its target`() throws {
     let host = ShellHost(node: "alpha", try session())
-    _ = try host.write([1], to: directory + "/file", mode: 0o640)
+    _ = try host.write([1], to: directory + "/file", access: .rootOnly)
+    chmod(directory + "/file", 0o640)
     try FileManager.default.createSymbolicLink(atPath: directory + "/link", withDestinationPath: "file")
-    _ = try host.write([2], to: directory + "/link", mode: 0o644)
+    _ = try host.write([2], to: directory + "/link", access: FileAccess(mode: 0o644))
     #expect(try host.read(directory + "/file")?.bytes == [2] && mode(directory + "/file") == 0o640)
     #expect(try FileManager.default.contentsOfDirectory(atPath: directory).sorted() == ["file", "link", "lock"])
+  }
+
+  @Test func `a file gets no reader that its source lacks`() throws {
+    let host = ShellHost(node: "alpha", try session())
+    let path = directory + "/file"
+    _ = try host.write([1], to: path, access: FileAccess(mode: 0o640))
+    #expect(try mode(path) == 0o600)
+    let group = try FileManager.default.attributesOfItem(atPath: path)[.groupOwnerAccountName] as? String
+    let cases: [(FileAccess, Int)] = [
+      (.rootOnly, 0o600), (.rotatedKey, 0o640), (FileAccess(mode: 0o644, group: "strangers"), 0o644),
+      (FileAccess(mode: 0o640, group: group), 0o640), (FileAccess(mode: 0o640, group: "strangers"), 0o600),
+    ]
+    for (access, expected) in cases {
+      chmod(path, 0o666)
+      _ = try host.write([2], to: path, access: access)
+      #expect(try mode(path) == expected, "\(access)")
+    }
+    // Only root can give a file away.
+    _ = chown(path, 12345, .max)
+    _ = try host.write([3], to: path, access: .rootOnly)
+    var status = stat()
+    #expect(stat(path, &status) == 0 && status.st_uid == geteuid())
   }
 
   @Test func `the lock ends with the connection`() throws {

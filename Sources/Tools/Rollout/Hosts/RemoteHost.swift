@@ -8,8 +8,8 @@ package protocol RemoteHost: AnyObject {
 
   /// Nil if there is no such file.
   func read(_ path: String) throws(RolloutError) -> HostFile?
-  /// Replaces a file atomically. An existing file keeps its owner and mode.
-  func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile
+  /// Replaces a file atomically. An existing file keeps as much of its owner and mode as `access` allows.
+  func write(_ bytes: [UInt8], to path: String, access: FileAccess) throws(RolloutError) -> HostFile
   /// The paths of the configurations in the witness's directory.
   func witnessFiles() throws(RolloutError) -> [String]
   /// Those of these files that do not exist.
@@ -25,6 +25,19 @@ package protocol RemoteHost: AnyObject {
   func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer
   /// What the daemon has logged since the last order.
   func log(at place: Place) throws(RolloutError) -> [String]
+}
+
+/// The widest access that a written file may grant.
+package struct FileAccess: Sendable {
+  static let rootOnly = FileAccess(mode: 0o600)
+  /// A rotated key has no source, and keeps the readers of the key that it replaces.
+  static let rotatedKey = FileAccess(mode: 0o640)
+
+  let mode: UInt16
+  /// The only group that may keep its access to a private file; nil for any.
+  let group: String?
+
+  package init(mode: UInt16, group: String? = nil) { (self.mode, self.group) = (mode & 0o777 | 0o600, group) }
 }
 
 /// What the service manager is to do. Starting and stopping outlast a reboot.

@@ -65,16 +65,25 @@ final class ShellHost: RemoteHost {
     return HostFile(bytes: Array(output.dropFirst(line.count + 1)), changed: changed)
   }
 
-  func write(_ bytes: [UInt8], to path: String, mode: UInt16) throws(RolloutError) -> HostFile {
+  /// Gives `$new` the owner and mode of `$file`, within the mode `$3` and the group `$4`. The owner can read a file too, so a
+  /// private one stays only with the daemons' users.
+  private static let limitAccess: String = [
+    #"mode=$(($3 & 4 ? 0644 : 0600))"#,
+    #"if [ -e "$file" ]; then mode=0$(stat -c %a "$file"); chgrp --reference="$file" "$new""#,
+    #"case $(($3 & 4)):$(stat -c %U "$file") in 4:* | 0:baton | 0:baton-voter) chown --reference="$file" "$new" ;; esac"#,
+    #"(($3 & 4)) || [ -z "$4" ] || [ "$4" = "$(stat -c %G "$file")" ] || mode=$((mode & 0700)); fi"#,
+    #"chmod "$(printf %o $((mode & $3)))" "$new""#,
+  ].joined(separator: "; ")
+
+  func write(_ bytes: [UInt8], to path: String, access: FileAccess) throws(RolloutError) -> HostFile {
     let (status, output) = try run(
       [
         "set -e", #"file=$(realpath -m -- "$1")"#, #"new=${file%/*}/.baton-apply.new"#, #"trap 'rm -f "$new"' EXIT"#,
         #"(umask 022; mkdir -p "${file%/*}")"#, #"rm -f "$new""#, #"printf %s "$2" | base64 -d >"$new""#,
-        #"if [ -e "$file" ]; then chown --reference="$file" "$new"; chmod --reference="$file" "$new""#,
-        #"else chmod "$3" "$new"; fi"#, #"sync "$new""#, #"mv -fT "$new" "$file""#, #"sync "${file%/*}""#,
+        Self.limitAccess, #"sync "$new""#, #"mv -fT "$new" "$file""#, #"sync "${file%/*}""#,
         Self.printChangeTime,
       ],
-      [path, Data(bytes).base64EncodedString(), String(mode, radix: 8)]
+      [path, Data(bytes).base64EncodedString(), "0" + String(access.mode, radix: 8), access.group ?? ""]
     )
     guard status == 0, let changed = Self.time(output.dropLast()) else { throw failure("write \(path)", output) }
     return HostFile(bytes: bytes, changed: changed)

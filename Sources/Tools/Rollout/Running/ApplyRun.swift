@@ -123,7 +123,7 @@ package struct ApplyRun {
     for host in cluster.running {
       guard let bytes = cluster.inForce[host.node]?.bytes(for: host) else { continue }
       if let record = host.record, record.file.bytes == bytes, !host.hasLoaded(record.file) { continue }
-      _ = try fleet.host(host.node).write(bytes, to: host.place.recordPath, mode: 0o600)
+      _ = try fleet.host(host.node).write(bytes, to: host.place.recordPath, access: .rootOnly)
     }
   }
 
@@ -159,7 +159,7 @@ package struct ApplyRun {
           ClusterFile.goal(of: edited.shared) == target.shared
         else { continue }
         let path: String = host.place.path + ".rejected"
-        _ = try fleet.host(host.node).write(target.bytes(for: host), to: path, mode: 0o600)
+        _ = try fleet.host(host.node).write(target.bytes(for: host), to: path, access: .rootOnly)
         notes.append("yours is kept as \(path) on \(host.node)")
       }
       let cluster: ClusterState = try fleet.survey(for: old)

@@ -21,7 +21,7 @@ package struct RotationRun {
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
     guard try options.mayBegin("Replace the key?", console) else { return }
-    var runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster)
+    var runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster, keyAccess: .rotatedKey)
     var begun: [(step: Step, round: Int)] = []
     do throws(RolloutError) {
       try runner.run(rounds) { begun.append(($0, $1)) }

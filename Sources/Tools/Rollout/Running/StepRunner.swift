@@ -14,8 +14,8 @@ package struct RolloutOptions: Sendable {
   package var named: Set<String> = []
   /// Identifies this run's operator to another run that finds a host locked.
   package var owner: String = ""
-  /// That of a configuration on a host that has none yet.
-  package var mode: UInt16 = 0o644
+  /// The permissions of the operator's file.
+  package var access = FileAccess(mode: 0o644)
 
   package init() {}
 }
@@ -29,6 +29,7 @@ struct StepRunner {
   let before: ClusterState
   /// While an old file is put back, a host is not asked to be any healthier than it is.
   var isRollback: Bool = false
+  var keyAccess: FileAccess = .rootOnly
 
   /// A daemon gives up reading its files after this time, and one of 0.1.0 refuses them in silence.
   private static let loadTimeout: Duration = .seconds(10)
@@ -89,8 +90,10 @@ struct StepRunner {
     let former: DaemonState? = try daemons([step.node])[step.node]
     if step.action == .stop { return try stop(step) }
     var written: HostFile?
-    if let key = step.key { written = try host.write(key.bytes, to: key.path, mode: 0o600) }
-    if let file = step.file { written = try host.write(file.bytes(for: step.host), to: place.path, mode: options.mode) }
+    if let key = step.key { written = try host.write(key.bytes, to: key.path, access: keyAccess) }
+    if let file = step.file {
+      written = try host.write(file.bytes(for: step.host), to: place.path, access: options.access)
+    }
     guard step.action != .write else { return }
     let verification = StepVerification(
       step: step,
@@ -115,7 +118,7 @@ struct StepRunner {
       }
       throw failure
     }
-    if let file = step.file { _ = try host.write(file.bytes(for: step.host), to: place.recordPath, mode: 0o600) }
+    if let file = step.file { _ = try host.write(file.bytes(for: step.host), to: place.recordPath, access: .rootOnly) }
   }
 
   private func activate(_ step: Step, _ verification: StepVerification) throws(RolloutError) {
@@ -155,7 +158,7 @@ struct StepRunner {
     try give(.stop, step)
     // With a file that does not name it, a host that has left takes nothing even if it is started again.
     if let file = step.file {
-      _ = try fleet.host(step.node).write(file.bytes(for: step.host), to: step.host.place.path, mode: options.mode)
+      _ = try fleet.host(step.node).write(file.bytes(for: step.host), to: step.host.place.path, access: options.access)
     }
     // A daemon refuses a file without a node that it still hears.
     try wait { () throws(RolloutError) in

@@ -105,7 +105,7 @@ struct RolloutArguments: ParsableArguments {
     do throws(RolloutError) {
       let source = try RolloutSource(file)
       var options = RolloutOptions()
-      (options.isDryRun, options.isForced, options.mode) = (dryRun, force, source.isPrivate ? 0o600 : 0o644)
+      (options.isDryRun, options.isForced, options.access) = (dryRun, force, source.access)
       options.named = Set(destinations.keys)
       options.owner = "process \(getpid()) on \(HostName.current)"
       if let timeout { options.timeout = .seconds(timeout.seconds) }
@@ -127,8 +127,7 @@ struct RolloutArguments: ParsableArguments {
 /// The operator's file.
 struct RolloutSource {
   let file: ClusterFile
-  /// Whether others may not read it.
-  let isPrivate: Bool
+  let access: FileAccess
   private let path: String
   private let bytes: [UInt8]
 
@@ -145,7 +144,10 @@ struct RolloutSource {
         hint: isFirst ? "`baton init` writes one" : error.suggestion
       )
     }
-    (bytes, isPrivate) = (ClusterFile.goal(of: content.bytes), content.permissions & S_IROTH == 0)
+    // Group numbers differ between hosts.
+    let group: String? = (try? GroupDatabase(path: GroupDatabase.systemPath))?.name(of: content.group)
+    access = FileAccess(mode: UInt16(content.permissions), group: group ?? "\(content.group)")
+    bytes = ClusterFile.goal(of: content.bytes)
     file = try ClusterFile(bytes, name: path)
   }
 
