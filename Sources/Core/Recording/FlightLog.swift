@@ -80,6 +80,42 @@ package struct FlightLog: Sendable {
     return turns
   }
 
+  /// A copy of a log, up to any damage, in which the inputs without a short form are changed.
+  static func rewrite(_ bytes: ArraySlice<UInt8>, _ change: (ArraySlice<UInt8>) -> [UInt8]) -> [UInt8] {
+    var reader = TreeReader(bytes)
+    var copy: [UInt8] = []
+    while let entry: [UInt8] = try? copyEntry(&reader, change) { copy += entry }
+    return copy
+  }
+
+  private static func copyEntry(_ reader: inout TreeReader, _ change: (ArraySlice<UInt8>) -> [UInt8]) throws -> [UInt8]
+  {
+    var writer = TreeWriter()
+    func copyNumber() throws -> UInt64 {
+      let number: UInt64 = try reader.natural()
+      writer.write(number)
+      return number
+    }
+    func copyContent() throws { writer.write(try reader.content()) }
+    switch Entry(rawValue: UInt8(clamping: try copyNumber())) {
+    case nil: throw RecordingError.damaged("an unknown entry")
+    case .drawn: for _ in 0..<(try copyNumber()) { _ = try copyNumber() }
+    case .turn:
+      _ = try copyNumber()
+      for _ in 0..<(try copyNumber()) {
+        switch Kind(rawValue: UInt8(clamping: try copyNumber())) {
+        case nil: throw RecordingError.damaged("an unknown input")
+        case .timer: break
+        case .heartbeat: try copyContent()
+        case .passed: _ = try (copyNumber(), copyContent(), copyContent(), copyNumber())
+        case .changed: _ = try (copyNumber(), copyNumber())
+        case .other: writer.write(change(try reader.content()))
+        }
+      }
+    }
+    return writer.bytes
+  }
+
   private static func read(
     _ reader: inout TreeReader,
     _ turns: inout [FlightTurn],

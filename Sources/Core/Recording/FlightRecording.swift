@@ -57,6 +57,21 @@ package struct FlightRecording: Sendable {
     end = Array(try reader.content())
   }
 
+  /// The recording as it may be handed to others.
+  package var redacted: FlightRecording {
+    var redactor = Redactor()
+    let clean: [Segment] = segments.map { segment in
+      let log: [UInt8] = FlightLog.rewrite(segment.log[...]) { redactor.redact(encoded: $0) }
+      return Segment(checkpoint: redactor.redact(encoded: segment.checkpoint[...]), log: log)
+    }
+    return FlightRecording(
+      version: version,
+      wallClock: wallClock,
+      segments: clean,
+      end: redactor.redact(encoded: end[...])
+    )
+  }
+
   // MARK: Living through it again
 
   /// Lives through it, from the first checkpoint on.

@@ -12,66 +12,39 @@ package enum ProgramArguments {
         + group.allProbes.compactMap { if case .exec(let probe) = $0.kind { probe.arguments } else { nil } }
     }
     // One command may be the beginning of another.
-    let texts: [(whole: String, program: String)] = Set(commands).filter { $0.count > 1 }
-      .map { (whole: $0.joined(separator: " "), program: $0[0]) }.sorted { $0.whole.count > $1.whole.count }
+    let texts: [(whole: String, program: String)] = Set(commands).filter { !$0.isEmpty }
+      .map { (whole: $0.joined(separator: " "), program: String($0[0].prefix { $0 != " " })) }.sorted {
+        $0.whole.count > $1.whole.count
+      }
     return lines.map { line in
       texts.first { line.contains($0.whole) }.map { line.replacing($0.whole, with: $0.program) } ?? line
     }
   }
 
-  /// The text of a file with a mark in place of each argument. It is for reading, and may be YAML no longer.
+  /// A file's settings with a mark in place of arguments, URL queries and `send` texts. Comments and unused templates are left
+  /// out, since they may hold the same.
   ///
-  /// - Returns: Nil when the file is not YAML, so that its arguments cannot be found.
+  /// - Returns: Nil when the file is invalid, so that a secret could stand anywhere.
   package static func hidden(inFile bytes: [UInt8], mark: String) -> String? {
-    guard let root = ConfigurationText.root(of: bytes, DiagnosticCollector(file: "")) else { return nil }
-    var starts: [SourcePosition: Bool] = [:]
-    collect(root, isCommand: false, into: &starts)
-    var (result, isHiding): (String, Bool) = ("", false)
-    let lines: [Substring] = DecodedText(bytes).text.split(
-      omittingEmptySubsequences: false,
-      whereSeparator: \.isNewline
-    )
-    for (row, line) in lines.enumerated() {
-      // An argument lasts until the next key or value, which may be many lines on.
-      var isIndentation: Bool = true
-      for (column, scalar) in line.unicodeScalars.enumerated() {
-        if let isArgument = starts[SourcePosition(line: row + 1, column: column + 1)] {
-          isHiding = isArgument
-          if isArgument { result += "\(mark) " }
-        }
-        isIndentation = isIndentation && scalar == " "
-        if !isHiding || isIndentation { result.unicodeScalars.append(scalar) }
-      }
-      if row < lines.count - 1 { result += "\n" }
-    }
-    return result
+    guard let tree = ConfigurationTree(bytes: bytes), let node: String = tree["nodes"]?.entries.first?.key,
+      (try? NodeConfiguration.parse(bytes: bytes, fileName: "", hostName: "", node: node, tick: .milliseconds(1)))
+        != nil
+    else { return nil }
+    return hidden(in: tree, key: "", mark: mark).text
   }
 
-  /// Notes where each key and value starts, and whether it is an argument.
-  private static func collect(_ node: YAMLNode, isCommand: Bool, into starts: inout [SourcePosition: Bool]) {
-    func note(_ position: SourcePosition, isArgument: Bool) {
-      let place = SourcePosition(line: position.line, column: position.column)
-      starts[place] = isArgument || starts[place] == true
-    }
-    note(node.position, isArgument: false)
-    switch node.content {
-    case .scalar(let text): note(node.position, isArgument: isCommand && text.contains(" "))
-    case .sequence(let items) where isCommand:
-      for (index, item) in items.enumerated() { note(item.position, isArgument: index > 0) }
-    // An alias's content is visited at its anchor.
-    case .sequence(let items) where node.position.aliasLine == 0:
-      for item in items { collect(item, isCommand: false, into: &starts) }
-    case .mapping(let entries) where node.position.aliasLine == 0:
-      for entry in entries {
-        note(entry.key.position, isArgument: false)
-        let key: String = entry.key.value
-        collect(
-          entry.value,
-          isCommand: ["exec", "command", "provider"].contains(key) || Hook(rawValue: key) != nil,
-          into: &starts
-        )
-      }
-    case .sequence, .mapping, .empty, .unusable: break
+  private static func hidden(in tree: ConfigurationTree, key: String, mark: String) -> ConfigurationTree {
+    switch tree {
+    case .list(let words) where ["exec", "command", "provider"].contains(key) || Hook(rawValue: key) != nil:
+      let program: ConfigurationTree = .scalar(String((words.first?.word ?? "").prefix { $0 != " " }))
+      return words == [program] ? tree : .list([program, .scalar(mark)])
+    case .scalar where key == "send": return .scalar(mark)
+    case .scalar(let url) where key == "http" && url.contains("?"):
+      return .scalar("\(url.prefix { $0 != "?" })?\(mark)")
+    case .list(let items): return .list(items.map { hidden(in: $0, key: key, mark: mark) })
+    case .mapping(let entries):
+      return .mapping(entries.map { .init(key: $0.key, value: hidden(in: $0.value, key: $0.key, mark: mark)) })
+    case .scalar, .empty: return tree
     }
   }
 }

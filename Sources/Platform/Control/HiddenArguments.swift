@@ -1,5 +1,5 @@
-// The arguments of `exec` probes and hooks may hold passwords, so only root gets them. Everybody else sees the program alone,
-// under the same keys.
+// The arguments of `exec` probes and hooks, and the queries of URLs, may hold passwords, so only root gets them. Everybody else
+// sees the program or the path alone, under the same keys.
 
 extension Response {
   /// The answer for a user other than root.
@@ -37,7 +37,7 @@ extension GroupReport {
     report.probes = probes.map(\.withoutArguments)
     report.hooks = hooks?.map { hook in
       var hook: HookReport = hook
-      hook.command = Array(hook.command.prefix(1))
+      hook.command = hook.command.prefix(1).map { String($0.prefix { $0 != " " }) }
       return hook
     }
     return report
@@ -47,9 +47,10 @@ extension GroupReport {
 extension ProbeReport {
   /// A path with a space in it is cut there too: it may be a command line written as one word.
   fileprivate var withoutArguments: ProbeReport {
-    guard kind == "exec" else { return self }
+    guard kind == "exec" || kind == "http" else { return self }
+    let end: Unicode.Scalar = kind == "exec" ? " " : "?"
     var report: ProbeReport = self
-    report.target = String(String.UnicodeScalarView(target.unicodeScalars.prefix { $0 != " " }))
+    report.target = String(String.UnicodeScalarView(target.unicodeScalars.prefix { $0 != end }))
     return report
   }
 }

@@ -12,7 +12,8 @@ enum Bundle {
   private static let commands = [
     "uname -a", "cat /etc/os-release", "ip -brief address", "ip route show table all | head -n 200", "ip rule",
     "nft list tables", "sysctl -a 2>/dev/null | grep -E 'rp_filter|arp_(ignore|announce)|promote_secondaries'",
-    "systemctl status --no-pager --lines=0 batond baton-helper baton-web",
+    // `systemctl status` would list running scripts with their arguments.
+    "systemctl show --property=Id,ActiveState,SubState,Result,NRestarts,StateChangeTimestamp,DropInPaths 'baton*'",
     "journalctl --unit batond --lines 300 --no-pager --output short-precise",
   ]
 
@@ -26,7 +27,7 @@ enum Bundle {
     parts.append(part("baton metrics", (try? client.stats()).map(Metrics.text) ?? "no response"))
     let file = try? FileContent(path: configuration, limit: ConfigurationText.maximumSize)
     let text: String? = file.map { file in
-      ProgramArguments.hidden(inFile: file.bytes, mark: Redaction.mark) ?? "not YAML, so it cannot be redacted"
+      ProgramArguments.hidden(inFile: file.bytes, mark: Redaction.mark) ?? "invalid, so it cannot be redacted"
     }
     parts.append(part(configuration, text ?? "cannot be read"))
     for command in commands { parts.append(part(command, output(of: command))) }
@@ -53,7 +54,7 @@ enum Bundle {
   }
 }
 
-/// Takes out of a text what others must not know: what follows a word for a secret on its line, who logs in to a URL,
+/// Takes out of a text what others must not know: what follows a word for a secret on its line, the login and query of a URL,
 /// and anything that looks like a key.
 enum Redaction {
   private static let words = [
@@ -63,26 +64,14 @@ enum Redaction {
 
   static func clean(_ text: String) -> String {
     let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
-    let markers: [String] = words + lines.flatMap(anchorsOfSecrets).uniqued()
-    return lines.map { clean(line: Array($0.utf8), after: markers) }.joined(separator: "\n")
+    return lines.map { clean(line: Array($0.utf8)) }.joined(separator: "\n")
   }
 
-  /// `password: *name` has its secret in another line, after `&name`.
-  private static func anchorsOfSecrets(in line: Substring) -> [String] {
-    guard line.utf8.contains(UInt8(ascii: "*")) else { return [] }
-    let lower: String = line.lowercased()
-    guard let end = words.compactMap({ lower.firstRange(of: $0)?.upperBound }).min() else { return [] }
-    return lower[end...].split(separator: "*", omittingEmptySubsequences: false).dropFirst().compactMap { rest in
-      let name: Substring = rest.prefix { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" }
-      return name.isEmpty ? nil : "&\(name)"
-    }
-  }
-
-  private static func clean(line: [UInt8], after words: [String]) -> String {
+  private static func clean(line: [UInt8]) -> String {
     let lower = line.map { (65...90).contains($0) ? $0 + 32 : $0 }
     let ends = words.compactMap { word in lower.firstRange(of: Array(word.utf8))?.upperBound }
-    if let end = ends.min() { return String(decoding: line[..<end], as: UTF8.self) + " \(mark)" }
-    return String(decoding: withoutKeys(withoutLogins(line)), as: UTF8.self)
+    let kept: [UInt8] = ends.min().map { Array(line[..<$0]) + Array(" \(mark)".utf8) } ?? line
+    return String(decoding: withoutKeys(withoutQuery(withoutLogins(kept))), as: UTF8.self)
   }
 
   /// `scheme://user:password@host`
@@ -93,6 +82,14 @@ enum Redaction {
     }
     guard let end = authority.lastIndex(of: UInt8(ascii: "@")) else { return line }
     return line[..<start] + Array(mark.utf8) + withoutLogins(Array(line[end...]))
+  }
+
+  /// `scheme://host/path?query`, and the rest of its line.
+  private static func withoutQuery(_ line: [UInt8]) -> [UInt8] {
+    guard let start = line.firstRange(of: Array("://".utf8))?.upperBound,
+      let end = line[start...].firstIndex(of: UInt8(ascii: "?"))
+    else { return line }
+    return Array(line[...end]) + Array(mark.utf8)
   }
 
   /// A key has 32 hexadecimal digits or more; a fingerprint has fewer.

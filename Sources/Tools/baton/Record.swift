@@ -9,7 +9,8 @@ struct Record: ParsableCommand {
     discussion: """
       The daemon records the inputs of its decisions for the last few minutes. This command writes them to a file and \
       prints its path. A dump is also written when the agent dies, loses its lease or sees another master. It contains \
-      no keys. `simulate replay FILE`, built from the same version, replays the decisions.
+      no keys, arguments of programs, URL queries or `send` texts. `simulate replay FILE`, built from the same version, \
+      replays the decisions.
       """
   )
 

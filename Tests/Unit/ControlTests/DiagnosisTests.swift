@@ -82,16 +82,12 @@ struct DiagnosisTests {
       ("  redis: { password: hunter2 }", "  redis: { password (left out)"),
       ("headers: { Authorization: Basic aGk= }", "headers: { Authorization (left out)"),
       ("http: https://joe:hunter2@example.org/a", "http: https://(left out)@example.org/a"),
+      ("GET http://127.0.0.1/a?k=hunter2&token=x", "GET http://127.0.0.1/a?(left out)"),
       ("1 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff", "1 (left out)"),
       ("configuration 9f3c21aa00b1c2d3 at 192.0.2.1", "configuration 9f3c21aa00b1c2d3 at 192.0.2.1"),
     ]
   )
   func redaction(text: String, clean: String) { #expect(Redaction.clean(text) == clean) }
-
-  @Test func `a password is left out where its anchor is`() {
-    let text: String = "x-a: &Old hunter2\nx-b: &fast 1s\ninterval: *fast\npassword: *Old"
-    #expect(Redaction.clean(text) == "x-a: &Old (left out)\nx-b: &fast 1s\ninterval: *fast\npassword (left out)")
-  }
 
   @Test func `check reads the usual file unless it is given one`() throws {
     #expect(try Check.parse([]).file == "/etc/baton/baton.yaml")

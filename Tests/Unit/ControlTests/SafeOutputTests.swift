@@ -31,15 +31,36 @@ struct SafeOutputTests {
     #expect(status.withoutArguments.groups[0].hooks?.first?.command == ["/bin/hook"])
   }
 
+  @Test func `a report loses the query of a URL`() {
+    var status: StatusReport = Samples.status
+    (status.groups[0].probes[0].kind, status.groups[0].probes[0].target) = ("http", "GET http://[::1]:80/a?k=hunter2")
+    #expect(status.withoutArguments.groups[0].probes[0].target == "GET http://[::1]:80/a")
+  }
+
+  private func bundled(_ keys: String) -> String? {
+    let file = """
+      x-word: &word hunter2
+      x-command: &command [/bin/x, hunter2]
+      cluster: shop # once had [/bin/x, hunter2]
+      key-file: key
+      nodes: { a: { address: 192.0.2.11 }, b: { address: 192.0.2.12 } }
+      groups: { web: { virtual-addresses: [192.0.2.10/24 on eth0], priority: { a: 2, b: 1 }, \(keys) } }
+      """
+    return ProgramArguments.hidden(inFile: Array(file.utf8), mark: "(out)")
+  }
+
   @Test(arguments: [
-    "a: { exec: [/bin/x, -p, hunter2], rise: 2 }", "hooks:\n  master:\n    - /bin/x\n    - hunter2\nrise: 2\n",
-    "command: [/bin/x, \"ü\n  hunter2\"]\nrise: 2", "x-a: &a hunter2\nexec: [/bin/x, *a]\nrise: 2",
-    "x-a: &a [/bin/x, hunter2]\r\nexec: *a\r\nrise: 2", "a: /bin/x\nexec: /bin/y hunter2\nrise: 2",
-    "\u{feff}exec: [/bin/x,hunter2]\nrise: 2",
+    "probes: { a: { exec: [/bin/x, -p, hunter2] } }", "hooks: { master: [/bin/x, *word] }", "provider: *command",
+    "hooks: { fault: { command: [/bin/x hunter2] } }", "probes: { a: { tcp: unix:/bin/x, send: *word } }",
+    "services: { a: { port: 80, servers: [{ address: 10.0.0.1, probe: { http: '/bin/x?hunter2' } }] } }",
   ])
-  func `a file in a bundle loses arguments however they are written`(file: String) throws {
-    let text: String = try #require(ProgramArguments.hidden(inFile: Array(file.utf8), mark: "(out)"))
-    #expect(!text.contains("hunter") && text.contains("/bin/x") && text.contains("rise: 2"), "\(text)")
+  func `a file in a bundle loses arguments, queries and texts to send`(keys: String) throws {
+    let text: String = try #require(bundled(keys))
+    #expect(!text.contains("hunter") && text.contains("/bin/x") && text.contains("192.0.2.10/24 on eth0"), "\(text)")
+  }
+
+  @Test func `an invalid file stays out of a bundle`() {
+    #expect(bundled("probes: { a: { exec: /bin/x, args: [hunter2] } }") == nil)
   }
 
   @Test func `control characters become escapes that JSON understands`() {

@@ -37,6 +37,7 @@ struct StateCodingTests {
     let turns = FlightLog.turns(in: bytes[...])
     #expect(turns.map(\.inputs) == [inputs, [.timer]] && turns.map(\.time.nanoseconds) == [5, 9])
     #expect(turns[0].drawn == [1, .max])
+    #expect(FlightLog.rewrite(bytes[...]) { Array($0) } == bytes)
     // The last turn is cut off where the agent died.
     #expect(FlightLog.turns(in: bytes.dropLast(1)[...]).count == 1)
   }

@@ -32,7 +32,7 @@ package final class FlightFiles: Sendable {
     // A name that sorts by time, and that a shell does not have to be told of.
     let time = "\(Timestamp.now)".filter { $0 != ":" && $0 != "-" }
     let path = "\(directory)/\(time)\(Self.suffix)"
-    try WholeFile.create(path, with: flight.bytes, permissions: 0o600)
+    try WholeFile.create(path, with: flight.redacted.bytes, permissions: 0o600)
     prune()
     journal.note(.recorded(path, because: cause))
     return path
