@@ -35,7 +35,7 @@ package enum AgentError: Error, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .configuration(let errors): errors.description
+    case .configuration(let errors): errors.withoutValues.description
     case .system(let what): what
     }
   }

@@ -184,7 +184,7 @@ final class ClusterMember {
       }
     }
     if applies {
-      for diagnostic in diagnostics { services.journal.warn("\(diagnostic)") }
+      for diagnostic in diagnostics { services.journal.warn("\(diagnostic.withoutValues)") }
       if let file { services.journal.warn("reload refused, keeping the old configuration: \(file.reason)") }
     }
     show(file)

@@ -101,7 +101,7 @@ final class Membership {
   }
 
   private func log(_ complaints: [Diagnostic]) {
-    for complaint in complaints { process.logger.error("\(complaint)") }
+    for complaint in complaints { process.logger.error("\(complaint.withoutValues)") }
     if !complaints.isEmpty { process.logger.error("these files are ignored until the errors are fixed") }
   }
 }
@@ -129,7 +129,7 @@ final class RequestQueue: Sendable {
 extension UnappliedFile {
   /// A configuration with errors, in it or in a file that it names. The first one stands for all.
   init(path: String, mistakes: [Diagnostic]) {
-    let errors: [Diagnostic] = mistakes.filter { $0.severity == .error }
+    let errors: [Diagnostic] = mistakes.filter { $0.severity == .error }.map(\.withoutValues)
     let reason: String =
       errors.first.map { (first: Diagnostic) in
         let place: [String] = (first.file == path ? [] : [first.file]) + (first.line > 0 ? ["line \(first.line)"] : [])

@@ -72,7 +72,7 @@ final class Allowlist: Sendable {
       names.refusal = mistakes.first.map { "\($0)" }
       if mistakes.isEmpty { names.add(configuration) }
     } catch {
-      names.refusal = error.diagnostics.first.map { "\($0)" }
+      names.refusal = error.withoutValues.diagnostics.first.map { "\($0)" }
     }
   }
 

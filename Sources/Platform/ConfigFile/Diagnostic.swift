@@ -45,6 +45,8 @@ package struct Diagnostic: Hashable, Sendable {
   package let message: String
   /// The way out: what to write or to run; nil when the message says it.
   package let suggestion: String?
+  /// Message and suggestion for readers who may not see the file; nil where they quote no value of it.
+  var publicText: UnreadableText?
 
   package init(
     file: String,
@@ -63,6 +65,18 @@ package struct Diagnostic: Hashable, Sendable {
   /// The same, where it does not keep the file from being used.
   package var asWarning: Diagnostic {
     Diagnostic(file: file, position: position, severity: .warning, message: message, suggestion: suggestion)
+  }
+
+  /// The same for log and status, which reach users who may not read the file.
+  package var withoutValues: Diagnostic {
+    guard let text: UnreadableText = publicText else { return self }
+    return Diagnostic(
+      file: file,
+      position: position,
+      severity: severity,
+      message: text.message,
+      suggestion: text.suggestion
+    )
   }
 
   package var line: Int { position.line }
@@ -88,6 +102,10 @@ package struct ConfigurationErrors: Error, Hashable, Sendable, CustomStringConve
   package init(_ diagnostics: [Diagnostic], awaitedNames: [String] = []) {
     self.diagnostics = diagnostics
     self.awaitedNames = awaitedNames
+  }
+
+  package var withoutValues: ConfigurationErrors {
+    ConfigurationErrors(diagnostics.map(\.withoutValues), awaitedNames: awaitedNames)
   }
 
   /// One line for each.

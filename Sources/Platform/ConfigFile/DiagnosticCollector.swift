@@ -17,6 +17,7 @@ final class DiagnosticCollector {
   var missedNames: [String] = []
   /// By line: characters that may well be meant, and are named only if their line has an error.
   var suspects: [Int: Located<LookAlike>] = [:]
+  var publicWords = PublicWords()
 
   init(file: String) {
     self.file = file

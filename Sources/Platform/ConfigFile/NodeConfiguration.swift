@@ -112,10 +112,10 @@ extension NodeConfiguration {
     network: LocalNetwork? = nil
   ) throws(ConfigurationErrors) -> NodeConfiguration {
     let diagnostics = DiagnosticCollector(file: fileName)
-    guard let draft = readDraft(bytes, diagnostics) else { throw diagnostics.errors }
+    guard let draft = readDraft(bytes, diagnostics) else { throw diagnostics.publicWords.marking(diagnostics.errors) }
     let check = ConsistencyCheck(draft: draft, diagnostics: diagnostics, hostName: hostName, asNode: node, tick: tick)
     guard let settings = check.settings(), let keyFile = draft.keyFile, !diagnostics.hasErrors else {
-      throw diagnostics.errors
+      throw diagnostics.publicWords.marking(diagnostics.errors)
     }
     Advice(draft: draft, settings: settings, diagnostics: diagnostics, hostName: node == nil ? hostName : nil).give()
     if let network {

@@ -68,7 +68,7 @@ struct Diagnose: ParsableCommand {
         diagnosis.compare(own, with: other, at: path, showsArguments: geteuid() == 0 && bundle == nil)
       }
     } catch {
-      diagnosis.take(error)
+      diagnosis.take(bundle == nil ? error : error.withoutValues)
     }
     Terminal.write(diagnosisText(diagnosis, on: Terminal.canvas))
     if let bundle { try write(diagnosis, client, of: config, to: bundle) }

@@ -99,6 +99,8 @@ final class MappingReader {
         "add, for example, \(quoted(example))"
       )
     }
+    subject.diagnostics.publicWords.add(keysOf: entries)
+    if subject.diagnostics.hasErrors { subject.diagnostics.publicWords.add(asked) }
   }
 
   /// How an unknown key came about, where that shows.

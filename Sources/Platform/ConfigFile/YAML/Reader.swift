@@ -116,6 +116,7 @@ extension Reader {
           "\(subject.name): expected \(limits(count)) \(noun)s, found \(entries.count)"
         )
       }
+      subject.diagnostics.publicWords.add(keysOf: entries)
       return entries.prefix(count.upperBound).compactMap { entry in
         do throws(UnreadableText) {
           try Name.check(entry.key.value, noun)

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Control
+import Glibc
 
 struct Reload: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -49,10 +50,12 @@ struct Reload: ParsableCommand {
   }
 
   private func print(_ report: ReloadReport) {
-    Terminal.complain(report.diagnostics)
+    // Under `systemctl reload` this goes to the journal, where the daemon has logged the errors without their values.
+    let diagnostics: [String] = getenv("MAINPID") == nil ? report.diagnostics : []
+    Terminal.complain(diagnostics)
     for file in report.refusals {
       // Its errors stand above.
-      let isSaid: Bool = file.cause == .invalid && report.diagnostics.contains { $0.contains(": error: ") }
+      let isSaid: Bool = file.cause == .invalid && diagnostics.contains { $0.contains(": error: ") }
       let text: String = isSaid ? "\(file.path) is not in force, because it is invalid" : file.note
       Terminal.complain(check ? text : "reload refused: \(text)")
     }

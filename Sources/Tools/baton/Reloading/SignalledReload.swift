@@ -21,7 +21,9 @@ struct SignalledReload {
     do throws(ConfigurationErrors) {
       fingerprint = try NodeConfiguration.load(path: path, hostName: HostName.current).fingerprint
     } catch {
-      report.refusals = [UnappliedFile(path: path, cause: .invalid, reason: "it is invalid")]
+      report.refusals = [
+        UnappliedFile(path: path, cause: .invalid, reason: "\(error.withoutValues)".replacing("\n", with: "; "))
+      ]
       report.diagnostics = error.diagnostics.map(\.description)
       return report
     }
