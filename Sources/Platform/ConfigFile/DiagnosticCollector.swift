@@ -13,6 +13,7 @@ final class DiagnosticCollector {
   private var errorCount: Int = 0
   private var warningCount: Int = 0
   private var unlisted = 0
+  private var heldWarnings: [Located<UnreadableText>] = []
   /// The nodes' names, once it is an error that this host has none of them.
   var missedNames: [String] = []
   /// By line: characters that may well be meant, and are named only if their line has an error.
@@ -30,6 +31,16 @@ final class DiagnosticCollector {
 
   func warning(at position: SourcePosition, _ message: String, _ suggestion: String? = nil) {
     add(.warning, position, message, suggestion)
+  }
+
+  /// Keeps a warning until the file is known to be valid: ahead of the first error, `limit` warnings would demote it.
+  func holdWarning(at position: SourcePosition, _ text: UnreadableText) {
+    heldWarnings.append(Located(value: text, position: position))
+  }
+
+  func releaseHeldWarnings() {
+    for held in heldWarnings { warning(at: held.position, held.value.message, held.value.suggestion) }
+    heldWarnings = []
   }
 
   /// An error that YAML may have noticed some lines after its cause.

@@ -51,7 +51,7 @@ private func complaints(_ text: String) -> [String] {
   )
   #expect(
     complaints("{ master: notify.sh }") == [
-      "baton.yaml:16:22: error: `master`: expected the absolute path of a program, found `notify.sh`"
+      "baton.yaml:16:22: error: `master`: expected the absolute path of a program, found `notify.sh`; write `[/PATH/TO/notify.sh]`"
     ]
   )
   #expect(complaints("{ master: /bin/true, timeout: 1h }").count == 1)

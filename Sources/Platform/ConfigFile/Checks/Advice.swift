@@ -18,6 +18,8 @@ struct Advice {
   func give() {
     adviseOnInterval()
     adviseOnNodes()
+    diagnostics.releaseHeldWarnings()
+    for group in draft.groups { TargetAdvice(group: group, nodes: draft.nodes, diagnostics: diagnostics).give() }
     adviseOnMajority()
     for (group, values) in zip(draft.groups, settings.groups) where values.supports(.preemption) {
       let ranking = values.ranking(of: settings.nodes)

@@ -1,5 +1,5 @@
 // The files that probes need: certificates, keys and passwords. Whether they are there is said when the configuration
-// is read, not an hour after a restart; what stands in them is for the probe to say.
+// is read, not an hour after a restart.
 
 import Base
 import Health
@@ -23,6 +23,29 @@ package enum ProbeFiles {
     guard diagnostics.isEmpty else { throw ConfigurationErrors(diagnostics) }
   }
 
+  /// Warns of the probes' password files that are empty or open to other users. Earlier releases accept both.
+  package static func passwordWarnings(_ configuration: NodeConfiguration) -> [Diagnostic] {
+    let paths: [String] = configuration.settings.ownGroups.flatMap(\.allProbes).compactMap(\.kind.passwordFile)
+    return paths.uniqued().flatMap { (path: String) -> [Diagnostic] in
+      guard let file = try? FileContent(path: path, limit: maximumSize) else { return [] }
+      var flaws: [(message: String, remedy: String)] = []
+      if DecodedText(file.bytes).utf8.prefix(while: { $0 != UInt8(ascii: "\n") }).isEmpty {
+        flaws.append(
+          ("a probe's password file begins with no password, so the probe fails", "put it in the first line of \(path)")
+        )
+      }
+      if file.permissions & 0o027 != 0 {
+        let mode = String(file.permissions & 0o777, radix: 8)
+        flaws.append(
+          ("users other than its owner have access to a probe's password (mode 0\(mode))", "run `chmod 600 \(path)`")
+        )
+      }
+      return flaws.map {
+        Diagnostic(file: path, position: .wholeFile, severity: .warning, message: $0.message, suggestion: $0.remedy)
+      }
+    }
+  }
+
   /// Why a file cannot be read; nil when it can.
   private static func problem(of path: String, neededBy user: String) -> Diagnostic? {
     do throws(FileError) {
@@ -41,6 +64,15 @@ package enum ProbeFiles {
 }
 
 extension ProbeSpecification.Kind {
+  fileprivate var passwordFile: String? {
+    switch self {
+    case .redis(let probe): probe.passwordFile
+    case .postgres(let probe): probe.passwordFile
+    case .mysql(let probe): probe.passwordFile
+    case .http, .grpc, .tcp, .udp, .dns, .exec, .watch: nil
+    }
+  }
+
   /// The files that it reads.
   package var files: [String] {
     switch self {

@@ -25,11 +25,11 @@ extension Reader where Value == [String] {
     let words = oneOrMore(of: word, "argument", plural: "arguments", count: 1...64)
     return Reader { node, subject in
       if case .scalar(let text) = node.content, text.contains(" ") {
-        // A line of shell is what people write first. Its arguments are not quoted: the message reaches log and status.
+        // A line of shell is what people write first. Its arguments may hold a password, and are not quoted.
         subject.diagnostics.error(
           at: node.position,
           "\(subject.name): expected a list of a program and its arguments, found a command line",
-          "no shell reads it: write \(quoted("[\(text.prefix { $0 != " " }), ARGUMENT, …]"))"
+          "no shell reads it: \(ShellSyntax.rewrite([text]))"
         )
         return nil
       }
@@ -37,9 +37,13 @@ extension Reader where Value == [String] {
       guard path.hasPrefix("/") else {
         subject.diagnostics.error(
           at: node.position,
-          "\(subject.name): expected the absolute path of a program, found \(quoted(path))"
+          "\(subject.name): expected the absolute path of a program, found \(quoted(String(path.prefix { $0 != " " })))",
+          ShellSyntax.rewrite(words)
         )
         return nil
+      }
+      if let flaw: UnreadableText = ShellSyntax.flaw(in: words) {
+        subject.diagnostics.holdWarning(at: node.position, flaw)
       }
       return words
     }
