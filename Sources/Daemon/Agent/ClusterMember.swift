@@ -155,9 +155,12 @@ final class ClusterMember {
 
   /// Judges what the files hold now, and shows the verdict in the status.
   ///
-  /// - Parameter applies: Whether to apply all of it, or else to log why the old configuration stays.
-  /// - Returns: What is not in force afterwards, and the errors in it or the warnings about what was applied.
-  func review(_ successor: ConfigurationSet.Successor, applies: Bool) -> (UnappliedFile?, [Diagnostic]) {
+  /// - Parameter requester: Unless nil, all of it is applied, or the log says why the old configuration stays.
+  /// - Returns: What is not in force afterwards, the errors or warnings, and the changes that were applied.
+  func review(_ successor: ConfigurationSet.Successor, appliedBy requester: String?) -> (
+    UnappliedFile?, [Diagnostic], changes: [String]?
+  ) {
+    var changes: [String]?
     var file: UnappliedFile?
     var diagnostics: [Diagnostic] = []
     switch successor {
@@ -176,19 +179,20 @@ final class ClusterMember {
       } catch {
         file = UnappliedFile(path: new.path, cause: .unsafe, reason: "\(error)")
       }
-      if file == nil, applies {
-        apply(new, ports)
+      if file == nil, let requester {
+        changes = new.changes(from: loaded)
+        apply(new, ports, noting: .reloaded(by: requester, changes: changes ?? []))
         diagnostics = new.configuration.warnings
       } else {
         file = file ?? changed.map(UnappliedFile.init(changed:))
       }
     }
-    if applies {
+    if requester != nil {
       for diagnostic in diagnostics { services.journal.warn("\(diagnostic.withoutValues)") }
       if let file { services.journal.warn("reload refused, keeping the old configuration: \(file.reason)") }
     }
     show(file)
-    return (file, diagnostics)
+    return (file, diagnostics, changes)
   }
 
   private func show(_ file: UnappliedFile?) {
@@ -200,7 +204,7 @@ final class ClusterMember {
     services.show(loaded: path, unapplied: file)
   }
 
-  private func apply(_ new: LoadedConfiguration, _ ports: BoundHealthPorts) {
+  private func apply(_ new: LoadedConfiguration, _ ports: BoundHealthPorts, noting event: HostEvent) {
     let (configuration, settings) = (new.configuration, new.configuration.settings)
     (loaded, self.ports) = (new, ports)
     services.configure(settings)
@@ -209,7 +213,7 @@ final class ClusterMember {
       services.arbiter.configure(configuration)
       host.prepare(for: settings)
     }
-    node.reconfigure(settings, keys: new.keys, ports: ports)
+    node.reconfigure(settings, keys: new.keys, ports: ports) { [journal = services.journal] in journal.note(event) }
     node.speak(settings, new.passwords)
     host?.probe(configuration)
   }

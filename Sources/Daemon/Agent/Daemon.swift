@@ -130,7 +130,7 @@ package final class Daemon {
     switch order {
     case .reload:
       process.manager.reloading()
-      review(only: nil, applies: true)
+      review(only: nil, appliedBy: "SIGHUP")
       reportReady()
     case .wake: for request in requests.take() { run(request) }
     case .stop(let sender):
@@ -147,10 +147,12 @@ package final class Daemon {
 
   private func run(_ request: RequestQueue.Request) {
     switch request {
-    case .look: if !isStopping { review(only: nil, applies: false) }
-    case .reload(let cluster, let check, let all, let reply):
+    case .look: if !isStopping { review(only: nil, appliedBy: nil) }
+    case .reload(let cluster, let check, let all, let client, let reply):
       guard !isStopping else { return reply(.failure(Failure(.refused, "batond is stopping"))) }
-      var report: ReloadReport = review(only: all ? nil : cluster, applies: !check)
+      // Only root may reload.
+      let user: String = RunningProcess.with(id: client)?.login ?? "root"
+      var report: ReloadReport = review(only: all ? nil : cluster, appliedBy: check ? nil : user)
       report.configuration = membership.members[cluster]?.fingerprint ?? ""
       reportClusters()
       reply(.reload(report))
@@ -159,14 +161,14 @@ package final class Daemon {
 
   /// Reads the files, and has the members judge them.
   @discardableResult
-  private func review(only cluster: String?, applies: Bool) -> ReloadReport {
+  private func review(only cluster: String?, appliedBy requester: String?) -> ReloadReport {
     var found = ConfigurationSet(clusters: [])
     do throws(ConfigurationErrors) {
       found = try files.readAgain(timedOn: process.threads.control)
     } catch {
       for member in members { found.mistakes[member.path] = error.diagnostics }
     }
-    let report: ReloadReport = membership.review(found, only: cluster, applies: applies)
+    let report: ReloadReport = membership.review(found, only: cluster, appliedBy: requester)
     files.note(hasUnapplied: members.contains { $0.unapplied != nil })
     return report
   }

@@ -3,6 +3,7 @@
 import Base
 import ConfigFile
 import Control
+import ControlServer
 import Logging
 import Synchronization
 
@@ -37,9 +38,9 @@ final class Membership {
   ///
   /// - Parameters:
   ///   - only: The cluster that is asked about; nil for all, and for those that are new.
-  ///   - applies: Whether the files of these are to be brought into force.
+  ///   - requester: The user or signal that has their files applied; nil only compares.
   /// - Returns: The verdict on them, without a fingerprint.
-  func review(_ found: ConfigurationSet, only: String?, applies: Bool) -> ReloadReport {
+  func review(_ found: ConfigurationSet, only: String?, appliedBy requester: String?) -> ReloadReport {
     var report = ReloadReport(configuration: "")
     let running = Set<String>(members.keys)
     var claimed: Set<String> = []
@@ -47,12 +48,15 @@ final class Membership {
       let successor: ConfigurationSet.Successor = found.successor(of: name, at: member.path, running: running)
       if case .loaded(let new) = successor { claimed.insert(new.path) } else { claimed.insert(member.path) }
       let isAsked: Bool = only == nil || only == name
-      let (refusal, diagnostics) = member.review(successor, applies: applies && isAsked)
+      let (refusal, diagnostics, changes) = member.review(successor, appliedBy: isAsked ? requester : nil)
       guard isAsked else { continue }
+      if let changes {
+        report.changes = (report.changes ?? []) + changes.map { members.count > 1 ? "\(name): \($0)" : $0 }
+      }
       if let refusal { report.refusals.append(refusal) }
       report.diagnostics += diagnostics.map(\.description)
     }
-    if only == nil { reviewNew(found, except: claimed, applies: applies, &report) }
+    if only == nil { reviewNew(found, except: claimed, applies: requester != nil, &report) }
     report.diagnostics = report.diagnostics.uniqued()
     return report
   }
@@ -76,6 +80,7 @@ final class Membership {
       }
       do {
         try join(loaded)
+        report.changes = (report.changes ?? []) + ["joined cluster \(loaded.cluster)"]
         report.diagnostics += loaded.configuration.warnings.map(\.description)
       } catch {
         report.refusals.append(UnappliedFile(path: loaded.path, cause: .invalid, reason: "\(error)"))
@@ -87,8 +92,8 @@ final class Membership {
     for warning in loaded.configuration.warnings { process.logger.warning("\(warning)") }
     let cluster: String = loaded.cluster
     do {
-      members[cluster] = try ClusterMember(loaded, process) { [requests] check, all, reply in
-        requests.post(.reload(cluster: cluster, check: check, all: all, reply: reply))
+      members[cluster] = try ClusterMember(loaded, process) { [requests] check, all, peer, reply in
+        requests.post(.reload(cluster: cluster, check: check, all: all, process: peer.process, reply: reply))
       } didLeave: { [remaining] in
         if remaining.count.subtract(1, ordering: .relaxed).newValue == 0 { Signals.finish() }
       }
@@ -112,7 +117,7 @@ final class RequestQueue: Sendable {
     /// The files may have changed.
     case look
     /// The request `reload`, on the control socket of a cluster.
-    case reload(cluster: String, check: Bool, all: Bool, reply: @Sendable (Response) -> Void)
+    case reload(cluster: String, check: Bool, all: Bool, process: Int32, reply: @Sendable (Response) -> Void)
   }
 
   private let waiting = BatchQueue<Request>()

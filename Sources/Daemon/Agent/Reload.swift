@@ -96,6 +96,18 @@ struct LoadedConfiguration: Sendable {
     return secrets == running.secrets ? nil : configuration.keyFile
   }
 
+  /// Names what differs from a running configuration, in at most a dozen phrases and a count.
+  func changes(from running: LoadedConfiguration) -> [String] {
+    var changes: [String] = []
+    if secrets != running.secrets { changes.append("changed the keys") }
+    if actionToken != running.actionToken { changes.append("changed the action token") }
+    if passwords.changedFile(from: running.passwords) != nil { changes.append("changed a BGP password") }
+    changes += configuration.changes(from: running.configuration)
+    if changes.isEmpty, changedFile(from: running) != nil { return ["changed the order, or another node's settings"] }
+    let limit: Int = 12
+    return changes.count > limit ? changes.prefix(limit) + ["and \(changes.count - limit) more"] : changes
+  }
+
   /// What differs from a running configuration and cannot be changed while running; empty when all can.
   func changesThatNeedRestart(from running: NodeConfiguration) -> [String] {
     ConfigurationChange(from: running, to: configuration).needingRestart

@@ -19,7 +19,7 @@ package protocol NodeAccess: Sendable {
 
 /// Has the daemon read its files again, and answers on some thread. The flags are those of `Command.reload`.
 package typealias Reloader =
-  @Sendable (_ check: Bool, _ all: Bool, _ reply: @escaping @Sendable (Response) -> Void) ->
+  @Sendable (_ check: Bool, _ all: Bool, _ peer: ControlPeer, _ reply: @escaping @Sendable (Response) -> Void) ->
   Void
 
 /// The virtual services. Used on the control loop only.

@@ -71,7 +71,7 @@ package final class RequestRouter: ControlHandler {
       guard let reload = reloader.value else {
         return reply(.failure(Failure(.busy, "the agent is starting", hint: "ask again in a moment")))
       }
-      reload(check, all, reply)
+      reload(check, all, peer, reply)
     case .services(let group):
       look(at: group, reply) { [balancing] report, refusals in
         balancing.report(report, refusals: refusals) { reply(.services($0)) }

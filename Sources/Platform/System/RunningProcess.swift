@@ -20,6 +20,14 @@ package struct RunningProcess: Hashable, Sendable {
     }
   }
 
+  /// The user who logged in to its session, which sudo does not change; nil for a service.
+  package var login: String? {
+    guard let user = (try? SystemFile.text(of: "/proc/\(id)/loginuid")).flatMap({ UInt32($0) }), user != .max else {
+      return nil
+    }
+    return (try? UserDatabase(path: UserDatabase.systemPath))?.user("\(user):0")?.name ?? "\(user)"
+  }
+
   /// Whether it sees the same network as the calling thread, and not that of a container.
   package var sharesNetwork: Bool {
     guard let own = Self.target(of: "/proc/thread-self/ns/net") else { return true }

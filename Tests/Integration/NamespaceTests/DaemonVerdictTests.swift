@@ -1,6 +1,7 @@
 // `baton reload` returns the daemon's verdict, and the status shows a file that is not in force, on a node and on a witness.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -8,11 +9,28 @@ import Testing
 extension BatonTests {
   @Suite("The verdict on a reload")
   struct DaemonVerdictTests {
+    @Test("A reload names its changes, and an interface that does not exist")
+    func changes() throws {
+      try DaemonPair.settled { pair in
+        let beta = pair.beta
+        var plan = DaemonPlan()
+        plan.virtualAddresses += ["10.78.0.5/24 on v9"]
+        try pair.write(plan, on: beta)
+        #expect(try pair.client(of: beta).reload().changes == ["changed virtual-addresses of group web"])
+        try pair.reload(beta)
+        let events = pair.events(of: beta, since: 0)
+        #expect(events.has("configuration", ["changes": "changed virtual-addresses of group web"]))
+        #expect(events.has("configuration", ["by": "SIGHUP", "changes": ""]))
+        #expect(events.filter { $0.kind == "link" }.map(\.message) == ["interface v9 does not exist"])
+        #expect(pair.group(on: beta)?.warnings.contains { $0.hasSuffix("v9 does not exist") } == true)
+      }
+    }
+
     @Test("A refused file fails the command, and is shown until it is put right")
     func refusal() throws {
       try DaemonPair.settled { pair in
         let (alpha, mark) = (pair.alpha, try pair.mark())
-        #expect(try pair.baton(alpha, "reload") == (0, "configuration reloaded\n"))
+        #expect(try pair.baton(alpha, "reload") == (0, "configuration reloaded\n  nothing changed\n"))
         var plan = DaemonPlan()
         plan.cluster = "lba"
         try pair.write(plan, on: alpha)

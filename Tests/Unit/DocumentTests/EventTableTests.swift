@@ -24,7 +24,9 @@ struct EventTableTests {
     }
     let time = Timestamp(milliseconds: 0)
     let records =
-      (sequence(first: firstEvent, next: event(after:)) + otherLevels).map { $0.record(sequence: 1, at: time) }
+      (sequence(first: firstEvent, next: event(after:)) + otherLevels).filter { $0 != .reconfigured }.map {
+        $0.record(sequence: 1, at: time)
+      }
       + hostEvents.map { $0.record(sequence: 1, at: time) }
     expectSame(
       documented,
@@ -137,6 +139,8 @@ private let hostEvents: [HostEvent] = [
   .hookRan(group: "web", hook: "master", run(succeeded: false)),
   .hookSkipped(group: "web", hook: "master", term: 1, cause: "too many wait"),
   .gateRestored,
+  // The journal has it in place of `Event.reconfigured`.
+  .reloaded(by: "root", changes: []),
   .ownAddress(endpoint, .missing),
   .ownAddress(endpoint, nil),
   .heartbeats(from: endpoint, to: endpoint, .began(Errno(code: 1))),

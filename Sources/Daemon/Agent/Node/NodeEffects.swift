@@ -59,7 +59,8 @@ final class NodeEffects: EffectHandler {
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
     case .journal(let plain):
       let event: Event = plain.marking { host?.network.view.exists($0) == false }
-      events.add(event, on: driver.eventLoop)
+      // `HostEvent.reloaded` says that, with details which the node lacks.
+      if event != .reconfigured { events.add(event, on: driver.eventLoop) }
       outages.note(event, for: driver)
       return host?.carryOut(effect, for: driver)
     case .removeAddresses(let group, let operation, _) where host == nil:

@@ -48,6 +48,8 @@ package enum HostEvent: Sendable {
 
   /// This agent began; with what its predecessor left.
   case started(version: String, after: FormerRun?)
+  /// A configuration comes into force, at the request of a user or a signal.
+  case reloaded(by: String, changes: [String])
   /// The wall clock was set.
   case clockSet(by: Duration)
   /// The last minutes of the node were kept in a file.
@@ -80,7 +82,7 @@ package enum HostEvent: Sendable {
     case .arbiter(let arbiter): arbiter.fault == nil ? .info : .warning
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
     case .strayEndpoints(nil): .info
-    case .recorded, .routing(.accepted), .reset: .info
+    case .recorded, .routing(.accepted), .reset, .reloaded: .info
     case .service(let event): event.level
     case .bgp(let event): event.level
     case .provider(_, let event): event.level
@@ -98,7 +100,7 @@ package enum HostEvent: Sendable {
     case .provider(let group, _): group
     case .action(let event): event.group
     case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
-    case .strayEndpoints, .bgp: nil
+    case .strayEndpoints, .bgp, .reloaded: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
       nil
@@ -127,6 +129,7 @@ package enum HostEvent: Sendable {
     case .provider: "provider"
     case .outage: "outage"
     case .started: "start"
+    case .reloaded: "configuration"
     case .clockSet: "clock"
     case .recorded: "recording"
     }
@@ -165,6 +168,8 @@ package enum HostEvent: Sendable {
       (group.map { "\($0): " } ?? "")
         + (ConnectionsReport(listed: 0, aborted: count.aborted, tickled: count.tickled).note ?? "reset nothing")
     case .started(let version, let former): "agent started, version \(version)" + (former.map { "; \($0)" } ?? "")
+    case .reloaded(let requester, let changes):
+      "configuration reloaded by \(requester): \(ReloadReport.summary(of: changes))"
     case .clockSet(let step):
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"
     case .recorded(let path, let cause): "flight recording saved to \(path): \(cause)"
@@ -204,6 +209,7 @@ package enum HostEvent: Sendable {
     case .started(let version, nil): ["version": version]
     case .started(let version, let former?):
       ["version": version, "aliveUntil": "\(former.aliveUntil)", "end": former.end.rawValue]
+    case .reloaded(let requester, let changes): ["by": requester, "changes": changes.joined(separator: "; ")]
     case .clockSet(let step): ["stepMilliseconds": "\(step.nanoseconds / 1_000_000)"]
     case .recorded(let path, let cause): ["path": path, "cause": cause]
     case .hookRan(_, let hook, let run):

@@ -47,6 +47,12 @@ package struct ReloadReport: Codable, Hashable, Sendable {
   package var refusals: [UnappliedFile]
   /// Every error of an invalid file, and the warnings about a file that was loaded.
   package var diagnostics: [String]
+  /// The settings that the reload changed, in words; nil if nothing was applied, or from a daemon before 0.3.0.
+  @Nullable package var changes: [String]? = nil
+
+  package static func summary(of changes: [String]) -> String {
+    changes.isEmpty ? "nothing changed" : changes.joined(separator: "; ")
+  }
 
   package init(configuration: String, refusals: [UnappliedFile] = [], diagnostics: [String] = []) {
     (self.configuration, self.refusals, self.diagnostics) = (configuration, refusals, diagnostics)

@@ -61,5 +61,6 @@ struct Reload: ParsableCommand {
     }
     guard report.refusals.isEmpty else { return }
     Terminal.write(check ? "the files on disk are in force\n" : "configuration reloaded\n")
+    if let changes = report.changes { Terminal.write("  \(ReloadReport.summary(of: changes))\n") }
   }
 }
