@@ -34,6 +34,16 @@ struct CommandTests {
     )
   }
 
+  @Test func `a process in the background survives writing more than a pipe holds`() async throws {
+    let mark = "/tmp/baton-background-\(getpid())"
+    defer { for end in ["go", "done"] { unlink("\(mark).\(end)") } }
+    let wait = "for i in $(seq 500); do [ -e \(mark).go ] && break; sleep 0.02; done; sleep 0.1"
+    #expect(await run("(\(wait); seq 50000 && seq 50000 >&2 && touch \(mark).done) &").isSuccess)
+    try Files.write("", to: mark + ".go", mode: 0o644)
+    for _ in 0..<500 where access(mark + ".done", F_OK) != 0 { try await Task.sleep(for: .milliseconds(20)) }
+    #expect(access(mark + ".done", F_OK) == 0)
+  }
+
   private func run(_ command: Invocation, stoppedAfter patience: Duration = .seconds(20)) async -> CommandResult {
     var timer: Task<Void, any Error>?
     let result = await withCheckedContinuation { done in

@@ -143,7 +143,10 @@ package struct Child: ~Copyable {
   /// Takes the process's end, which must have come.
   package func collect() -> CommandEnd {
     switch parent {
-    case .this(let pid): return Self.collect(pid)
+    case .this(let pid):
+      let end: CommandEnd = Self.collect(pid)
+      for pipe in pipes { LeftoverOutput.discard(pipe) }
+      return end
     case .helper(let connection):
       guard let bytes = try? connection.receive().bytes, bytes.count == MemoryLayout<Int32>.size else {
         return .noMeans("the helper ended while it ran")
