@@ -56,6 +56,8 @@ announce_restart() {
 
 restart_node() {
   accepts batond "$configuration" || return 0
+  # Drop-ins for the helper no longer reach scripts.
+  printf '%s\n' "$mistakes" | grep -F baton-scripts.service >&2 || true
   if systemctl --quiet is-active batond.service; then
     is_in_force batond /run/baton || return 0
     announce_restart batond /run/baton
@@ -95,6 +97,8 @@ after_installation() {
   systemctl --system daemon-reload >/dev/null || true
   if [ -e "$stopped" ]; then
     rm -f "$stopped"
+    # After a downgrade to a release without this unit, systemd counts it as active though it no longer listens.
+    invoke stop baton-scripts.socket
   elif [ -e "$configuration" ]; then
     restart_node
   fi
@@ -105,7 +109,7 @@ after_installation() {
 # Stops batond while its program is there; it hands its addresses over first.
 before_removal() {
   [ -d /run/systemd/system ] || return 0
-  invoke stop baton-web.service baton-witness.service batond.service baton-helper.socket \
+  invoke stop baton-web.service baton-witness.service batond.service baton-scripts.socket baton-scripts.service baton-helper.socket \
     baton-helper.service baton-witness-helper.socket baton-witness-helper.service baton-shutdown.service
 }
 

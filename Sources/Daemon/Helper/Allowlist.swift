@@ -20,6 +20,8 @@ final class Allowlist: Sendable {
     var refusal: String?
     /// User and arguments of each program.
     var programs: Set<[String]> = []
+    /// The programs that were named while only root could change the file.
+    var vouched: Set<[String]> = []
     /// Files of the agent, and those that a prober needs.
     var files: Set<String> = []
     var probeFiles: Set<String> = []
@@ -45,6 +47,20 @@ final class Allowlist: Sendable {
     }
   }
 
+  /// Why the configuration does not let an allowed program leave the sandbox; nil if it does.
+  func doubt(about arguments: [String], as user: String) -> String? {
+    if let weakness { return "\(weakness); run `\(weakness.remedy(for: 0))`" }
+    return names.withLock { (names) -> String? in
+      if !names.vouched.contains([user] + arguments) { read(&names) }
+      return names.vouched.contains([user] + arguments)
+        ? nil : "\(path) named it only while others could modify that file"
+    }
+  }
+
+  private var weakness: PathWalk.Weakness? {
+    (try? PathWalk(to: path))?.weaknesses(trusting: HelperLink.trustedUsers).first
+  }
+
   private func allows(_ request: HelperRequest, _ isProber: Bool, _ names: Names) -> Bool {
     switch request {
     case .open(let file), .look(let file): names.probeFiles.contains(file) || !isProber && names.files.contains(file)
@@ -52,6 +68,7 @@ final class Allowlist: Sendable {
     // Any other variable could change what a program of root does.
     case .run(let arguments, let user, let variables):
       !isProber && names.programs.contains([user] + arguments) && variables.allSatisfy { $0.hasPrefix("BATON_") }
+    case .test(let arguments, let user): !isProber && names.programs.contains([user] + arguments)
     case .share(_, let group):
       !isProber && names.group.flatMap { (try? GroupDatabase(path: GroupDatabase.systemPath))?.id(of: $0) } == group
     case .prober, .speaker, .raise, .leave: !isProber
@@ -62,7 +79,10 @@ final class Allowlist: Sendable {
   private func read(_ names: inout Names) {
     var status = stat()
     stat(path, &status)
-    let version = [Int(status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec]
+    let isSafe: Bool = weakness == nil
+    var version: [Int] = [Int(status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec]
+    // A refused file is read again every second: the remedy may be a chmod of another file.
+    version += [isSafe ? 1 : 0, names.refusal == nil ? 0 : time(nil)]
     guard version != names.version else { return }
     names.version = version
     names.files.insert(path)
@@ -70,7 +90,7 @@ final class Allowlist: Sendable {
       let configuration = try load()
       let mistakes = HostFiles.check(configuration, at: path).filter { $0.severity != .warning }
       names.refusal = mistakes.first.map { "\($0)" }
-      if mistakes.isEmpty { names.add(configuration) }
+      if mistakes.isEmpty { names.add(configuration, isSafe: isSafe) }
     } catch {
       names.refusal = error.withoutValues.diagnostics.first.map { "\($0)" }
     }
@@ -88,13 +108,17 @@ final class Allowlist: Sendable {
 }
 
 extension Allowlist.Names {
-  fileprivate mutating func add(_ configuration: NodeConfiguration) {
+  fileprivate mutating func add(_ configuration: NodeConfiguration, isSafe: Bool) {
     files.insert(configuration.keyFile)
     if let file: String = configuration.actionTokenFile { files.insert(file) }
     files.formUnion(configuration.bgpPasswordFiles)
     group = configuration.controlGroup
     probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
-    for program in configuration.programs { programs.formUnion(program.commandLines.map { [program.user] + $0 }) }
+    for program in configuration.programs {
+      let lines: [[String]] = program.commandLines.map { [program.user] + $0 }
+      programs.formUnion(lines)
+      if isSafe { vouched.formUnion(lines) }
+    }
     for probe in configuration.settings.groups.flatMap(\.allProbes) {
       probeFiles.formUnion(probe.kind.files)
       files.formUnion(probe.kind.watchedFiles)

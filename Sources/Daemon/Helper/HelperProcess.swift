@@ -14,7 +14,17 @@ package final class HelperProcess: Sendable {
   /// Says why a request is refused.
   private typealias Check = @Sendable (HelperRequest, _ isProber: Bool) throws(Errno) -> Void
 
+  package enum Duty: Hashable, Sendable {
+    /// Serves an agent, and passes its programs on if a runner's socket is given.
+    case node(runner: String?)
+    /// Serves a witness, whose configuration may be a directory.
+    case witness
+    /// Runs programs for a node's helper.
+    case runner
+  }
+
   private let check: Check
+  private let runner: RunnerLink?
   private let program: Program
   private let say: @Sendable (String) -> Void
   private let end: @Sendable () -> Void
@@ -27,18 +37,21 @@ package final class HelperProcess: Sendable {
 
   /// What `ps -e` and `top` show.
   package static let name = "baton-helper"
-  /// How long a helper without a lifeline stays idle. A dead agent has been restarted by then.
-  private static let idleTimeout: UInt32 = 5
+  /// How long a helper without a lifeline stays idle. A dead agent has been restarted by then, and
+  /// within the runner's time a new helper has tested a program.
+  private let idleTimeout: UInt32
 
   private init(
     _ check: @escaping Check,
+    _ runner: RunnerLink?,
+    _ idleTimeout: UInt32,
     _ clients: Set<uid_t>,
     _ program: Program,
     _ hasLifeline: Bool,
     _ say: @escaping @Sendable (String) -> Void,
     _ end: @escaping @Sendable () -> Void
   ) {
-    self.check = check
+    (self.check, self.runner, self.idleTimeout) = (check, runner, idleTimeout)
     self.hasLifeline = hasLifeline
     (self.clients, self.program, self.say, self.end) = (clients, program, say, end)
   }
@@ -49,7 +62,6 @@ package final class HelperProcess: Sendable {
   ///   - listener: A listening socket.
   ///   - lifeline: A socket that hangs up when agent and guardian are both gone.
   ///   - configuration: The path of the configuration file.
-  ///   - isWitness: Whether it serves a witness, whose configuration may be a directory.
   ///   - user: The user that may send requests, besides root.
   ///   - program: The executable, to start probers with.
   ///   - say: Logs a line.
@@ -58,13 +70,13 @@ package final class HelperProcess: Sendable {
     listener: Int32,
     lifeline: Int32? = nil,
     configuration: String,
-    isWitness: Bool = false,
+    duty: Duty = .node(runner: nil),
     user: String?,
     program: Program,
     say: @escaping @Sendable (String) -> Void,
     end: @escaping @Sendable () -> Void
   ) {
-    set_thread_name(name)
+    set_thread_name(duty == .runner ? "baton-scripts" : name)
     // Each program that runs takes five descriptors.
     FileLimit.raise()
     signal(SIGPIPE, SIG_IGN)
@@ -76,9 +88,25 @@ package final class HelperProcess: Sendable {
       Allowlist(configuration: configuration), WitnessAllowlist(path: configuration, user: own)
     )
     let check: Check = { (request, isProber) throws(Errno) in
-      if isWitness { try ofWitness.check(request) } else { try ofNode.check(request, isProber: isProber) }
+      switch duty {
+      case .node: try ofNode.check(request, isProber: isProber)
+      case .witness: try ofWitness.check(request)
+      case .runner: try RunnerLink.admit(request)
+      }
     }
-    let helper = HelperProcess(check, [0, geteuid(), own ?? 0], program, lifeline != nil, say, end)
+    var runner: RunnerLink?
+    if case .node(let socket?) = duty { runner = RunnerLink(socket: socket, ofNode) }
+    let idleTimeout: UInt32 = duty == .runner ? 60 : 5
+    let helper = HelperProcess(
+      check,
+      runner,
+      idleTimeout,
+      [0, geteuid(), own ?? 0],
+      program,
+      lifeline != nil,
+      say,
+      end
+    )
     if let lifeline { helper.follow(lifeline) }
     SideThread.start {
       sleep(1)
@@ -125,7 +153,7 @@ package final class HelperProcess: Sendable {
         return (connections.count == 0, connections.areLast)
       }
       guard isIdle, isOver || !hasLifeline else { return }
-      if !isOver { sleep(Self.idleTimeout) }
+      if !isOver { sleep(idleTimeout) }
       endIfIdle()
     }
     guard !isServed else { return }
@@ -147,7 +175,9 @@ package final class HelperProcess: Sendable {
         try check(request, isProber)
         try perform(request, for: connection, descriptors)
       } catch {
-        if error.code == EPERM { say("refused to \(request): \(error.detail ?? "\(error)")") }
+        // Tests repeat, and the agent reports their results.
+        let isTest: Bool = if case .test = request { true } else { false }
+        if error.code == EPERM, !isTest { say("refused to \(request): \(error.detail ?? "\(error)")") }
         connection.answer(error)
       }
     }
@@ -164,7 +194,11 @@ package final class HelperProcess: Sendable {
     case .connect(let path): try hand(Self.connected(to: path), to: connection)
     case .run(let arguments, let user, let variables):
       guard let input = descriptors.first else { throw Errno(code: EPROTO) }
+      // The client may have given up while this process was starting or stopped.
+      guard connection.isOpen else { return }
+      if let runner, try runner.forward(request, (arguments, user), [input], for: connection) == nil { return }
       try run(arguments, as: user, variables, input, for: connection)
+    case .test(let arguments, let user): try test(arguments, as: user, for: connection)
     case .prober: try startProber(for: connection)
     case .speaker:
       guard let timer = descriptors.first else { throw Errno(code: EPROTO) }
@@ -208,6 +242,16 @@ package final class HelperProcess: Sendable {
   }
 
   // MARK: Processes
+
+  private func test(_ arguments: [String], as user: String, for connection: HelperConnection) throws(Errno) {
+    guard let runner else { return connection.answer(ProgramFault.findHere(arguments, as: user)?.answer) }
+    let request: HelperRequest = .test(arguments: arguments, user: user)
+    guard let cause = try runner.forward(request, (arguments, user), [], for: connection) else { return }
+    guard let obstacle = ProgramInspection(arguments, as: user).obstacle else {
+      throw ProgramFault.confined(cause).answer
+    }
+    throw ProgramFault.cannotRun(obstacle == cause ? cause : "\(cause) (in the helper's sandbox: \(obstacle))").answer
+  }
 
   /// Runs a program for as long as the client waits for it, and passes signals on.
   private func run(

@@ -18,7 +18,7 @@ struct WitnessAllowlist: Sendable {
       guard isInside(file) || isKey(file) else { throw Errno(code: EPERM, detail: "it is not a file of \(path)") }
       try checkNoDetour(to: file)
     case .leave: break
-    case .connect, .run, .prober, .speaker, .raise, .share:
+    case .connect, .run, .test, .prober, .speaker, .raise, .share:
       throw Errno(code: EPERM, detail: "a witness's helper only opens files")
     }
   }

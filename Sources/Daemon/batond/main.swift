@@ -37,8 +37,8 @@ func vote(_ options: AgentOptions, _ given: [String]) throws -> Int32 {
   return 0
 }
 
-/// The helper is the only process that keeps root's rights.
-func runHelper(_ options: AgentOptions, _ program: Program, _ logger: Logger) {
+/// Helper and runner are the only processes that keep root's rights.
+func runHelper(_ duty: HelperProcess.Duty, _ options: AgentOptions, _ program: Program, _ logger: Logger) {
   // No service manager would start another one, or end this one.
   let isOnItsOwn: Bool = options.helper?.hasPrefix("@") == true
   let lifeline: Int32? = isOnItsOwn ? Program.given(1) : nil
@@ -51,7 +51,7 @@ func runHelper(_ options: AgentOptions, _ program: Program, _ logger: Logger) {
     listener: Program.first,
     lifeline: lifeline,
     configuration: options.configuration,
-    isWitness: options.isWitness,
+    duty: duty,
     user: options.user,
     program: program,
     say: { logger.warning("\($0)") },
@@ -74,7 +74,12 @@ func begin(
   let logger = Logger(label: "batond") { _ in StandardErrorLog() }
   switch role?.role {
   case .helper:
-    runHelper(options, program, logger)
+    // No option, so that it survives a drop-in that replaces ExecStart=.
+    let runner: String? = getenv("BATON_SCRIPTS_SOCKET").map { String(cString: $0) }
+    runHelper(options.isWitness ? .witness : .node(runner: runner), options, program, logger)
+    return 0
+  case .runner:
+    runHelper(.runner, options, program, logger)
     return 0
   case .prober:
     try ProberProcess.run(stream: Program.first, line: Program.given(1))

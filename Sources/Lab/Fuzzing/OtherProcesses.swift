@@ -22,6 +22,7 @@ enum OtherProcesses {
       switch request {
       case .open(let path), .look(let path), .connect(let path), .share(let path, _): [path]
       case .run(let arguments, let user, let variables): arguments + [user] + variables
+      case .test(let arguments, let user): arguments + [user]
       case .prober, .speaker, .raise, .leave: []
       }
     try promise(words.allSatisfy { !$0.utf8.contains(0) }, "a zero byte in \(words)")

@@ -33,8 +33,18 @@ package enum HostFiles {
     let path = program.arguments.first ?? ""
     let inspection = ProgramInspection(program.arguments, as: program.user)
     let role = "\(program.role), which runs as \(program.user)"
-    var diagnostics = inspection.weaknesses.map { diagnostic($0, of: path, role, isRefused: inspection.hasOwnRights) }
-    if let obstacle = inspection.obstacle {
+    var diagnostics: [Diagnostic] = (inspection.weaknesses + inspection.indirectWeaknesses).map { weakness in
+      let isRefused: Bool = inspection.hasOwnRights && inspection.weaknesses.contains(weakness) && !weakness.isOfGroup
+      let effect: String =
+        !isRefused && inspection.isConfined(by: weakness) ? " and is therefore sandboxed under systemd" : ""
+      return diagnostic(weakness, of: path, role + effect, isRefused: isRefused)
+    }
+    var obstacle: String? = inspection.obstacle
+    if obstacle != nil, HelperLink.isThere {
+      // The agent's sandbox may only hide the program.
+      obstacle = if case .cannotRun(let cause)? = program.test() { cause } else { nil }
+    }
+    if let obstacle {
       let message = "\(program.role) cannot run: \(obstacle)"
       diagnostics.append(Diagnostic(file: path, position: .wholeFile, severity: .warning, message: message))
     }
@@ -54,43 +64,5 @@ package enum HostFiles {
       message: "\(weakness), so users other than root could modify \(role)",
       suggestion: "run `\(weakness.remedy(for: HelperLink.isThere ? 0 : geteuid()))`"
     )
-  }
-}
-
-/// A program that the configuration names.
-package struct NamedProgram {
-  /// Such as "hook `master` of group `web`".
-  let role: String
-  package let arguments: [String]
-  package let user: String
-  /// The words of which one is appended to each run; none for a program that runs as it is written.
-  var actions: [String] = []
-
-  /// Every command line that may be run.
-  package var commandLines: [[String]] { actions.isEmpty ? [arguments] : actions.map { arguments + [$0] } }
-}
-
-extension NodeConfiguration {
-  /// Every hook, check and provider.
-  package var programs: [NamedProgram] {
-    settings.ownGroups.flatMap { group in
-      let hooks = Hook.allCases.compactMap { hook in
-        group.hooks[hook].map { command in
-          let role = "hook \(quoted(hook.rawValue)) of group \(quoted(group.name))"
-          return NamedProgram(role: role, arguments: command.arguments, user: command.user)
-        }
-      }
-      let checks = group.allProbes.compactMap { probe -> NamedProgram? in
-        guard case .exec(let exec) = probe.kind else { return nil }
-        let role = "probe \(quoted(probe.name)) of group \(quoted(group.name))"
-        return NamedProgram(role: role, arguments: exec.arguments, user: exec.user)
-      }
-      guard let provider: ProviderSettings = group.delivery.provider else { return hooks + checks }
-      let role: String = "the provider of group \(quoted(group.name))"
-      let actions: [String] = ProviderAction.allCases.map(\.rawValue)
-      return hooks + checks + [
-        NamedProgram(role: role, arguments: provider.arguments, user: provider.user, actions: actions)
-      ]
-    }
   }
 }

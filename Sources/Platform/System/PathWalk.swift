@@ -141,17 +141,13 @@ extension PathWalk.Weakness: CustomStringConvertible {
   }
 }
 
-// MARK: Execute access
+// MARK: Read and execute access
 
-extension PathWalk {
-  /// The first place where the permissions stop a user who wants to run the file; nil when they do not. Root passes all
-  /// directories, and runs what anybody may run.
-  package func obstacle(for user: uid_t, in groups: [gid_t]) -> Place? {
-    places.first { place in
-      if place.isLink { return false }
-      if user == 0 { return place.isRegularFile && !place.isExecutable }
-      if user == place.owner { return place.mode & S_IXUSR == 0 }
-      return place.mode & (groups.contains(place.group) ? S_IXGRP : S_IXOTH) == 0
-    }
+extension PathWalk.Place {
+  /// Whether the mode gives a user a right, S_IROTH or S_IXOTH. Root lacks only that to run what nobody may run.
+  package func grants(_ right: mode_t, to user: uid_t, in groups: [gid_t]) -> Bool {
+    if user == 0 { return right != S_IXOTH || !isRegularFile || isExecutable }
+    let shift: mode_t = user == owner ? 6 : groups.contains(group) ? 3 : 0
+    return mode & (right << shift) != 0
   }
 }

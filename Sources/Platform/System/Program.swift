@@ -12,6 +12,8 @@ package enum Role: String, CaseIterable, Sendable {
   case guardian = "--as-guardian"
   /// Has the rights that the others gave up, and uses them for what the configuration names.
   case helper = "--as-helper"
+  /// Runs hooks, checks and providers for the helper, outside its sandbox. Only systemd starts it.
+  case runner = "--as-runner"
   /// Speaks with the services that are probed, and has no rights.
   case prober = "--as-prober"
   /// Speaks BGP with routers, and has no rights.

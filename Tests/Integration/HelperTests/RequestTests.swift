@@ -104,7 +104,7 @@ private final class Harness: Sendable {
     let user = "\(getuid()):\(getgid())"
     let check = [harness.directory + "/check"]
     let refused: [HelperRequest] = [
-      .run(arguments: ["/bin/sh"], user: user, variables: []),
+      .run(arguments: ["/bin/sh"], user: user, variables: []), .test(arguments: ["/bin/sh"], user: user),
       .run(arguments: check + ["more"], user: user, variables: []),
       .run(arguments: check, user: "nobody", variables: []),
       .run(arguments: check, user: user, variables: ["LD_PRELOAD=/tmp/mine.so"]),
@@ -125,6 +125,30 @@ private final class Harness: Sendable {
     for descriptor in pipes + [ends[0]] { close(descriptor) }
   }
 
+  @Test func `only safe files leave the sandbox`() throws {
+    let harness = try Harness()
+    defer { withExtendedLifetime(harness) {} }
+    let (user, check, file) = (
+      "\(getuid()):\(getgid())", harness.directory + "/check", harness.directory + "/baton.yaml"
+    )
+    let allowlist = Allowlist(configuration: file)
+    chmod(file, 0o664)
+    try allowlist.check(.test(arguments: [check], user: user))
+    #expect(allowlist.doubt(about: [check], as: user) != nil)
+    chmod(file, 0o644)
+    #expect(allowlist.doubt(about: [check], as: user) == nil)
+
+    for words in [
+      [check], ["/usr/bin/env", "PATH=" + harness.directory, "check"], ["/bin/sh", "-c", "true;" + check],
+    ] {
+      chmod(check, 0o755)
+      try RunnerLink.admit(.run(arguments: words, user: user, variables: []))
+      chmod(check, 0o775)
+      #expect(throws: Errno.self) { try RunnerLink.admit(.run(arguments: words, user: user, variables: [])) }
+    }
+    #expect(throws: Errno.self) { try RunnerLink.admit(.open(file)) }
+  }
+
   @Test func `what others may change is refused whole`() throws {
     let harness = try Harness()
     chmod(harness.directory + "/baton.yaml", 0o666)
@@ -142,7 +166,7 @@ private final class Harness: Sendable {
   @Test func `a request survives its way`() {
     let requests: [HelperRequest] = [
       .open("/a b"), .look("/"), .connect("/run/x"), .prober, .speaker, .leave, .raise(thread: 7),
-      .share(path: "/run/y", group: 4),
+      .share(path: "/run/y", group: 4), .test(arguments: ["/a", ""], user: "u"),
       .run(arguments: ["/a", "", "b c"], user: "u", variables: ["BATON_A=", "BATON_B=x y"]),
       .run(arguments: ["/a"], user: "1:2", variables: []),
     ]

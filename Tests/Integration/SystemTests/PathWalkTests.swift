@@ -73,3 +73,9 @@ struct PathWalkTests {
     #expect(PathWalk([plain]).obstacle(for: 0, in: [0]) == plain)
   }
 }
+
+extension PathWalk {
+  fileprivate func obstacle(for user: uid_t, in groups: [gid_t]) -> Place? {
+    places.first { !$0.grants(S_IXOTH, to: user, in: groups) }
+  }
+}

@@ -65,6 +65,31 @@ import Testing
   }
 
   @Test(arguments: [
+    ("/usr/bin/env, absent-9", 1), ("/usr/bin/env, -u, A, B=1, absent-9", 1), ("/usr/bin/env, PATH=/none, sh", 1),
+    ("/usr/bin/env, -S, 'sh /none'", 1), ("/bin/sh, -e, /none", 1), ("/bin/sh, -ec, '/none a; true'", 1),
+    ("/usr/bin/timeout, '3', absent-9", 1), ("/usr/bin/env, /etc/passwd", 1), ("/etc", 1),
+    ("/usr/bin/env, -u, A, sh, /etc/passwd", 0), ("/bin/sh, -c, '/none || true'", 0), ("/bin/sh, -c, '/$A/b'", 0),
+    ("/usr/bin/env, --argv0, a, sh", 0), ("/bin/cat, /none", 0),
+  ])
+  func `the program behind a launcher is tested`(words: String, count: Int) throws {
+    #expect(try diagnostics(hook: "[\(words)]").map(\.severity) == Array(repeating: .warning, count: count))
+  }
+
+  @Test(arguments: [("/bin/sh, ", ""), ("/bin/sh, -c, 'true; sh ", "'")])
+  func `an open script that releases accepted is only warned of`(start: String, end: String) throws {
+    let script = try directory.write("hook", [], permissions: 0o666)
+    #expect(try diagnostics(hook: "[\(start)\(script)\(end)]").map(\.severity) == [.warning])
+  }
+
+  @Test func `a binary without its loader is warned of`() throws {
+    var bytes = Array("\u{7f}ELF\u{2}\u{1}".utf8) + [UInt8](repeating: 0, count: 114)
+    (bytes[32], bytes[56], bytes[64], bytes[72]) = (64, 1, 3, 120)
+    let program = try directory.write("hook", bytes + Array("/lib/ld-none.so\0".utf8), permissions: 0o755)
+    #expect(try diagnostics(hook: program).first?.message.contains("/lib/ld-none.so") == true)
+  }
+
+  @Test(arguments: [
+    ("#!/usr/bin/env sh -e\n", "needs sh -e"), ("#!/etc/passwd\n", "may not run /etc/passwd"),
     ("#!/bin/sh\r\ntrue\r\n", "has Windows line endings"),
     ("true\n", "does not begin with `#!`"),
     ("#!/usr/bin/python9\n", "needs /usr/bin/python9, which is not there"),

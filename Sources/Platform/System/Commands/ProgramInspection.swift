@@ -3,48 +3,59 @@
 import CLinux
 import Glibc
 
-/// A look at a program that the operator names.
+/// A look at a program that the operator names, as this process sees the file system.
 package struct ProgramInspection: Hashable, Sendable {
   /// Why it could not be run as things are; nil when nothing speaks against it.
   package private(set) var obstacle: String?
-  /// Where a user other than the trusted ones and the program's own could replace it.
+  /// Where a user other than the trusted ones and the program's own could replace it, its interpreter, or an
+  /// executable argument.
   package private(set) var weaknesses: [PathWalk.Weakness] = []
+  /// The same for files behind `env` or a shell. Released versions accept these, so they are never refused.
+  package private(set) var indirectWeaknesses: [PathWalk.Weakness] = []
   /// Whether replacing the program could gain a user privileges.
   package private(set) var hasOwnRights = false
+  /// Whether all of its files were found, so that the weaknesses are known.
+  package private(set) var isComplete: Bool = false
 
   /// - Parameters:
   ///   - arguments: The path of the executable, and its arguments.
   ///   - user: Whom it runs as: a name in /etc/passwd, or `UID:GID`.
   package init(_ arguments: [String], as user: String) {
     let identity: Identity
-    let program: PathWalk
-    do {
-      identity = try Identity(of: user)
-      program = try PathWalk(to: arguments.first ?? "")
-    } catch let error as StartFailure {
+    do throws(StartFailure) { identity = try Identity(of: user) } catch {
       obstacle = error.cause
       return
-    } catch let error as SystemError {
-      // The helper, which runs it, can see more.
-      if error.code != EACCES || !HelperLink.isThere { obstacle = "\(error)" }
-      return
-    } catch {
-      obstacle = "\(error)"
-      return
     }
+    let chain = ProgramChain(arguments, as: user, identity)
+    (obstacle, isComplete) = (chain.obstacle, chain.isComplete)
+    guard let program: PathWalk = chain.files.first else { return }
     hasOwnRights = HelperLink.trustedUsers.contains(identity.user.id)
-    if let place = program.obstacle(for: identity.user.id, in: identity.groups) {
-      let deed = place.isDirectory ? "enter" : "run"
-      obstacle = "\(user) may not \(deed) \(place.path) (mode 0\(String(place.mode & 0o7777, radix: 8)))"
-    } else if let file = program.places.last, !file.isRegularFile {
-      obstacle = "\(file.path) is not an executable file"
+    let trusted: Set<uid_t> = HelperLink.trustedUsers.union([identity.user.id])
+    var direct: [PathWalk] = [program]
+    if case .script(let words) = Shebang(of: arguments.first ?? "") { direct += Self.executables(words.prefix(1)) }
+    direct += Self.executables(arguments.dropFirst())
+    weaknesses = direct.flatMap { $0.weaknesses(trusting: trusted) }
+    var known = Set<PathWalk.Weakness>(weaknesses)
+    let indirect: [PathWalk] = chain.files + Self.mentioned(in: arguments)
+    indirectWeaknesses = indirect.flatMap { $0.weaknesses(trusting: trusted) }.filter { known.insert($0).inserted }
+  }
+
+  /// Whether a weakness keeps the program in the helper's sandbox.
+  package func isConfined(by weakness: PathWalk.Weakness) -> Bool { hasOwnRights || weakness.cause == .everybody }
+
+  private static func executables(_ words: ArraySlice<String>) -> [PathWalk] {
+    words.filter { $0.hasPrefix("/") }.compactMap { try? PathWalk(to: $0) }
+      .filter { $0.places.last?.isExecutable == true }
+  }
+
+  /// The programs and scripts that are named anywhere in the arguments, such as in a line of shell.
+  private static func mentioned(in arguments: [String]) -> [PathWalk] {
+    let line: String = arguments.dropFirst().joined(separator: " ")
+    let words: [String] = line.split { $0.isWhitespace || "='\"`|&;()".contains($0) }.map(String.init)
+    let scripts: [PathWalk] = words.indices.compactMap { (index: Int) -> PathWalk? in
+      guard case .script(let path)? = Launch.behind(words[index...]) else { return nil }
+      return try? PathWalk(to: path)
     }
-    let shebang = Shebang(of: arguments.first ?? "")
-    if obstacle == nil { obstacle = shebang.obstacle }
-    // A script may be an argument of the shell that runs it.
-    let scripts = arguments.dropFirst().filter { $0.hasPrefix("/") }.compactMap { try? PathWalk(to: $0) }
-    let interpreter = shebang.interpreter.flatMap { try? PathWalk(to: $0) }
-    let programs = [program, interpreter].compactMap { $0 } + scripts.filter { $0.places.last?.isExecutable == true }
-    weaknesses = programs.flatMap { $0.weaknesses(trusting: HelperLink.trustedUsers.union([identity.user.id])) }
+    return executables(words[...]) + scripts
   }
 }

@@ -1,57 +1,57 @@
-// Reads a script's `#!` line as execve(2) does, to report a bad interpreter before the script has to run.
+// Reads the start of a program as execve(2) does, to report a bad interpreter before the program has to run.
 
 import CLinux
 import Glibc
 
-/// What a program's first line says.
-struct Shebang {
-  /// The interpreter of a script; nil for a program that needs none, or cannot be read.
-  private(set) var interpreter: String?
-  /// Why the kernel could not begin it; nil when nothing speaks against it.
-  private(set) var obstacle: String?
+/// How the kernel would start a file.
+enum Shebang {
+  /// The words are the interpreter and at most one argument.
+  case script([String])
+  /// Also a file that cannot be read.
+  case binary(loader: String?)
+  /// Text without `#!`, which only shells and execvp(3) run.
+  case absent
+  case broken(String)
 
   init(of path: String) {
-    guard let beginning = Self.beginning(of: path), !beginning.starts(with: [0x7f] + Array("ELF".utf8)) else { return }
+    guard let beginning: [UInt8] = Self.beginning(of: path) else {
+      self = .binary(loader: nil)
+      return
+    }
     guard beginning.starts(with: Array("#!".utf8)) else {
-      // Others may be registered with the kernel (binfmt_misc), which do not look like text.
-      if !beginning.contains(0) {
-        obstacle = "\(path) does not begin with `#!` and an interpreter, such as `#!/bin/sh`"
-      }
+      // Other formats may be registered with the kernel (binfmt_misc), and do not look like text.
+      self = beginning.contains(0) ? .binary(loader: Self.loader(in: beginning)) : .absent
       return
     }
-    let line = beginning.dropFirst(2).prefix { $0 != UInt8(ascii: "\n") }
-    guard line.last != UInt8(ascii: "\r") else {
-      obstacle = "\(path) has Windows line endings; `sed -i 's/\\r$//' \(path)` fixes it"
-      return
-    }
-    let words = String(decoding: line, as: UTF8.self).split { $0 == " " || $0 == "\t" }.map(String.init)
-    guard let interpreter = words.first else {
-      obstacle = "\(path) names no interpreter after `#!`"
-      return
-    }
-    self.interpreter = interpreter
-    if access(interpreter, F_OK) != 0, errno == ENOENT {
-      obstacle = "\(path) needs \(interpreter), which is not there"
-    } else if interpreter.hasSuffix("/env"), let name = words.dropFirst().first(where: Self.isName), !Self.isThere(name)
-    {
-      obstacle = "\(path) needs \(name), which is in none of \(Identity.searchPath)"
+    let line: ArraySlice<UInt8> = beginning.prefix(256).dropFirst(2).prefix { $0 != UInt8(ascii: "\n") }
+    let words: [Substring] = String(decoding: line, as: UTF8.self).split { $0 == " " || $0 == "\t" }
+    if line.last == UInt8(ascii: "\r") {
+      self = .broken("\(path) has Windows line endings; `sed -i 's/\\r$//' \(path)` fixes it")
+    } else if let interpreter = words.first {
+      self = .script([String(interpreter), words.dropFirst().joined(separator: " ")].filter { !$0.isEmpty })
+    } else {
+      self = .broken("\(path) names no interpreter after `#!`")
     }
   }
 
-  /// What the kernel looks at: the first 256 bytes.
   private static func beginning(of path: String) -> [UInt8]? {
-    let descriptor = openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY)
+    let descriptor: Int32 = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: 256)
-    let count = read(descriptor, &bytes, bytes.count)
+    var bytes = [UInt8](repeating: 0, count: 4096)
+    let count: Int = read(descriptor, &bytes, bytes.count)
     return count < 0 ? nil : Array(bytes[..<count])
   }
 
-  /// Whether a word of env(1) is the program, and no option or variable.
-  private static func isName(_ word: String) -> Bool { !word.hasPrefix("-") && !word.contains("=") }
-
-  private static func isThere(_ name: String) -> Bool {
-    name.contains("/") || Identity.searchPath.split(separator: ":").contains { access("\($0)/\(name)", F_OK) == 0 }
+  /// PT_INTERP of a little-endian ELF64 file (elf(5)), if it lies within these bytes.
+  private static func loader(in bytes: [UInt8]) -> String? {
+    guard bytes.starts(with: Array("\u{7f}ELF\u{2}\u{1}".utf8)) else { return nil }
+    func number(at offset: Int, size: Int = 4) -> Int {
+      bytes.dropFirst(offset).prefix(size).reversed().reduce(0) { (sum: Int, byte: UInt8) in sum << 8 | Int(byte) }
+    }
+    let headers: [Int] = (0..<number(at: 56, size: 2)).map { number(at: 32) + $0 * 56 }
+    guard let header = headers.first(where: { number(at: $0) == 3 }) else { return nil }
+    let rest: ArraySlice<UInt8> = bytes.dropFirst(number(at: header + 8))
+    return rest.firstIndex(of: 0).map { String(decoding: rest[..<$0], as: UTF8.self) }
   }
 }

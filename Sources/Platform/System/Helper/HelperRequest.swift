@@ -13,6 +13,8 @@ package enum HelperRequest: Hashable, Sendable {
   case connect(String)
   /// Run a program that the configuration names, as the user that it names. The first descriptor is its standard input.
   case run(arguments: [String], user: String, variables: [String])
+  /// Say whether such a program could run, without running it. An error is a `ProgramFault`.
+  case test(arguments: [String], user: String)
   /// Start a process that speaks with the services that are probed.
   case prober
   /// Start a process that speaks BGP with routers. The first descriptor is the timer of the lease.
@@ -34,6 +36,7 @@ package enum HelperRequest: Hashable, Sendable {
       guard let count = Int(words[2]), count > 0, count <= words.count - 3 else { return nil }
       let rest = words.dropFirst(3)
       self = .run(arguments: Array(rest.prefix(count)), user: user, variables: Array(rest.dropFirst(count)))
+    case ("test", let user?, 3...): self = .test(arguments: Array(words.dropFirst(2)), user: user)
     case ("prober", nil, _): self = .prober
     case ("speaker", nil, _): self = .speaker
     case ("leave", nil, _): self = .leave
@@ -54,6 +57,7 @@ package enum HelperRequest: Hashable, Sendable {
       case .look(let path): ["look", path]
       case .connect(let path): ["connect", path]
       case .run(let arguments, let user, let variables): ["run", user, "\(arguments.count)"] + arguments + variables
+      case .test(let arguments, let user): ["test", user] + arguments
       case .prober: ["prober"]
       case .speaker: ["speaker"]
       case .leave: ["leave"]
@@ -70,6 +74,7 @@ extension HelperRequest: CustomStringConvertible {
     case .open(let path), .look(let path): "open \(path)"
     case .connect(let path): "connect to \(path)"
     case .run(let arguments, let user, _): "run \(arguments.first ?? "") as \(user)"
+    case .test(let arguments, let user): "test \(arguments.first ?? "") as \(user)"
     case .prober: "start a prober"
     case .speaker: "start a BGP speaker"
     case .raise: "run in real time"

@@ -31,7 +31,7 @@ package struct HostCheck {
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
       + neighbourAnswers() + virtualMACs() + resets() + drains() + RoutedCheck(host: self).diagnostics(processes)
-      + healthPorts(processes) + foreignAddresses() + audit(processes) + platform()
+      + healthPorts(processes) + foreignAddresses() + audit(processes) + platform() + dropIns()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
     )
@@ -61,6 +61,16 @@ package struct HostCheck {
   }
 
   // MARK: The host's programs
+
+  private func dropIns() -> [Diagnostic] {
+    guard !configuration.programs.isEmpty else { return [] }
+    return DropInCheck.strandedSettings().map { (file, keys) in
+      warning(
+        "\(file) sets \(keys.joined(separator: ", ")) for the helper, but scripts run in baton-scripts.service",
+        "repeat that with `systemctl edit baton-scripts`, or remove what only relaxed the sandbox for scripts"
+      )
+    }
+  }
 
   /// `batond` does not begin without the group.
   private func controlGroup() -> [Diagnostic] {

@@ -1,0 +1,73 @@
+// Under systemd the helper passes programs on to the runner, a second helper in a unit without a sandbox. The helper
+// decides what may run. The runner, which alone sees /root and /tmp, decides whether the files are safe; it reads no
+// configuration, so it can restart at any time. A program that it does not take runs in the helper's sandbox.
+
+import Glibc
+import Synchronization
+import System
+
+/// The helper's connection to the runner. Any thread may use it.
+final class RunnerLink: Sendable {
+  private let path: String
+  private let allowlist: Allowlist
+  /// Keeps the runner from ending when idle: systemd starts no service while the host shuts down.
+  private let hold = Mutex<HelperConnection?>(nil)
+
+  init(socket path: String, _ allowlist: Allowlist) { (self.path, self.allowlist) = (path, allowlist) }
+
+  /// The runner's own check of a request.
+  static func admit(_ request: HelperRequest) throws(Errno) {
+    switch request {
+    case .run(let arguments, let user, _), .test(let arguments, let user):
+      let inspection = ProgramInspection(arguments, as: user)
+      // Anybody might create a missing file in /tmp before the program starts.
+      guard inspection.isComplete else { throw ProgramFault.confined(inspection.obstacle ?? "").answer }
+      for weakness in inspection.weaknesses + inspection.indirectWeaknesses where inspection.isConfined(by: weakness) {
+        throw ProgramFault.confined("\(weakness); run `\(weakness.remedy(for: 0))`").answer
+      }
+    case .open, .look, .connect, .prober, .speaker, .raise, .share, .leave:
+      throw Errno(code: EPERM, detail: "the runner only runs programs")
+    }
+  }
+
+  /// Lets the runner answer a request to run or test a program.
+  ///
+  /// - Returns: Why the program stays in the sandbox; nil once the client has been served.
+  func forward(
+    _ request: HelperRequest,
+    _ program: (arguments: [String], user: String),
+    _ descriptors: [Int32],
+    for client: HelperConnection
+  ) throws(Errno) -> String? {
+    if let doubt = allowlist.doubt(about: program.arguments, as: program.user) { return doubt }
+    hold.withLock { hold in if hold?.isOpen != true { hold = try? HelperConnection(to: path) } }
+    guard let runner = try? HelperConnection(to: path) else {
+      return "nothing listens at \(path); run `systemctl restart baton-scripts.socket`"
+    }
+    do throws(Errno) {
+      let pipes: [Int32] = try runner.ask(request, descriptors)
+      client.answer(nil, pipes)
+      for pipe in pipes { close(pipe) }
+    } catch {
+      if case .confined(let cause)? = ProgramFault(answer: error) { return cause }
+      // The program may have started, so it is not tried again. A runner that died says nothing of a probed service.
+      throw error.code == ENOEXEC ? error : Errno(code: EAGAIN, detail: "baton-scripts: \(error.detail ?? "\(error)")")
+    }
+    if case .run = request { Self.relay([client, runner]) }
+    return nil
+  }
+
+  /// Passes signals one way and the exit status the other, until either end is gone.
+  private static func relay(_ ends: [HelperConnection]) {
+    defer { for end in ends { end.hangUp() } }
+    var polls: [pollfd] = ends.map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
+    while true {
+      guard poll(&polls, 2, -1) > 0 else { continue }
+      for side in 0...1 where polls[side].revents != 0 {
+        guard let message = try? ends[side].receive(), !message.bytes.isEmpty else { return }
+        for descriptor in message.descriptors { close(descriptor) }
+        ends[1 - side].send(message.bytes)
+      }
+    }
+  }
+}
