@@ -39,6 +39,20 @@ extension BatonTests {
       (Files.text(of: host.directory + "/heard") ?? "").split(separator: "\n").map(String.init)
     }
 
+    @Test("The master learns that the standby's hook cannot run, and of its repair")
+    func cannotRun() throws {
+      try settled({ "{ before-promote: [\(try script("hook", "true", on: $0))] }" }) { pair in
+        chmod(pair.beta.directory + "/hook", 0o644)
+        try pair.wait(for: "the periodic test") { pair.group(on: pair.alpha)?.nodes.last?.lacksPrograms == true }
+        #expect(pair.group(on: pair.alpha)?.standbys.isEmpty == true)
+        #expect(try pair.diagnose(on: pair.alpha).status != 0)
+        #expect(pair.events(of: pair.beta).has("program", ["became": "failing"]))
+        chmod(pair.beta.directory + "/hook", 0o755)
+        try pair.reload(pair.beta)
+        try pair.wait(for: "a standby") { pair.group(on: pair.alpha)?.standbys.count == 1 }
+      }
+    }
+
     @Test("Every change is told in order, by environment and by JSON")
     func told() throws {
       try settled({ host in

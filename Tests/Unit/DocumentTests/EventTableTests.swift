@@ -138,6 +138,7 @@ private let hostEvents: [HostEvent] = [
   .hookRan(group: "web", hook: "master", run(succeeded: true)),
   .hookRan(group: "web", hook: "master", run(succeeded: false)),
   .hookSkipped(group: "web", hook: "master", term: 1, cause: "too many wait"),
+  .program(group: "web", fault: "it is missing"), .program(group: "web", fault: nil),
   .gateRestored,
   // The journal has it in place of `Event.reconfigured`.
   .reloaded(by: "root", changes: []),

@@ -14,7 +14,7 @@ extension Group {
   /// does. A master that is about to give up for that keeps its priority, so that no router takes the group while
   /// `before-release` runs.
   private func routerPriority(_ context: Context) -> Int {
-    let priority: Int = max(probes.health.effectivePriority(base: settings.priorities[context.here] ?? 1), 1)
+    let priority: Int = max(effectivePriority(context), 1)
     if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
     if context.isInMaintenance { return 1 }
     return addresses.availability.lacking == 0 ? priority : min(priority, Self.lackingPriority)

@@ -173,10 +173,20 @@ package struct Group: Hashable, Codable, Sendable {
   /// How many of the addresses clients could not reach here.
   func lacking(_ context: Context) -> Int { addresses.availability.lacking + unrouted(context) }
 
+  /// A backup whose programs cannot run ranks last, through its priority, which peers of every release compare. If
+  /// all nodes have that fault, the configured order stands.
+  func effectivePriority(_ context: Context) -> Int {
+    let priority: Int = probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0)
+    guard lacksPrograms(context), !isMaster else { return priority }
+    return peers.hasNodeWithPrograms(context) ? 1 : priority
+  }
+
+  func lacksPrograms(_ context: Context) -> Bool { context.host.failedHooks[id]?.programs == .cannotTakeOver }
+
   package func ownRank(_ context: Context) -> Rank {
     Rank(
       lacking: lacking(context),
-      priority: probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0),
+      priority: effectivePriority(context),
       address: context.addresses[context.here]
     )
   }

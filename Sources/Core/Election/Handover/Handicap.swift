@@ -3,17 +3,23 @@
 /// A known fault that keeps planned moves away from a node, unless the master has it too.
 package enum Handicap: Hashable, Sendable {
   case provider
+  case programs
 
   /// Nil if the node is no worse off than the master.
   package init?(_ failures: HookSet, master: HookSet) {
-    guard failures.hasProvider, !master.hasProvider else { return nil }
-    self = .provider
+    if failures.programs == .cannotTakeOver, master.programs != .cannotTakeOver {
+      self = .programs
+    } else {
+      guard failures.hasProvider, !master.hasProvider else { return nil }
+      self = .provider
+    }
   }
 
   package func refusal(toMove group: String, to node: String) -> String {
     let fault: String =
       switch self {
       case .provider: "whose provider fails"
+      case .programs: "where a hook or the provider cannot run"
       }
     return "\(group) does not move to \(node), \(fault); `baton status` there says how, "
       + "and `baton handover` with --force moves it all the same"

@@ -36,6 +36,15 @@ package struct KeyTag: Hashable, Codable, Sendable {
   package init(id: UInt8, check: UInt32) { (self.id, self.check) = (id, check) }
 }
 
+/// The worst result of the test of a group's programs on one node.
+package enum ProgramVerdict: UInt16, Hashable, Codable, Sendable {
+  case sound = 0
+  /// A program is kept in the sandbox, or one that no takeover needs cannot run.
+  case impaired = 512
+  /// `before-promote`, `master` or the provider cannot run.
+  case cannotTakeOver = 1024
+}
+
 /// Some hooks of a group, a bit each.
 package struct HookSet: Hashable, Codable, Sendable {
   package let bits: UInt16
@@ -51,6 +60,13 @@ package struct HookSet: Hashable, Codable, Sendable {
   package var hasProvider: Bool { bits & Self.provider != 0 }
 
   package func with(provider: Bool) -> HookSet { HookSet(bits: bits & ~Self.provider | (provider ? Self.provider : 0)) }
+
+  /// The test of the group's programs has two more.
+  package var programs: ProgramVerdict {
+    bits & 1024 != 0 ? .cannotTakeOver : bits & 512 != 0 ? .impaired : .sound
+  }
+
+  package func with(programs: ProgramVerdict) -> HookSet { HookSet(bits: bits & ~1536 | programs.rawValue) }
 
   private static let provider: UInt16 = 256
 

@@ -13,13 +13,14 @@ package enum HostNews: Hashable, Codable, Sendable {
   case failedHooks(group: WireID, HookSet)
   /// Whether a group's provider fails.
   case providerFails(group: WireID, Bool)
+  case programs(group: WireID, ProgramVerdict)
   /// Nil when the group no longer has a provider.
   case providerStage(group: WireID, ProviderStage?)
 
   /// The group whose planned moves depend on the news.
   var group: WireID? {
     switch self {
-    case .providerFails(let group, _), .providerStage(let group, _): group
+    case .providerFails(let group, _), .providerStage(let group, _), .programs(let group, _): group
     case .keys, .fileRefused, .failedHooks: nil
     }
   }
@@ -41,7 +42,10 @@ package struct HostFacts: Hashable, Codable, Sendable {
     case .keys(let new): return exchange(&keys, with: new) != new
     case .fileRefused(let new): return exchange(&hasRefusedFile, with: new) != new
     case .failedHooks(let group, let hooks):
-      return setFailures(hooks.with(provider: failedHooks[group]?.hasProvider ?? false), of: group)
+      let former: HookSet = failedHooks[group] ?? .init()
+      return setFailures(hooks.with(provider: former.hasProvider).with(programs: former.programs), of: group)
+    case .programs(let group, let verdict):
+      return setFailures(failedHooks[group, default: HookSet()].with(programs: verdict), of: group)
     case .providerStage(let group, let new): return exchange(&providerStages[group], with: new) != new
     case .providerFails(let group, let fails):
       return setFailures(failedHooks[group, default: HookSet()].with(provider: fails), of: group)

@@ -222,7 +222,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .host(let news):
       guard host.take(news), !schedule.isMute else { break }
       repeatSoon(at: turn.now)
-      if let id = news.group { update(id, &turn) { _, _, _ in } }
+      if let id = news.group, schedule.next != nil { update(id, &turn) { _, _, outbox in outbox.isDirty = true } }
     case .serversProbed(let probed):
       let new: Set<WireID> = probed.subtracting(exchange(&probedGroups, with: probed))
       update(new.compactMap(index).sorted(), &turn)

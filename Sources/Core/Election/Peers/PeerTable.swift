@@ -76,6 +76,14 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }.max()
   }
 
+  /// Whether a live node holds the group or could, and can run the programs that a takeover needs.
+  func hasNodeWithPrograms(_ context: Context) -> Bool {
+    indices.contains { node in
+      guard let record = report(of: node, context), record.isEligible || record.state == .master else { return false }
+      return record.failedHooks.programs != .cannotTakeOver
+    }
+  }
+
   // MARK: Masters
 
   /// The live nodes that report to be master.

@@ -25,6 +25,7 @@ final class HostEffects {
   let drains: HostDrains
   let healthPorts: HealthPorts
   private let providers: HostProviders
+  private let programs: HostPrograms
   /// Without `lease` and `network`, which change the gate: their place in each sequence matters.
   let parts: [any HostService]
   /// Nil until the probes run.
@@ -59,7 +60,8 @@ final class HostEffects {
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
-    parts = [neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers]
+    programs = HostPrograms(services.journal)
+    parts = [programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers]
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
@@ -121,7 +123,9 @@ final class HostEffects {
     case .journal(let event):
       latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
       drains.note(event, for: driver)
-    case .left: lease.leave(isClean: network.present.isEmpty)
+    case .left:
+      programs.stop()
+      lease.leave(isClean: network.present.isEmpty)
     }
     return nil
   }

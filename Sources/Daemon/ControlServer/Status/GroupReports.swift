@@ -18,7 +18,7 @@ extension Snapshot {
     let blocked: [String] = unheard.map { [GroupReport.blockedHeartbeats(of: $0)] } ?? []
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
     let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
-    let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) }
+    let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) + $0.programWarnings(in: group) }
     let ranking: [Int] = group.ranking(of: settings.nodes)
     var report = GroupReport(
       name: name,

@@ -63,6 +63,7 @@ struct HostAccount {
     if let loss = group.records[index]?.drainLoss {
       report.drainLoss = DrainLossReport(connections: loss.connections.map { Int($0) }, cause: loss.cause.text)
     }
+    report.lacksPrograms = failures(in: group).map { $0.programs == .cannotTakeOver }
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
     report.awaitsCloud = group.settings.delivery.provider == nil ? nil : group.records[index]?.awaitsCloud
     report.providerFails = group.settings.delivery.provider == nil ? nil : failures(in: group)?.hasProvider
@@ -91,6 +92,17 @@ struct HostAccount {
     }
   }
 
+  /// The programs that have failed their test. Heartbeats are not encrypted, and carry no cause.
+  func programWarnings(in group: GroupStatus) -> [String] {
+    guard session != nil else { return snapshot.programFaults[group.settings.name]?.sorted() ?? [] }
+    let place: String = "on \(snapshot.settings.nodes[index].name); `baton status` there says why"
+    return switch failures(in: group)?.programs ?? .sound {
+    case .sound: []
+    case .impaired: ["a hook, check or provider cannot run or is kept in the sandbox \(place)"]
+    case .cannotTakeOver: ["a hook or provider that a takeover needs cannot run \(place)"]
+    }
+  }
+
   private func failures(in group: GroupStatus) -> HookSet? {
     guard let record = group.records[index], host != nil else { return nil }
     return session == nil ? snapshot.node.host.failedHooks[record.id] ?? HookSet() : record.failedHooks
@@ -115,6 +127,9 @@ struct HostAccount {
   private func noStandbyReason(in group: GroupStatus) -> String? {
     guard let record = group.records[index] else {
       return session?.isAlive == true ? "it does not report on this group" : "not heard"
+    }
+    if record.state == .backup, failures(in: group)?.programs == .cannotTakeOver {
+      return "a hook or provider cannot run"
     }
     if record.state == .master || record.awaitsOperator { return nil }
     guard record.isEligible else { return Reason.text(code: record.reason) ?? "not eligible" }

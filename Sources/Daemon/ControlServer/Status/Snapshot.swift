@@ -45,6 +45,8 @@ package struct Snapshot: Sendable {
   package var healthPorts: [WireID: HealthPortReport] = [:]
   /// How the hooks of each group stand, by its name.
   package var hooks: [String: [HookReport]] = [:]
+  /// A sentence for each program that has failed its test, by the group's name.
+  package var programFaults: [String: [String]] = [:]
   /// How the groups stand whose provider runs here.
   package var providers: [WireID: ProviderStatus] = [:]
   /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.

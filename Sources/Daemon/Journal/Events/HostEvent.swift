@@ -19,6 +19,8 @@ package enum HostEvent: Sendable {
   case hookRan(group: String, hook: String, HookReport.Run)
   /// A change was left out because others wait for the same program.
   case hookSkipped(group: String, hook: String, term: UInt64, cause: String)
+  /// A program has failed the helper's test; nil when all of the group pass again.
+  case program(group: String, fault: String?)
   /// The lease gate had been removed or changed by another program and is back.
   case gateRestored
   /// An address of this node does not work, or works again.
@@ -81,7 +83,7 @@ package enum HostEvent: Sendable {
     case .ownAddress(_, nil), .heartbeats(_, _, .ended): .info
     case .arbiter(let arbiter): arbiter.fault == nil ? .info : .warning
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
-    case .strayEndpoints(nil): .info
+    case .strayEndpoints(nil), .program(_, nil): .info
     case .recorded, .routing(.accepted), .reset, .reloaded: .info
     case .service(let event): event.level
     case .bgp(let event): event.level
@@ -94,7 +96,7 @@ package enum HostEvent: Sendable {
 
   private var group: String? {
     switch self {
-    case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _): group
+    case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _), .program(let group, _): group
     case .service(let event): event.name.group
     case .reset(let group, _): group
     case .provider(let group, _): group
@@ -118,6 +120,7 @@ package enum HostEvent: Sendable {
     case .guardian: "guardian"
     case .gateRestored: "lease"
     case .hookRan, .hookSkipped: "hook"
+    case .program: "program"
     case .ownAddress, .heartbeats: "path"
     case .routing: "routes"
     case .service(let event): event.kind
@@ -143,6 +146,7 @@ package enum HostEvent: Sendable {
       "\(group): hook \(hook) \(run.result)\(run.succeeded ? " in \(Duration.milliseconds(run.tookMilliseconds).readable)" : "")"
     case .hookSkipped(let group, let hook, let term, let cause):
       "\(group): hook \(hook) of term \(term) was skipped: \(cause)"
+    case .program(let group, let fault): "\(group): \(fault ?? "all programs can run again")"
     case .gateRestored: "another program removed or changed the lease gate in nf_tables; restored"
     case .ownAddress(let address, let fault?): fault.description(of: address)
     case .ownAddress(let address, nil): "\(address), an address of this node, is usable now"
@@ -214,6 +218,7 @@ package enum HostEvent: Sendable {
     case .recorded(let path, let cause): ["path": path, "cause": cause]
     case .hookRan(_, let hook, let run):
       ["hook": hook, "result": run.result, "tookMilliseconds": "\(run.tookMilliseconds)"]
+    case .program(_, let fault): ["became": fault == nil ? "passing" : "failing"]
     case .hookSkipped(_, let hook, let term, _): ["hook": hook, "term": "\(term)"]
     }
   }

@@ -16,10 +16,12 @@ extension GroupReport {
   }
 
   /// The nodes that would take the group over, best first.
-  package var standbys: [GroupNodeReport] { backups.filter { $0.eligible == true } }
+  package var standbys: [GroupNodeReport] { backups.filter { $0.eligible == true && $0.lacksPrograms != true } }
 
   /// The nodes that take it only by `baton handover`, best first.
-  package var manualStandbys: [GroupNodeReport] { backups.filter { $0.awaitsHandover == true } }
+  package var manualStandbys: [GroupNodeReport] {
+    backups.filter { $0.awaitsHandover == true && $0.lacksPrograms != true }
+  }
 
   /// The nodes that would take the group over once their database is promoted.
   package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == "replica" } }
@@ -84,6 +86,9 @@ extension GroupReport {
     }
     guard let master else { return nil }
     let start: String = "if \(master) fails now,"
+    if let tried = backups.first(where: { $0.eligible == true }) ?? nextMaster, tried.lacksPrograms == true {
+      return "\(start) \(tried.node) is tried, but cannot run a hook or provider that the takeover needs"
+    }
     guard let next = nextMaster else {
       return
         "\(start) the VIPs go down\(hasUnknownStandbys ? " unless another VRRP router takes over" : ": there is no standby")"

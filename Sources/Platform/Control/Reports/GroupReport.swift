@@ -198,6 +198,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failedHooks: [String]? = nil
   /// Whether its provider fails; nil without `provider`, and when it is not heard.
   @Nullable package var providerFails: Bool? = nil
+  /// Whether `before-promote`, `master` or the provider cannot run there; nil when it is not heard.
+  @Nullable package var lacksPrograms: Bool? = nil
   /// Whether it is master, and the cloud is not known to point at it yet; nil without a provider.
   @Nullable package var awaitsCloud: Bool? = nil
   /// For how many of the addresses it has no BGP session; nil when it is not heard, and in a group without `bgp`.

@@ -1,0 +1,47 @@
+// Has the helper test the configured programs again and again, on a thread of its own, since a disk may hang.
+
+import ConfigFile
+import Glibc
+import Synchronization
+import System
+
+/// Tests the programs of one configuration until it is cancelled.
+final class ProgramWatch: Sendable {
+  typealias Faults = [NamedProgram: ProgramFault]
+
+  private let latest = Mutex<Faults?>(nil)
+  /// Nil once cancelled.
+  private let changed: Mutex<(@Sendable () -> Void)?>
+
+  /// Nil until the first round has ended.
+  var faults: Faults? { latest.withLock { $0 } }
+
+  /// - Parameter changed: Called on the watch's thread when `faults` has changed.
+  init(_ programs: [NamedProgram], changed: @escaping @Sendable () -> Void) {
+    self.changed = Mutex(changed)
+    SideThread.start { [self] in
+      // The thread inherits the heartbeat loop's policy, which may be real-time.
+      var ordinary = sched_param()
+      pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary)
+      while self.changed.withLock({ $0 != nil }) { sleep(round(programs)) }
+    }
+  }
+
+  func cancel() { changed.withLock { $0 = nil } }
+
+  /// - Returns: The seconds until the next round: 2, and up to 30 with thousands of programs.
+  private func round(_ programs: [NamedProgram]) -> UInt32 {
+    var results: [[String]: ProgramFault?] = [:]
+    var found: Faults = [:]
+    for program in programs {
+      let line: [String] = [program.user] + program.arguments
+      if results.index(forKey: line) == nil { results.updateValue(program.test(), forKey: line) }
+      if case let fault?? = results[line] { found[program] = fault }
+    }
+    if found != faults {
+      latest.withLock { [found] in $0 = found }
+      changed.withLock { $0?() }
+    }
+    return UInt32(min(2 + results.count / 20, 30))
+  }
+}
