@@ -96,7 +96,7 @@ private let badProbes: [BadFile] = [
     "tcp: 127.0.0.1:5432",
     "exec: [check, -x]",
     """
-    18:21: error: `exec`: expected the absolute path of a program, found `check`; write `[/PATH/TO/check]`
+    18:21: error: `exec`: expected the absolute path of a program, found `check`; write `[/PATH/TO/check, ARGUMENT, …]`
     """
   ),
   BadFile(

@@ -111,7 +111,7 @@ private let badValues: [BadFile] = [
     "interval: 100ms",
     "interval: 100",
     """
-    3:24: error: `interval`: expected a duration, found `100`, which has no unit; write `100ms` or `100s`
+    3:24: error: `interval`: expected a duration, found `100`, which has no unit; write `100ms`
     """
   ),
   BadFile(

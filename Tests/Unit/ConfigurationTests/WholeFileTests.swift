@@ -99,7 +99,7 @@ func `bytes that are not UTF-8 are found where they stand`(bad: [UInt8]) {
     complaints(about: text) == [
       "baton.yaml:1:1: error: unknown key `clutser` in the configuration; did you mean `cluster`?",
       "baton.yaml:3:24: error: `interval`: expected a duration, found `100`, which has no unit; "
-        + "write `100ms` or `100s`",
+        + "write `100ms`",
       "baton.yaml:3:35: error: `port`: expected a whole number from 1 to 65535, found `70000`",
       "baton.yaml:6:20: error: `address`: expected an IP address, found the name `beta.example.org`; "
         + "write its address: heartbeats must not depend on DNS",

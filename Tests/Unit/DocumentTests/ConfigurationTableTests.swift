@@ -21,8 +21,14 @@ struct ConfigurationTableTests {
       let answer = try #require(complaints(adding: "nobody-knows-this-key: 1", to: section).first, "\(section)")
       #expect(answer.message.hasPrefix("unknown key"), "\(section): \(answer)")
       // A probe has one kind, so the answer leaves out the keys of the others.
-      let kinds = section.hasSuffix(".probes.NAME") ? ProbeKind.all.map(\.key) : []
-      expectSame(documented, codes(in: answer.suggestion ?? "") + kinds)
+      let kinds = section.hasSuffix(".probes.NAME") ? ProbeKind.all.flatMap { [$0.key] + $0.options } : []
+      // Nor does it offer keys that those of the example exclude.
+      let excluded =
+        [
+          "nodes.NAME": ["addresses"], "groups.NAME.require": ["of"], "bgp": ["router-id"],
+          "bgp.peers": ["source", "next-hop"],
+        ][section] ?? []
+      expectSame(documented, codes(in: answer.suggestion ?? "") + kinds + excluded)
     }
   }
 

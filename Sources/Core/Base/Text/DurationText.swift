@@ -17,17 +17,31 @@ package enum DurationText {
 
   /// Reads a duration: digits, at most one decimal point, and a unit of `us`, `ms`, `s`, `m` or `h`.
   ///
+  /// - Parameter range: The durations that an error may suggest.
   /// - Throws: What is wrong with the text and what to write. Durations beyond 292 years or finer than a nanosecond
   ///   are wrong too.
-  package static func parse(_ text: String) throws(UnreadableText) -> Duration {
+  package static func parse(_ text: String, suggesting range: ClosedRange<Duration>? = nil) throws(UnreadableText)
+    -> Duration
+  {
+    func suggest(_ start: String, _ texts: [String]) -> String {
+      guard let range else { return "\(start) \(alternatives(texts))" }
+      let fitting: [String] = texts.filter { (try? parse($0)).map { range.contains($0) } ?? false }
+      return fitting.isEmpty ? "write, for example, `\(example(in: range))`" : "\(start) \(alternatives(fitting))"
+    }
     if let slip = NumberSlips.comma(in: text) { throw slip }
     let number = text.prefix { ("0"..."9").contains($0) || $0 == "." }
     let unitName = text.dropFirst(number.count)
     guard let value = Decimal(number) else {
-      throw UnreadableText("expected a duration, found \(quoted(text))", "write, for example, `100ms` or `5s`")
+      throw UnreadableText(
+        "expected a duration, found \(quoted(text))",
+        suggest("write, for example,", ["100ms", "5s"])
+      )
     }
     guard !unitName.isEmpty else {
-      let way = number.contains(".") || number == "0" ? "write `\(number)s`" : "write `\(number)ms` or `\(number)s`"
+      let way: String = suggest(
+        "write",
+        number.contains(".") || number == "0" ? ["\(number)s"] : ["\(number)ms", "\(number)s"]
+      )
       throw UnreadableText("expected a duration, found \(quoted(text)), which has no unit", way)
     }
     guard let unit = units.first(where: { $0.name == unitName }) else {
@@ -35,13 +49,19 @@ package enum DurationText {
       let meant = otherNames[bare] ?? units.first { $0.name == bare }?.name
       throw UnreadableText(
         "expected a duration, found \(quoted(text))",
-        meant.map { "write `\(number)\($0)`" } ?? "the units are `us`, `ms`, `s`, `m` and `h`, as in `100ms`"
+        meant.map { suggest("write", ["\(number)\($0)"]) }
+          ?? "the units are `us`, `ms`, `s`, `m` and `h`, as in `\(range.map(example) ?? "100ms")`"
       )
     }
     guard let nanoseconds = value.times(unit.nanoseconds) else {
       throw UnreadableText("\(quoted(text)) is too long or too finely divided a duration")
     }
     return .nanoseconds(nanoseconds)
+  }
+
+  /// A second, or the nearest duration in a range.
+  package static func example(in range: ClosedRange<Duration>) -> String {
+    format(min(max(.seconds(1), range.lowerBound), range.upperBound))
   }
 
   /// The duration as `parse` reads it, with the largest unit that divides it: `100ms`, `90s`, `1m`, `0s`.

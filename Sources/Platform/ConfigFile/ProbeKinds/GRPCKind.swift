@@ -9,7 +9,7 @@ extension ProbeKind {
       options: ["service", "tls", "host"] + TLSKeys.all,
       example: "grpc: 127.0.0.1:50051"
     ) { map in
-      let target = map.optional("grpc", .target(example: "127.0.0.1:50051"))
+      let target = map.optional("grpc", .target(usualPort: 50051))
       let service = map.optional("service", .text("the name of a service", example: "shop.Orders")) ?? ""
       let host = map.optional("host", .scalar("the value of the Host header", example: "example.org", HostHeader.check))
       let speaksTLS = map.optional("tls", .bool) ?? false

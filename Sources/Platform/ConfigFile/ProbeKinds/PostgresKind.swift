@@ -6,7 +6,7 @@ extension ProbeKind {
   static var postgres: ProbeKind {
     ProbeKind(key: "postgres", options: ["user", "database"] + DatabaseKeys.all, example: "postgres: 127.0.0.1:5432") {
       map in
-      let target = map.optional("postgres", .target(example: "127.0.0.1:5432"))
+      let target = map.optional("postgres", .target(usualPort: 5432))
       let user = map.optional("user", .text("the name of a user", example: "postgres")) ?? "postgres"
       let database = map.optional("database", .text("the name of a database", example: "shop"))
       let keys = DatabaseKeys(map, target: target)

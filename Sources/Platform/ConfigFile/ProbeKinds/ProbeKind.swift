@@ -39,6 +39,12 @@ struct ProbeKind {
         "make it two probes"
       )
     }
+    if given[0].options.contains("password-file") {
+      map.hint(
+        ["password", "pass", "passwd", "auth"],
+        "put it into a file of mode 0600, and write `password-file: /etc/baton/password`"
+      )
+    }
     let kinds = given.map { $0.read(map) }
     reject(all.filter { kind in !given.contains { $0.key == kind.key } }, map, but: given.flatMap(\.options))
     return given.count == 1 ? kinds.first?.flatMap { $0 } : nil

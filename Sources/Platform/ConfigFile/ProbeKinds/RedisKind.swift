@@ -8,7 +8,7 @@ extension ProbeKind {
   static var redis: ProbeKind {
     let options: [String] = ["user", "password-file", "role", "tls"] + TLSKeys.all
     return ProbeKind(key: "redis", options: options, example: "redis: 127.0.0.1:6379") { map in
-      let target = map.optional("redis", .target(example: "127.0.0.1:6379"))
+      let target = map.optional("redis", .target(usualPort: 6379))
       let user = map.optional("user", .text("the name of a user", example: "probe"))
       let file = map.optional("password-file", .text("the path of a file", example: "/etc/baton/redis-password"))
       let role = map.optional("role", .role)

@@ -6,7 +6,7 @@ import Health
 extension ProbeKind {
   static var tcp: ProbeKind {
     ProbeKind(key: "tcp", options: ExchangeKeys.all + ["hold"], example: "tcp: 127.0.0.1:5432") { map in
-      let target = map.optional("tcp", .target(example: "127.0.0.1:5432"))
+      let target = map.optional("tcp", .target(usualPort: 5432))
       let exchange = ExchangeKeys.read(map)
       for key in ["expect-lacks", "expect-lacks-match"] {
         guard let position = map.keyPosition(key), !map.has("expect"), !map.has("expect-matches") else { continue }

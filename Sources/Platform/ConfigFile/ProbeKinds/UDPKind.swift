@@ -1,5 +1,6 @@
 // `udp: ADDRESS:PORT`: a datagram for a datagram.
 
+import Base
 import Health
 
 extension ProbeKind {
@@ -7,7 +8,9 @@ extension ProbeKind {
     ProbeKind(key: "udp", options: ExchangeKeys.all, example: "udp: 127.0.0.1:514") { map in
       let endpoint = map.optional(
         "udp",
-        .scalar("an address and a port", example: "127.0.0.1:514", AddressText.endpoint)
+        .scalar("an address and a port", example: "127.0.0.1:514") { (text) throws(UnreadableText) in
+          try AddressText.endpoint(text, usualPort: 514)
+        }
       )
       let exchange = ExchangeKeys.read(map)
       if let position = map.keyPosition("udp"), !map.has("send") {

@@ -82,13 +82,21 @@ enum AddressText {
   }
 
   /// `ADDRESS:PORT`, `[ADDRESS]:PORT` or `localhost:PORT`.
-  static func endpoint(_ text: String) throws(UnreadableText) -> Endpoint {
+  static func endpoint(_ text: String, usualPort: UInt16 = 80) throws(UnreadableText) -> Endpoint {
     try refusePortAlone(text)
     let (host, portText) = try split(text)
     guard let portText else {
-      throw UnreadableText("\(quoted(text)) lacks its port", "write, for example, \(quoted(text + ":5432"))")
+      // `server` stands for an address in the probe of a virtual service.
+      let endpoint = Endpoint(address: (try? probeAddress(host)) ?? IPAddress(v4: 0x7f00_0001), port: usualPort)
+      let example: String = host == "server" ? "`server:\(usualPort)`" : written(endpoint)
+      throw UnreadableText("\(quoted(text)) lacks its port", "write, for example, \(example)")
     }
     return Endpoint(address: try probeAddress(host), port: try port(portText))
+  }
+
+  /// An endpoint for a suggestion. Without quotes, YAML would take the brackets of IPv6 for a list.
+  static func written(_ endpoint: Endpoint) -> String {
+    endpoint.address.family == .v4 ? "`\(endpoint)`" : "`\"\(endpoint)\"`"
   }
 
   /// `7200` and `:7200` mean every address to some programs and the loopback address to others.

@@ -111,7 +111,7 @@ extension Reader where Value == DraftControl {
 extension Reader where Value == [DraftNode] {
   /// `nodes: { alpha: { addresses: [192.0.2.11, 198.51.100.11] }, beta: … }`
   fileprivate static var nodes: Reader {
-    named("node", count: 1...16, example: "alpha: { address: 192.0.2.11 }") { .node($0) }
+    named("node", count: 1...16, example: "{ a: { address: 192.0.2.11 }, b: { address: 192.0.2.12 } }") { .node($0) }
   }
 }
 

@@ -16,7 +16,7 @@ extension Reader where Value == DraftGroup {
       let interface = map.optional("interface", .interface)
       let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
       let probes = map.optional("probes", Reader<[DraftProbe]>.probes(of: name.value).withKeys)
-      adviseListener(map)
+      adviseProbes(map)
       map.accept("judge", for: "require")
       let rule = map.optional("require", .rule(among: probes?.keys ?? []))
       let electionProtocol = map.located("protocol", .electionProtocol)
@@ -85,7 +85,12 @@ extension Reader where Value == DraftGroup {
   }
 
   /// Other software has a key for what a probe does here.
-  private static func adviseListener(_ map: MappingReader) {
+  private static func adviseProbes(_ map: MappingReader) {
+    let role: String = map.peek("role") == "replica" ? "replica" : "primary"
+    map.hint(
+      ["role"],
+      "a probe asks a database for its role: write `probes: { db: { postgres: 127.0.0.1:5432, role: \(role) } }`"
+    )
     guard map.has("requires-listener") else { return }
     map.reject(
       ["requires-listener"],

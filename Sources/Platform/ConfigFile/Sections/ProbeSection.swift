@@ -170,7 +170,7 @@ extension Reader where Value == PeerRule {
 extension Reader where Value == Duration {
   /// A probe's timeout or quicker pace, neither of which may reach beyond the next attempt.
   fileprivate static func duration(from shortest: Duration, within interval: Duration) -> Reader {
-    let any = duration(in: shortest ... .seconds(3600))
+    let any = duration(in: shortest ... .seconds(3600), sensible: shortest...max(shortest, interval))
     return Reader { node, subject in
       guard let value = any.read(node, subject) else { return nil }
       guard value <= interval else {

@@ -10,6 +10,14 @@ struct DraftProvider {
   /// Whether `addresses` is there, readable or not.
   var namesAddresses: Bool = false
 
+  /// How to write a provider that comes with Baton; nil for any other name.
+  fileprivate static func shipped(_ name: String) -> String? {
+    let kinds: [String: [String]] = ["aws": ["secondary", "elastic", "route"], "hetzner": ["floating", "alias"]]
+    return kinds[name.lowercased()].map { kinds in
+      "write `[/usr/lib/baton/providers/\(name.lowercased()), \(kinds[0])]`; the kinds of address are \(alternatives(kinds, "and"))"
+    }
+  }
+
   static func read(from group: MappingReader) -> DraftProvider? {
     let provider: Located<DraftProvider>? = group.located("provider", .provider)
     guard let provider, !group.has("virtual-addresses") else { return provider?.value }
@@ -49,6 +57,12 @@ extension Reader where Value == DraftProvider {
     let short: Reader<[String]> = .commandLine
     return Reader { node, subject in
       if case .mapping = node.content { return mapping.read(node, subject) }
+      var program: YAMLNode = node
+      if case .sequence(let words) = node.content { program = words.first ?? node }
+      if case .scalar(let name) = program.content, let advice: String = DraftProvider.shipped(name) {
+        subject.expected("the absolute path of a program", found: program, advice)
+        return nil
+      }
       return short.read(node, subject).map { DraftProvider(settings: ProviderSettings(arguments: $0)) }
     }
   }

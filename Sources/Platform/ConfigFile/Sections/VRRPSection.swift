@@ -58,6 +58,12 @@ extension Reader where Value == DraftVRRP {
       let address = Reader<IPAddress>.scalar("an IP address", example: "192.0.2.11") { (text) throws(UnreadableText) in
         try AddressText.address(text, "VRRP")
       }
+      let group = Reader<IPAddress>.scalar("a multicast address", example: "224.0.0.18") {
+        (text) throws(UnreadableText) in
+        do throws(UnreadableText) { return try AddressText.address(text, "VRRP") } catch {
+          throw UnreadableText(error.message, "write, for example, `224.0.0.18`")
+        }
+      }
       return DraftVRRP(
         version: map.located("version", version),
         interval: map.located("interval", .duration(in: .milliseconds(10) ... .seconds(255))),
@@ -68,7 +74,7 @@ extension Reader where Value == DraftVRRP {
         ) ?? [],
         checksum: map.optional("checksum", checksum),
         interface: map.located("interface", .interface),
-        multicastGroup: map.located("multicast-group", address)
+        multicastGroup: map.located("multicast-group", group)
       )
     }
   }

@@ -12,6 +12,12 @@ final class MappingReader {
 
   private let entries: [YAMLNode.Entry]
   private var asked: [String] = []
+  /// The keys that take `true` or `false`.
+  private var switches: [String] = []
+  /// Keys that are known but refused here, and so are never offered.
+  private var rejected: [String] = []
+  /// The way out for unknown keys that newcomers write, by key.
+  private var hints: [String: String] = [:]
   private var missing: [(keys: [String], example: String)] = []
   /// The former spellings of keys, by the present ones.
   private var formerSpellings: [String: String] = [:]
@@ -37,6 +43,7 @@ final class MappingReader {
   /// The value of a key; nil when the key is absent, or when its value was wrong and has been reported.
   func optional<Value>(_ key: String, _ reader: Reader<Value>) -> Value? {
     asked.append(key)
+    if Value.self == Bool.self || Value.self == Located<Bool>.self { switches.append(key) }
     guard let entry = entry(key) else { return nil }
     return reader.read(entry.value, Subject(name: quoted(entry.key.value), diagnostics: subject.diagnostics))
   }
@@ -63,6 +70,7 @@ final class MappingReader {
   /// Makes keys known that mean something only in other circumstances, and reports those that are there.
   func reject(_ keys: [String], because reason: String, _ suggestion: String? = nil) {
     asked += keys
+    rejected += keys
     for key in keys {
       guard let place = keyPosition(key) else { continue }
       subject.diagnostics.error(at: place, "\(quoted(key)) in \(subject.name): \(reason)", suggestion)
@@ -72,6 +80,16 @@ final class MappingReader {
   /// Makes keys known, whether they are there or not; what they say is not read.
   func allow(_ keys: [String]) { asked += keys }
 
+  /// Says what to write in place of an unknown key, where a similar spelling would mislead.
+  func hint(_ keys: [String], _ suggestion: @autoclosure () -> String) {
+    for key in keys where has(key) { hints[key] = suggestion() }
+  }
+
+  /// The text of a key, which does not become known by this.
+  func peek(_ key: String) -> String? {
+    if case .scalar(let text)? = entry(key)?.value.content { text } else { nil }
+  }
+
   func has(_ key: String) -> Bool { entry(key) != nil }
 
   /// Where a key stands; nil when it is absent.
@@ -80,16 +98,18 @@ final class MappingReader {
   /// Reports unknown keys, and missing ones unless an unknown key is a misspelling of it.
   func finish() {
     var misspelt: Set<String> = []
-    let absent = asked.filter { !has($0) }
     for entry in entries where !asked.contains(entry.key.value) && !formerSpellings.values.contains(entry.key.value) {
       let name = entry.key.value
-      let meant = subject.diagnostics.isFull ? nil : nearest(to: name, among: absent)
+      let offered: [String] = asked.filter { !rejected.contains($0) }.uniqued()
+      let hint: String? = hints[name] ?? negation(name, among: offered)
+      let meant =
+        subject.diagnostics.isFull || hint != nil ? nil : nearest(to: name, among: offered.filter { !has($0) })
       if let meant { misspelt.insert(meant) }
+      let advice: String? = meant.map { "did you mean \(quoted($0))?" } ?? hint ?? Self.explanation(of: entry)
       subject.diagnostics.error(
         at: entry.key.position,
         "unknown key \(quoted(name)) in \(subject.name)",
-        meant.map { "did you mean \(quoted($0))?" } ?? Self.explanation(of: entry)
-          ?? "it takes \(alternatives(asked.uniqued(), "and"))"
+        advice ?? "it takes \(alternatives(offered, "and"))"
       )
     }
     for (keys, example) in missing where misspelt.isDisjoint(with: keys) {
@@ -101,6 +121,16 @@ final class MappingReader {
     }
     subject.diagnostics.publicWords.add(keysOf: entries)
     if subject.diagnostics.hasErrors { subject.diagnostics.publicWords.add(asked) }
+  }
+
+  /// Renaming `nopreempt: true` to the nearest key would turn it into its opposite.
+  private func negation(_ name: String, among keys: [String]) -> String? {
+    let letters: String = name.lowercased().filter(\.isLetter)
+    let key: String? = keys.first { key in
+      switches.contains(key) && ["no", "dont", "disable", "skip"].contains { letters == $0 + key.filter(\.isLetter) }
+    }
+    let isOn: Bool = ["false", "no", "off"].contains(peek(name)?.lowercased() ?? "")
+    return key.map { "write `\($0): \(isOn)` in its place" }
   }
 
   /// How an unknown key came about, where that shows.

@@ -67,7 +67,11 @@ extension Reader {
     Reader { node, subject in
       guard case .sequence(let nodes) = node.content else {
         var example: String?
-        if case .scalar(let text) = node.content { example = "write \(quoted("[\(text)]"))" }
+        if case .scalar(let text) = node.content {
+          let trial = Subject(name: noun, diagnostics: DiagnosticCollector(file: ""))
+          example =
+            item.read(node, trial) == nil ? "put them in `[ ]`, with commas between" : "write \(quoted("[\(text)]"))"
+        }
         subject.expected("a list of \(plural)", found: node, example)
         return nil
       }

@@ -60,9 +60,12 @@ extension Reader where Value == UInt16 {
 
 extension Reader where Value == Duration {
   /// A duration within a range, such as `100ms`.
-  static func duration(in range: ClosedRange<Duration>) -> Reader {
-    scalar("a duration", example: "1s") { (text) throws(UnreadableText) in
-      let value = try DurationText.parse(text)
+  ///
+  /// - Parameter sensible: The part of the range that suggestions come from, where other settings narrow it.
+  static func duration(in range: ClosedRange<Duration>, sensible: ClosedRange<Duration>? = nil) -> Reader {
+    let offered: ClosedRange<Duration> = sensible ?? range
+    return scalar("a duration", example: DurationText.example(in: offered)) { (text) throws(UnreadableText) in
+      let value = try DurationText.parse(text, suggesting: offered)
       guard range.contains(value) else {
         throw UnreadableText(
           "expected \(DurationText.format(range.lowerBound)) to \(DurationText.format(range.upperBound)), "
