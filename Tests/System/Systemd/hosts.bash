@@ -15,6 +15,8 @@ make_hosts() {
   for host in alpha beta; do
     # Journals of earlier boots tell how a shutdown went.
     mkdir -p "$LAB/$host/root/var/log/journal"
+    # Left from building the tree. It would keep the package from restarting services.
+    rm -f "$LAB/$host/root/usr/sbin/policy-rc.d"
     lab_boot "$host"
     if [ -f "$1" ]; then
       install_package "$1" "$host"
