@@ -30,7 +30,7 @@ package enum HostFiles {
   }
 
   private static func check(_ program: NamedProgram) -> [Diagnostic] {
-    let path = program.arguments.first ?? ""
+    let path: String = ProgramPath.shown(program.arguments.first ?? "")
     let inspection = ProgramInspection(program.arguments, as: program.user)
     let role = "\(program.role), which runs as \(program.user)"
     var diagnostics: [Diagnostic] = (inspection.weaknesses + inspection.indirectWeaknesses).map { weakness in

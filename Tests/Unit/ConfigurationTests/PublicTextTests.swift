@@ -25,6 +25,12 @@ import Testing
     #expect(text.hasPrefix("baton.yaml:5:") && !text.contains("sesame"), "\(text)")
   }
 
+  @Test func `a command that lacks its commas is accepted, and its warnings name the program alone`() throws {
+    let configuration = try parse(pairFile(with: "hooks: { master: [/bin/true joe sesame] }"))
+    let said = HostFiles.check(configuration, at: "/missing").map(\.description).joined()
+    #expect(said.contains("/bin/true") && !said.contains("sesame"), "\(said)")
+  }
+
   @Test func `a misspelt key is told in full`() {
     let file = pairFile(with: "premept: false")
     #expect([logged(file)] == complaints(about: file))

@@ -4,12 +4,16 @@ import Base
 import Cloud
 import Control
 import Settings
+import System
 
 extension ProviderReport {
   /// Nil for a group without a provider.
   init?(of group: GroupSettings, in snapshot: Snapshot) {
     guard let settings: ProviderSettings = group.resolvedProvider else { return nil }
-    self.init(program: settings.arguments.first ?? "", addresses: settings.addresses.map(\.description))
+    self.init(
+      program: ProgramPath.shown(settings.arguments.first ?? ""),
+      addresses: settings.addresses.map(\.description)
+    )
     guard let status: ProviderStatus = snapshot.providers[WireID(name: group.name)] else { return }
     view =
       switch status.view {

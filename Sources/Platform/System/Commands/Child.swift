@@ -110,7 +110,8 @@ package struct Child: ~Copyable {
     }
     guard pid > 0 else {
       let operation =
-        start.failed_step == COMMAND_STEP_USER ? "become user \(identity.user.name)" : "start \(path)"
+        start.failed_step == COMMAND_STEP_USER
+        ? "become user \(identity.user.name)" : "start \(ProgramPath.shown(path))"
       throw StartFailure(.last(operation))
     }
     let watch = open_process(pid)

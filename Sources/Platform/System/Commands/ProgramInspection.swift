@@ -28,6 +28,9 @@ package struct ProgramInspection: Hashable, Sendable {
     }
     let chain = ProgramChain(arguments, as: user, identity)
     (obstacle, isComplete) = (chain.obstacle, chain.isComplete)
+    if obstacle != nil, let path: String = arguments.first, case let shown = ProgramPath.shown(path), shown != path {
+      obstacle = "`\(shown)` is read as one path; put commas between the program and its arguments"
+    }
     guard let program: PathWalk = chain.files.first else { return }
     hasOwnRights = HelperLink.trustedUsers.contains(identity.user.id)
     let trusted: Set<uid_t> = HelperLink.trustedUsers.union([identity.user.id])

@@ -73,8 +73,8 @@ extension HelperRequest: CustomStringConvertible {
     switch self {
     case .open(let path), .look(let path): "open \(path)"
     case .connect(let path): "connect to \(path)"
-    case .run(let arguments, let user, _): "run \(arguments.first ?? "") as \(user)"
-    case .test(let arguments, let user): "test \(arguments.first ?? "") as \(user)"
+    case .run(let arguments, let user, _): "run \(ProgramPath.shown(arguments.first ?? "")) as \(user)"
+    case .test(let arguments, let user): "test \(ProgramPath.shown(arguments.first ?? "")) as \(user)"
     case .prober: "start a prober"
     case .speaker: "start a BGP speaker"
     case .raise: "run in real time"
