@@ -29,17 +29,22 @@ package final class DiskWriter: Sendable {
     var metadata: Logger.Metadata = ["kind": .string(record.kind)]
     if let group = record.group { metadata["group"] = .string(group) }
     for (key, value) in record.fields { metadata[key] = .string(value) }
-    log(Logger.Level(record.level), record.message, metadata)
+    log(Logger.Level(record.level), record.message, metadata, after: WriteDelay(for: record))
   }
 
   /// Logs a line.
   package func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata = [:]) {
+    log(level, message, metadata, after: nil)
+  }
+
+  private func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata, after delay: WriteDelay?) {
     guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
       waiting.subtract(1, ordering: .relaxed)
       dropped.add(1, ordering: .relaxed)
       return
     }
     thread.submit { [self] _ in
+      delay?.wait()
       let lost = dropped.exchange(0, ordering: .relaxed)
       if lost > 0 { logger.warning("\(lost) log lines were dropped: the log reader is too slow") }
       logger.log(level: level, "\(message)", metadata: metadata)

@@ -77,7 +77,7 @@ struct Repetitions {
 }
 
 extension EventRecord {
-  fileprivate var saysWhoServes: Bool {
+  var saysWhoServes: Bool {
     switch kind {
     case "transition": fields["from"] == "master" || fields["to"] == "master"
     case "master": level == .info

@@ -54,8 +54,9 @@ package final class Archive: Sendable {
       waiting.subtract(1, ordering: .relaxed)
       return state.withLock { $0.lost += 1 }
     }
-    thread.submit { [self] _ in
+    thread.submit { [self, delay = WriteDelay(for: record)] _ in
       defer { waiting.subtract(1, ordering: .relaxed) }
+      delay?.wait()
       guard let line = try? record.encoded() else { return }
       attempt(.record) { () throws(SystemError) in
         try files.withLock { (files) throws(SystemError) in try files.append(line, at: .now) }
