@@ -102,9 +102,7 @@ package final class Announcer: Sendable {
       guard hardware.type == ARPHRD_ETHER else {
         return .failure(Errno(code: EOPNOTSUPP, detail: "not an Ethernet interface"))
       }
-      return .success(
-        Target(index: index, hardwareAddress: hardware.address, isRouter: Self.forwardsIPv6(interface: kernelName))
-      )
+      return .success(Target(index: index, name: kernelName, hardwareAddress: hardware.address))
     } catch {
       return .failure(error)
     }
@@ -133,7 +131,7 @@ package final class Announcer: Sendable {
   }
 
   /// Whether the host is an IPv6 router on this interface; no where the kernel does not say.
-  private static func forwardsIPv6(interface name: String) -> Bool {
+  fileprivate static func forwardsIPv6(interface name: String) -> Bool {
     let number = open("/proc/sys/net/ipv6/conf/\(name)/forwarding", O_RDONLY | O_CLOEXEC)
     guard number >= 0 else { return false }
     let file = OwnedDescriptor(owning: number)
@@ -183,10 +181,16 @@ package struct AnnouncementTargets {
 }
 
 /// Where frames go and what they say of it.
-private struct Target {
+private final class Target {
   let index: Int32
   let hardwareAddress: HardwareAddress
-  let isRouter: Bool
+  private let name: String
+  /// Lazy, since reading /proc would delay an IPv4 announcement for nothing.
+  private lazy var isRouter: Bool = Announcer.forwardsIPv6(interface: name)
+
+  init(index: Int32, name: String, hardwareAddress: HardwareAddress) {
+    (self.index, self.name, self.hardwareAddress) = (index, name, hardwareAddress)
+  }
 
   /// The frames that announce an address.
   func frames(for address: IPAddress) -> [[UInt8]] {
