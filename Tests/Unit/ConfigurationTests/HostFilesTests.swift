@@ -75,7 +75,30 @@ import Testing
     #expect(try diagnostics(hook: "[\(words)]").map(\.severity) == Array(repeating: .warning, count: count))
   }
 
-  @Test(arguments: [("/bin/sh, ", ""), ("/bin/sh, -c, 'true; sh ", "'")])
+  @Test(arguments: [
+    ("case $BATON_REASON in *'shutting down') /none;; *) /bin/true;; esac", 1),
+    ("case $BATON_REASON in *'shutting down') ;; *) /usr/bin/env absent-9 'a|b';; esac", 1),
+    ("case $BATON_REASON in *'shutting down') ;; *) /bin/echo 'a) /none';; esac", 0),
+    ("case $BATON_REASON in *) case $BATON_NODE in beta) /none;; esac;; esac", 0),
+    ("case $BATON_NODE in beta) /none;; esac", 0), ("/bin/true; /mounted/later", 0), ("exec '/no ne'", 1),
+  ])
+  func `a line of shell is tested as far as it is certain`(line: String, count: Int) throws {
+    #expect(try diagnostics(hook: "[/bin/sh, -c, \"\(line)\"]").count == count)
+  }
+
+  @Test(arguments: [("/bin/true", 0), ("/none", 1)])
+  func `imported scripts are tested behind others`(script: String, count: Int) throws {
+    let shim = try directory.write("keepalived-notify", Array("#!/bin/sh\n".utf8), permissions: 0o755)
+    #expect(try diagnostics(hook: "[/bin/sh, -c, \"/bin/true; \(shim) GROUP a 'a=2 b=1' \(script)\"]").count == count)
+    let others = String(repeating: "a) /bin/true;; ", count: 40)
+    let line = "case \"$BATON_SERVICE $BATON_SERVER\" in \(others)\"b c\") \(script);; esac"
+    #expect(try diagnostics(hook: "[/bin/sh, -c, '\(line)']").count == count)
+  }
+
+  @Test(arguments: [
+    ("/bin/sh, ", ""), ("/bin/sh, -c, 'true; sh ", "'"), ("/bin/sh, -l, ", ""), ("/bin/sh, -o, errexit, ", ""),
+    ("/bin/sh, -c, 'true && . ", "; true'"),
+  ])
   func `an open script that releases accepted is only warned of`(start: String, end: String) throws {
     let script = try directory.write("hook", [], permissions: 0o666)
     #expect(try diagnostics(hook: "[\(start)\(script)\(end)]").map(\.severity) == [.warning])

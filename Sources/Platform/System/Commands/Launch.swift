@@ -7,13 +7,14 @@ enum Launch {
   case program([String], searchPath: String?)
   /// A file that an interpreter reads, so that it needs no execute bit.
   case script(String)
+  /// The commands that a line of shell needs.
+  case commands([[String]])
 
   private static let shells: Set<Substring> = ["sh", "ash", "bash", "dash", "ksh", "zsh"]
   private static let interpreters: Set<Substring> = shells.union(["python", "perl", "ruby", "php", "node", "lua"])
 
   static func behind(_ words: ArraySlice<String>) -> Launch? {
-    var name: Substring = words.first?.split(separator: "/").last ?? ""
-    while let last = name.last, last.isNumber || last == "." { name.removeLast() }
+    let name: Substring = unversionedName(of: words.first ?? "")
     var rest: ArraySlice<String> = words.dropFirst()
     switch name {
     case "env": return behindEnv(rest)
@@ -29,12 +30,21 @@ enum Launch {
       isLine = isLine || option.contains("c")
       rest.removeFirst()
     }
-    guard let operand = rest.first, operand.hasPrefix("/") else { return nil }
-    guard isLine else { return .script(operand) }
-    // The line may provide for a missing program.
-    guard !operand.contains("|") else { return nil }
-    let first: [String] = split(operand.prefix { !";&\n".contains($0) })
-    return command(first.prefix(while: isLiteral))
+    guard let operand = rest.first else { return nil }
+    if isLine { return .commands(ShellCommands(operand).required) }
+    return operand.hasPrefix("/") ? .script(operand) : nil
+  }
+
+  /// An interpreter's first operand, after any options. This guess decides about the sandbox, and costs no rank.
+  static func likelyScript(in words: ArraySlice<String>) -> String? {
+    guard interpreters.contains(unversionedName(of: words.first ?? "")) else { return nil }
+    return words.dropFirst().first { !$0.hasPrefix("-") && !["pipefail", "errexit", "nounset"].contains($0) }
+  }
+
+  private static func unversionedName(of path: String) -> Substring {
+    var name: Substring = path.split(separator: "/").last ?? ""
+    while let last = name.last, last.isNumber || last == "." { name.removeLast() }
+    return name
   }
 
   private static func behindEnv(_ arguments: ArraySlice<String>) -> Launch? {
@@ -66,7 +76,7 @@ enum Launch {
     line.split(whereSeparator: \.isWhitespace).map(String.init)
   }
 
-  private static func isLiteral(_ word: String) -> Bool {
+  static func isLiteral(_ word: String) -> Bool {
     word.allSatisfy { $0.isLetter || $0.isNumber || "/._-=:,+@%".contains($0) }
   }
 }

@@ -42,6 +42,16 @@ struct ProgramChain {
     switch Launch.behind(words[...]) {
     case nil: break
     case .script(let script)?: if let place = reach(script, for: path) { require(S_IROTH, to: "read", place) }
+    case .commands(let commands)?:
+      // Each command has its own PATH, and its own limit of files.
+      let start: ProgramChain = self
+      for command in commands {
+        var branch: ProgramChain = start
+        branch.execute(command, for: caller ?? path, isLaunched: true)
+        files += branch.files.dropFirst(start.files.count)
+        obstacle = obstacle ?? branch.obstacle
+        isComplete = isComplete && branch.isComplete
+      }
     case .program(let next, let newPath)?:
       searchPath = newPath ?? searchPath
       guard let found: String = find(next[0]) else {

@@ -53,12 +53,11 @@ package struct ProgramInspection: Hashable, Sendable {
 
   /// The programs and scripts that are named anywhere in the arguments, such as in a line of shell.
   private static func mentioned(in arguments: [String]) -> [PathWalk] {
-    let line: String = arguments.dropFirst().joined(separator: " ")
+    let line: String = arguments.joined(separator: " ")
     let words: [String] = line.split { $0.isWhitespace || "='\"`|&;()".contains($0) }.map(String.init)
-    let scripts: [PathWalk] = words.indices.compactMap { (index: Int) -> PathWalk? in
-      guard case .script(let path)? = Launch.behind(words[index...]) else { return nil }
-      return try? PathWalk(to: path)
-    }
-    return executables(words[...]) + scripts
+    var scripts: [String] = words.indices.compactMap { Launch.likelyScript(in: words[$0...]) }
+    for argument in arguments.dropFirst() { scripts += ShellCommands(argument).sourced }
+    let walks: [PathWalk] = scripts.filter { $0.hasPrefix("/") }.compactMap { try? PathWalk(to: $0) }
+    return executables(words[...]) + walks.filter { $0.places.last?.isRegularFile == true }
   }
 }
