@@ -47,7 +47,7 @@ private func `shell operators in a notify line work and are reported`(line: Stri
   for event in ["master", "fault"] {
     let pair = try ImportedPair("notify_\(event) \"\(line)\"")
     #expect(try output(of: pair.hook(event)) == printed)
-    #expect(pair.says("needs a shell") == warns)
+    #expect(pair.decisions.contains { $0.contains("needs a shell") } == warns)
   }
 }
 

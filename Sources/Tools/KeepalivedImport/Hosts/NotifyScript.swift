@@ -46,8 +46,9 @@ struct NotifyScript: Hashable {
       found.append(Finding(.mistake, at: place, text, advice: "put the whole command in double quotes"))
     }
     if lacksShell {
-      let advice: String = "keepalived 2 passed `&&`, `;`, `>` and `$` on as arguments; remove what shall not run"
-      found.append(Finding(.warning, at: place, "the notify command " + Program.lackOfShell, advice: advice))
+      let advice: String =
+        "keepalived 2 ran only the first command, with the rest as its arguments; remove what shall not run now"
+      found.append(Finding(.decision, at: place, "the notify command " + Program.lackOfShell, advice: advice))
     }
     let text: String =
       "notify scripts now run one at a time and are killed after \(Self.timeout); keepalived set no time limit"
