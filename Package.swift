@@ -191,7 +191,7 @@ let package = Package(
       ],
       embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
-    tools.library("Rollout", ["Base", "ConfigFile", "Control", "Health", "Settings", "System"]),
+    tools.library("Rollout", ["Base", "CLinux", "ConfigFile", "Control", "Health", "Settings", "System"]),
     tools.program(
       "baton-web",
       ["Base", "ConfigFile", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]

@@ -78,7 +78,7 @@ import Testing
 
   @Test func `the command of ssh suits any login shell, and leaves the operator's timeouts alone`() {
     let command: [String] = SSH.command(
-      to: "-beta",
+      to: ["--", "-beta"],
       user: "admin",
       settings: ["connecttimeout 3", "serveraliveinterval 0"]
     )

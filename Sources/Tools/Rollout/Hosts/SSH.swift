@@ -8,9 +8,10 @@ package struct SSH {
   /// What the operator has said of how to reach nodes.
   private let destinations: [String: String]
   private let user: String?
+  private let password = SudoPassword()
 
-  /// Runs its first argument in bash, as root.
-  private static let becomeRoot: String = #"test "$(id -u)" = 0 || set -- sudo -n; exec "$@" bash --norc -c "$0""#
+  /// Runs its first argument in bash, as root. Without a terminal sudo must not ask: PAM may count that as a failed login.
+  private static let becomeRoot: String = ShellSession.becomeRoot(mayAsk: SudoPassword.hasTerminal)
   /// The packages of the other programs that a host needs.
   private static let packages: [String: String] = ["systemctl": "systemd", "flock": "util-linux"]
   /// Settings that tell whether ~/.ssh/config has an entry for a name.
@@ -32,16 +33,19 @@ package struct SSH {
       // Without a controlling terminal, sudo leaves the operator's alone (sudoers(5), use_pty).
       return try open(["setsid", "sh", "-c", Self.becomeRoot, ShellSession.loop()], node: node, way: "on this host")
     }
-    let destination: String = destinations[node] ?? (Self.hasEntry(node, settings: Self.settings) ? node : address)
+    let name: String = destinations[node] ?? (Self.hasEntry(node) { Self.settings(for: ["--", $0]) } ? node : address)
+    guard let destination = SSHDestination(name)?.arguments else {
+      throw RolloutError(.failed, "cannot reach \(node) at \(quoted(name))", hint: "write [USER@]HOST[:PORT]")
+    }
     let command: [String] = Self.command(to: destination, user: user, settings: Self.settings(for: destination))
-    return try open(command, node: node, way: "by `ssh \(destination)`")
+    return try open(command, node: node, way: "by `ssh \(destination.filter { $0 != "--" }.joined(separator: " "))`")
   }
 
   /// - Parameter settings: What ssh would use for the destination.
-  static func command(to destination: String, user: String?, settings: [String]) -> [String] {
+  static func command(to destination: [String], user: String?, settings: [String]) -> [String] {
     let options: [String] = ["RemoteCommand=none"] + timeouts.filter { settings.contains($0.unset) }.map(\.option)
     return ["ssh", "-T"] + options.flatMap { ["-o", $0] } + (user.map { ["-l", $0] } ?? [])
-      + ["--", destination, "sh -c '\(becomeRoot)' '\(ShellSession.loop())'"]
+      + destination + ["sh -c '\(becomeRoot)' '\(ShellSession.loop())'"]
   }
 
   /// Whether ssh treats a name otherwise than one that it has never heard of.
@@ -55,8 +59,8 @@ package struct SSH {
   }
 
   /// `ssh -G` connects to nothing.
-  private static func settings(for destination: String) -> [String] {
-    ChildProcess.output(of: ["ssh", "-T", "-G", "--", destination]).split(separator: "\n").map(String.init)
+  private static func settings(for destination: [String]) -> [String] {
+    ChildProcess.output(of: ["ssh", "-T", "-G"] + destination).split(separator: "\n").map(String.init)
   }
 
   private func open(_ command: [String], node: String, way: String) throws(RolloutError) -> any RemoteHost {
@@ -66,7 +70,7 @@ package struct SSH {
     } catch {
       throw RolloutError(.failed, "cannot reach \(node): \(error)", hint: "install the OpenSSH client")
     }
-    guard
+    guard session.begin(password: { password.answer(for: node, wasRefused: $0) }),
       let tools = session.run("for tool in baton systemctl flock; do type $tool >/dev/null 2>&1 || echo $tool; done")
     else {
       // ssh(1) ends with 255 for its own failures, and has said why.
@@ -74,13 +78,14 @@ package struct SSH {
         throw RolloutError(
           .failed,
           "cannot run bash as root on \(node) \(way)",
-          hint: "log in as root (--user root), or as a user who may use sudo without a password"
+          details: printableLines(session.preamble),
+          hint: "log in as root (--user root), or as a user who may use sudo; a password for sudo needs a terminal"
         )
       }
       throw RolloutError(
         .unreachable,
         "cannot reach \(node) \(way)",
-        hint: "to reach it another way, add `Host \(node)` to ~/.ssh/config, or pass --host \(node)=DESTINATION"
+        hint: "to reach it another way, add `Host \(node)` to ~/.ssh/config, or pass --host \(node)=[USER@]HOST[:PORT]"
       )
     }
     if let tool = printableLines(tools.output).first {

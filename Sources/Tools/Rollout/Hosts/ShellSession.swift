@@ -2,6 +2,7 @@
 // ever on a command line, and a request that is cut short is never carried out. It needs nothing of Baton, since a host
 // may have any release.
 
+import Base
 import FoundationEssentials
 import Glibc
 import Synchronization
@@ -12,10 +13,17 @@ package final class ShellSession {
   private let channel: Channel
   private let process: pid_t
   private var unread: [UInt8] = []
+  /// The output of login scripts and sudo before the shell was ready.
+  private(set) var preamble: [UInt8] = []
+  /// The host's address at which sshd has accepted the connection.
+  private(set) var serverAddress: IPAddress?
 
   /// How long the shell outlives a connection that has fallen silent, in seconds. With it ends its lock.
   static let idleTimeout: Int = 30
   private static let replyMark: String = "baton-reply"
+  private static let readyMark: String = "baton-ready"
+  private static let connectionMark: String = "baton-connection"
+  private static let passwordPrompt: String = "baton-password:"
   /// Twice the largest configuration, encoded.
   private static let longestReply: Int = 64 << 20
 
@@ -24,10 +32,19 @@ package final class ShellSession {
   package static func loop(lockFile: String = "/run/baton-apply.lock") -> String {
     [
       #"trap "" INT HUP"#, "umask 077", "export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
-      "lock=\(lockFile)", "exec 9>>$lock || exit", "echo",
+      "lock=\(lockFile)", "exec 9>>$lock || exit", "echo", "echo \(readyMark)",
       #"while IFS= read -r -t \#(idleTimeout) line; do [ -n "$line" ] || continue"#,
       #"reply=$( (eval "$line") </dev/null 2>&1 | base64 -w 0; echo " ${PIPESTATUS[0]}")"#,
       #"echo "\#(replyMark) $reply"; done"#,
+    ].joined(separator: "; ")
+  }
+
+  /// A script for sh that runs `$0` in bash as root. It is quoted like `loop`.
+  static func becomeRoot(mayAsk: Bool) -> String {
+    let sudo: String = mayAsk ? "sudo -S -p \(passwordPrompt)" : "sudo -n"
+    return [
+      "echo", "echo \(connectionMark) $SSH_CONNECTION", #"test "$(id -u)" = 0 || set -- \#(sudo)"#,
+      #"exec "$@" bash --norc -c "$0" 2>&1"#,
     ].joined(separator: "; ")
   }
 
@@ -38,9 +55,11 @@ package final class ShellSession {
 
     init(_ number: Int32) { descriptor = OwnedDescriptor(owning: number) }
 
-    func send(_ text: String) -> Bool {
+    func send(_ text: String) -> Bool { send(bytes: Array(text.utf8)) }
+
+    func send(bytes: [UInt8]) -> Bool {
       sending.withLock { _ in
-        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+        var rest: ArraySlice<UInt8> = bytes[...]
         while !rest.isEmpty {
           let count: Int = rest.withUnsafeBytes {
             Glibc.send(descriptor.number, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
@@ -57,6 +76,38 @@ package final class ShellSession {
   package init(_ command: [String]) throws(SystemError) {
     let child: (id: pid_t, descriptor: Int32) = try ChildProcess.start(command)
     (process, channel) = (child.id, Channel(child.descriptor))
+  }
+
+  /// Waits until the shell is ready, and answers sudo's prompts. Nothing else is sent until then, since sudo would take it
+  /// for a password. False if the shell does not start.
+  func begin(password: (_ wasRefused: Bool) -> [UInt8]?) -> Bool {
+    var hasAnswered: Bool = false
+    for _ in 0..<1000 {
+      guard let line = nextLine(orPrompt: true) else { return false }
+      let words: [Substring] = String(decoding: line, as: UTF8.self).split(separator: " ")
+      if line.elementsEqual(Self.readyMark.utf8) {
+        keepAlive()
+        return true
+      } else if Self.isPrompt(line) {
+        guard let answer = password(hasAnswered), channel.send(bytes: answer + [UInt8(ascii: "\n")]) else {
+          return false
+        }
+        hasAnswered = true
+      } else if words.first == Self.connectionMark[...] {
+        serverAddress = words.count == 5 ? IPAddress(String(words[3].prefix { $0 != "%" }))?.unmapped : nil
+      } else {
+        preamble += line.prefix(200) + [UInt8(ascii: "\n")]
+      }
+    }
+    return false
+  }
+
+  /// sudo-rs puts words of its own around the prompt.
+  private static func isPrompt(_ bytes: [UInt8]) -> Bool {
+    bytes.indices.suffix(200).contains { bytes[$0...].starts(with: passwordPrompt.utf8) }
+  }
+
+  private func keepAlive() {
     SideThread.start { [channel] in
       repeat { sleep(UInt32(Self.idleTimeout / 6)) } while channel.send("\n")
     }
@@ -67,7 +118,7 @@ package final class ShellSession {
   /// Runs a line of bash. Nil if the connection has ended.
   func run(_ line: String) -> (status: Int, output: [UInt8])? {
     guard channel.send(line + "\n") else { return nil }
-    // A login script may have printed something before the first reply.
+    // The warnings of sudo and bash arrive between the replies.
     for _ in 0..<1000 {
       guard let reply = nextLine() else { return nil }
       let words: [ArraySlice<UInt8>] = reply.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
@@ -80,13 +131,17 @@ package final class ShellSession {
     return nil
   }
 
-  private func nextLine() -> [UInt8]? {
+  private func nextLine(orPrompt: Bool = false) -> [UInt8]? {
     var searched: Int = 0
     var chunk = [UInt8](repeating: 0, count: 64 << 10)
     while unread.count <= Self.longestReply {
       if let end = unread[searched...].firstIndex(of: UInt8(ascii: "\n")) {
         defer { unread.removeFirst(end + 1) }
         return Array(unread[..<end])
+      }
+      if orPrompt, Self.isPrompt(unread) {
+        defer { unread = [] }
+        return unread
       }
       searched = unread.count
       let count: Int = read(channel.descriptor.number, &chunk, chunk.count)

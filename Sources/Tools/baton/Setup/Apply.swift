@@ -15,7 +15,7 @@ struct Apply: ParsableCommand {
       standbys first. New nodes get the key and are started; removed ones are stopped. If a step fails, the old file \
       is put back everywhere. After an interruption, run it again.
 
-      Needs ssh access to the other nodes as root, or as a user who may use sudo without a password.
+      Needs ssh access to the other nodes as root, or as a user who may use sudo. A password for sudo is asked once.
       """
   )
 
@@ -77,7 +77,10 @@ struct RolloutArguments: ParsableArguments {
   @Option(
     name: .customLong("host"),
     help: ArgumentHelp(
-      "How ssh reaches a node. Repeatable. Default: its name if ~/.ssh/config has it, else its first address.",
+      """
+      How ssh reaches a node: [USER@]HOST[:PORT]. Repeatable. Default: its name if ~/.ssh/config has it, else its first \
+      address.
+      """,
       valueName: "node=destination"
     )
   )
@@ -94,6 +97,9 @@ struct RolloutArguments: ParsableArguments {
   func validate() throws {
     guard destinations.count == hosts.count else {
       throw ValidationError("--host takes NODE=DESTINATION, such as beta=admin@beta.example.org, once for each node")
+    }
+    if let wrong = destinations.values.filter({ SSHDestination($0) == nil }).min() {
+      throw ValidationError("--host: \(quoted(wrong)) is not [USER@]HOST[:PORT], with a port from 1 to 65535")
     }
   }
 
