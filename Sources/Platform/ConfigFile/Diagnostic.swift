@@ -47,6 +47,7 @@ package struct Diagnostic: Hashable, Sendable {
   package let suggestion: String?
   /// Message and suggestion for readers who may not see the file; nil where they quote no value of it.
   var publicText: UnreadableText?
+  package var hazards: [Hazard] = []
 
   package init(
     file: String,
@@ -60,6 +61,12 @@ package struct Diagnostic: Hashable, Sendable {
     self.severity = severity
     self.message = message
     self.suggestion = suggestion
+  }
+
+  package func causing(_ hazard: Hazard?) -> Diagnostic {
+    var marked: Diagnostic = self
+    if let hazard { marked.hazards.append(hazard) }
+    return marked
   }
 
   /// The same, where it does not keep the file from being used.

@@ -29,8 +29,8 @@ final class DiagnosticCollector {
     add(.error, position, message, suggestion)
   }
 
-  func warning(at position: SourcePosition, _ message: String, _ suggestion: String? = nil) {
-    add(.warning, position, message, suggestion)
+  func warning(at position: SourcePosition, _ message: String, _ suggestion: String? = nil, hazard: Hazard? = nil) {
+    add(.warning, position, message, suggestion, hazard)
   }
 
   /// Keeps a warning until the file is known to be valid: ahead of the first error, `limit` warnings would demote it.
@@ -86,7 +86,8 @@ final class DiagnosticCollector {
     _ severity: Diagnostic.Severity,
     _ position: SourcePosition,
     _ message: String,
-    _ suggestion: String?
+    _ suggestion: String?,
+    _ hazard: Hazard? = nil
   ) {
     func diagnostic(at position: SourcePosition) -> Diagnostic {
       Diagnostic(file: file, position: position, severity: severity, message: message, suggestion: suggestion)
@@ -111,6 +112,6 @@ final class DiagnosticCollector {
     case .warning: warningCount += 1
     }
     known.insert(identity)
-    found.append(diagnostic(at: position))
+    found.append(diagnostic(at: position).causing(hazard))
   }
 }

@@ -27,7 +27,7 @@ struct Baton: ParsableCommand {
       Handover.self, Maintenance.self,
       Reload.self, Events.self, Why.self,
       Report.self, Diagnose.self, Record.self, IsMaster.self, PrintMetrics.self, Check.self, Keygen.self,
-      ImportFiles.self,
+      ImportFiles.self, Hazards.self,
     ]
   )
 }

@@ -12,6 +12,7 @@ extension BatonTests {
       /// Run on alpha, in its network.
       let command: String
       let words: [String]
+      var hazard = "blockedPath"
 
       var testDescription: String { command }
     }
@@ -35,14 +36,16 @@ extension BatonTests {
       arguments: [
         Mistake(
           command: "ip address add \(Lab.virtualAddress)/24 dev eth0",
-          words: ["`\(Lab.virtualAddress)` by itself, on `eth0`", "ip address del \(Lab.virtualAddress)/24 dev eth0"]
+          words: ["`\(Lab.virtualAddress)` by itself, on `eth0`", "ip address del \(Lab.virtualAddress)/24 dev eth0"],
+          hazard: "unusableAddress"
         ),
         Mistake(
           command: "sysctl -qw net.ipv4.conf.eth0.arp_ignore=8",
           words: [
             "ARP requests for \(Lab.virtualAddress) on `eth0` get no reply: `arp_ignore` is 8",
             "sysctl net/ipv4/conf/eth0/arp_ignore=1",
-          ]
+          ],
+          hazard: "unusableAddress"
         ),
         Mistake(
           command:
@@ -78,6 +81,29 @@ extension BatonTests {
         for word in mistake.words { #expect(warning.contains(word), "\(warning)") }
         #expect(warning.prefix { $0 != " " }.split(separator: ":").count == 3, "a line and a column: \(warning)")
         #expect(try pair.check(on: alpha, "--strict").status == 5)
+        #expect(try hazards(pair).map { $0.contains(mistake.hazard) } == [true])
+      }
+    }
+
+    private func hazards(_ pair: DaemonPair, asking addresses: String...) throws -> [Substring] {
+      let command = [BatonTests.programs + "/baton", "hazards", pair.configurationPath(on: pair.alpha)] + addresses
+      return try Tool.run(["ip", "netns", "exec", pair.alpha.namespace] + command).split(separator: "\n")
+    }
+
+    @Test("A neighbour's address and a missing interface are hazards", arguments: ["10.77.0.99/24", "fd77::99/64"])
+    func takenAddress(network: String) throws {
+      try DaemonPair.inLab { pair in
+        let address = String(network.prefix { $0 != "/" })
+        var plan = DaemonPlan()
+        plan.virtualAddresses = [network]
+        try pair.write(plan, on: pair.alpha)
+        #expect(try hazards(pair, asking: address).isEmpty)
+        try pair.ip(pair.beta.namespace, "address", "add", network, "dev", "eth0", "nodad")
+        #expect(try hazards(pair).isEmpty)
+        #expect(try hazards(pair, asking: address).map { $0.contains("takenAddress") } == [true])
+        plan.interface = "eht0"
+        try pair.write(plan, on: pair.alpha)
+        #expect(try hazards(pair, asking: address).map { $0.contains("unusableAddress") } == [true])
       }
     }
 

@@ -32,29 +32,38 @@ struct HostAdvice {
   func give() {
     let name = settings.node.name
     let node = draft.nodes.first { $0.name.value == name }
-    for address in node.flatMap({ $0.bind.isEmpty ? $0.addresses : $0.bind }) ?? []
+    for (path, address) in (node.flatMap({ $0.bind.isEmpty ? $0.addresses : $0.bind }) ?? []).enumerated()
     where !network.addresses.contains(address.value) {
-      adviseOnOwnAddress(address)
+      adviseOnOwnAddress(address, path: path)
     }
     for group in draft.groups where group.priorities?.contains(where: { $0.node.value == name }) ?? false {
-      for virtual in group.virtualAddresses where check(virtual.value.interface, at: virtual.position) {
+      for virtual in group.virtualAddresses
+      where check(virtual.value.interface, at: virtual.position, hazard: loss(of: virtual.value)) {
         if group.mode.isRouted { adviseOnRouted(virtual, in: group) } else { adviseOnNetwork(of: virtual, in: group) }
       }
       for route in group.routes where route.value.device.map({ check($0, at: route.position) }) ?? true {
         adviseOnRouter(of: route, in: group)
       }
-      if let interface = group.vrrp?.value.interface { _ = check(interface.value, at: interface.position) }
+      if let interface = group.vrrp?.value.interface {
+        _ = check(interface.value, at: interface.position, hazard: .missingResource(name: interface.value))
+      }
       if let announcement = group.announcement {
         for interface in announcement.value.interfaces { _ = check(interface, at: announcement.position) }
       }
       for probe in group.probes {
-        if let interface = probe.specification.kind.interface { _ = check(interface, at: probe.position) }
+        guard let interface = probe.specification.kind.interface else { continue }
+        let isNeeded: Bool = probe.specification.consequence == .ineligible
+        _ = check(interface, at: probe.position, hazard: isNeeded ? .missingResource(name: interface) : nil)
       }
     }
   }
 
+  private func loss(of virtual: VirtualAddress) -> Hazard {
+    .unusableAddress(address: "\(virtual.address)", interface: settings.node.ownName(of: virtual.interface))
+  }
+
   /// No heartbeat passes through an address that the host does not have.
-  private func adviseOnOwnAddress(_ address: Located<IPAddress>) {
+  private func adviseOnOwnAddress(_ address: Located<IPAddress>, path: Int) {
     let others = network.addresses.filter { $0.family == address.value.family && !$0.isLoopback && !$0.isLinkLocal }
     let present =
       others.isEmpty
@@ -64,12 +73,13 @@ struct HostAdvice {
       "no interface of this host has \(quoted("\(address.value)")), an address of node \(quoted(settings.node.name)); it "
         + "has \(present)",
       "correct it, set `bind` to the local address if the host is behind NAT, or use `--node` to check a file for "
-        + "another host"
+        + "another host",
+      hazard: .blockedPath(index: path, peer: nil)
     )
   }
 
   /// Whether an interface of the file is there, and more can be said about what uses it.
-  private func check(_ name: String, at position: SourcePosition) -> Bool {
+  private func check(_ name: String, at position: SourcePosition, hazard: Hazard? = nil) -> Bool {
     guard !diagnostics.isFullOfWarnings else { return false }
     let interface = settings.node.ownName(of: name)
     guard !network.has(interface) else { return true }
@@ -80,7 +90,8 @@ struct HostAdvice {
     diagnostics.warning(
       at: position,
       "this host has no interface \(quoted(interface))",
-      meant ?? "it has \(alternatives(Array(names.prefix(8)), "and"))"
+      meant ?? "it has \(alternatives(Array(names.prefix(8)), "and"))",
+      hazard: hazard
     )
     return false
   }
@@ -95,7 +106,8 @@ struct HostAdvice {
       diagnostics.warning(
         at: virtual.position,
         "\(quoted(interface)) is a port of \(quoted(master)), so \(quoted("\(address)")) would not be reached there",
-        "name \(quoted(master))"
+        "name \(quoted(master))",
+        hazard: loss(of: virtual.value)
       )
       return
     }

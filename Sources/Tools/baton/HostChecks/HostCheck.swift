@@ -91,16 +91,18 @@ package struct HostCheck {
   private func port(_ processes: [RunningProcess]) -> [Diagnostic] {
     let daemon = ExclusiveName.holder(of: LeaseGate.name(ofCluster: settings.cluster))
     let sockets = (try? Listener.all(on: settings.port, .udp)) ?? []
-    return settings.node.boundAddresses.compactMap { address in
+    return settings.node.boundAddresses.enumerated().compactMap { (index: Int, address: IPAddress) -> Diagnostic? in
       guard let socket = sockets.first(where: { $0.serves(address) }) else { return nil }
       let owner = processes.first { $0.sockets.contains(socket.socket) }
       // It is batond itself, or may be.
       if let daemon, owner == nil || [0, owner?.id].contains(daemon) { return nil }
+      // The clusters of a witness share their port.
+      let isForeign: Bool = owner?.name.hasPrefix("baton") == false
       return warning(
         at: address,
         "\(owner.map { "\($0)" } ?? "another program") is using UDP port \(settings.port), the heartbeat port",
         "stop it, or change `heartbeat.port` on all nodes"
-      )
+      ).causing(isForeign ? .blockedPath(index: index, peer: nil) : nil)
     }
   }
 
@@ -114,7 +116,7 @@ package struct HostCheck {
       return warning(
         "\(owner.map { "\($0)" } ?? "another program") is using TCP port \(port), a health port",
         "stop it, or change `health-port` on all nodes"
-      )
+      ).causing(.missingResource(name: "tcp/\(port)"))
     }
   }
 
@@ -193,7 +195,7 @@ package struct HostCheck {
             + "group \(quoted(group.name)) until it is removed",
           "remove it from the host's own configuration, or stop the program that adds it; "
             + "`ip address del \(own.address)/\(own.prefixLength) dev \(own.interface)` removes it for now"
-        )
+        ).causing(.unusable(virtual))
       }
     }
   }

@@ -31,21 +31,26 @@ extension HostCheck {
   /// Chains that drop heartbeats for certain, each named once.
   func packetFilter() -> [Diagnostic] {
     guard let filter = try? PacketFilter() else { return [] }
-    var known: Set<PacketFilter.Obstacle> = []
-    return pairs.flatMap { own, peer in
-      [
+    var known: [PacketFilter.Obstacle] = []
+    var found: [Diagnostic] = []
+    for (own, peer, hazard) in pairs {
+      for heartbeat in [
         HeartbeatTrial(from: peer.address, to: own, port: settings.port, isArriving: true),
         HeartbeatTrial(from: own, to: peer.address, port: settings.port, isArriving: false),
-      ].compactMap { heartbeat in
-        guard let obstacle = filter.obstacle(to: heartbeat), known.insert(obstacle).inserted else { return nil }
-        return warning(
-          at: peer.address,
+      ] {
+        guard let obstacle = filter.obstacle(to: heartbeat) else { continue }
+        if let index = known.firstIndex(of: obstacle) {
+          found[index].hazards.append(hazard)
+          continue
+        }
+        let message: String =
           "this host's firewall drops heartbeats \(heartbeat.isArriving ? "from" : "to") \(quoted(peer.name)): chain "
-            + "\(quoted(obstacle.chain)) of table \(quoted(obstacle.table))",
-          opening(in: obstacle)
-        )
+          + "\(quoted(obstacle.chain)) of table \(quoted(obstacle.table))"
+        known.append(obstacle)
+        found.append(warning(at: peer.address, message, opening(in: obstacle)).causing(hazard))
       }
     }
+    return found
   }
 
   /// How to allow heartbeats permanently in the firewall tool that owns the chain; it would wipe foreign rules.
@@ -64,9 +69,11 @@ extension HostCheck {
   }
 
   /// This host's and another one's address on each path.
-  private var pairs: [(own: IPAddress, peer: (name: String, address: IPAddress))] {
+  private var pairs: [(own: IPAddress, peer: (name: String, address: IPAddress), ifBlocked: Hazard)] {
     settings.nodes.enumerated().filter { $0.offset != settings.here }.flatMap { _, node in
-      zip(settings.node.boundAddresses, node.addresses).map { ($0, (node.name, $1)) }
+      zip(settings.node.boundAddresses, node.addresses).enumerated().map { index, ends in
+        (ends.0, (node.name, ends.1), Hazard.blockedPath(index: index, peer: node.name))
+      }
     }
   }
 
@@ -75,7 +82,7 @@ extension HostCheck {
   /// The kernel drops what comes in by another interface than the answer would leave through (`rp_filter`). That is so
   /// where a host has two interfaces in one network.
   func returnPaths() -> [Diagnostic] {
-    pairs.compactMap { own, peer in
+    pairs.compactMap { own, peer, hazard in
       let holder = network.interfaces.first { $0.value.contains { $0.address == own } }
       guard own.family == .v4, let interface = holder?.key, let setting = setting("rp_filter", interface),
         setting.value == 1, let route = try? Route.find(to: peer.address, through: nil, from: own),
@@ -86,7 +93,7 @@ extension HostCheck {
         "heartbeats from \(quoted(peer.name)) to \(own) are dropped: they arrive on \(quoted(interface)), the return route uses "
           + "another interface, and `rp_filter` is 1",
         "run `sysctl \(setting.name)=2`, or put each path in its own subnet"
-      )
+      ).causing(hazard)
     }
   }
 
@@ -103,7 +110,7 @@ extension HostCheck {
             "ARP requests for \(virtual.address) on \(quoted(virtual.interface)) get no reply: `arp_ignore` is "
               + "\(ignore.value)",
             "run `sysctl \(ignore.name)=1`"
-          )
+          ).causing(group.delivery.link == nil ? nil : .unusable(virtual))
         }
         guard group.delivery.isDirectReturn, let announce = setting("arp_announce", virtual.interface),
           announce.value < 2

@@ -15,7 +15,9 @@ struct RoutedCheck {
 
   func diagnostics(_ processes: [RunningProcess]) -> [Diagnostic] {
     guard let speaker: BGPSettings = host.settings.bgp else { return sloppyTCPDiagnostics() }
-    return speaker.peers.compactMap { obstacle(to: $0, from: speaker) } + rivals(processes) + sloppyTCPDiagnostics()
+    let obstacles: [Diagnostic] = speaker.peers.compactMap { obstacle(to: $0, from: speaker) }
+    let hazard: Hazard? = obstacles.count == speaker.peers.count ? .missingResource(name: "bgp") : nil
+    return obstacles.map { $0.causing(hazard) } + rivals(processes) + sloppyTCPDiagnostics()
   }
 
   private func obstacle(to peer: BGPPeer, from speaker: BGPSettings) -> Diagnostic? {

@@ -19,21 +19,21 @@ extension HostCheck {
           at: virtual.address,
           "\(quoted(name)) has no MAC address, so it cannot carry a virtual MAC for \(virtual.address)",
           "name an Ethernet interface, or remove `virtual-mac`"
-        )
+        ).causing(.unusable(virtual))
       }
       if let master = ["brport": "bridge", "bonding_slave": "bond"].first(where: { has($0.key, link.name) })?.value {
         return warning(
           at: virtual.address,
           "\(quoted(name)) is a port of a \(master), which receives all its traffic",
           "use the \(master) instead"
-        )
+        ).causing(.unusable(virtual))
       }
       if has("phy80211", link.name) {
         return warning(
           at: virtual.address,
           "\(quoted(name)) is a wireless interface, which can only send from its own MAC address",
           "remove `virtual-mac`"
-        )
+        ).causing(.unusable(virtual))
       }
       guard virtual.address.family == .v4, let filter = setting("arp_filter", "all"), filter.value != 0
       else { return nil }
