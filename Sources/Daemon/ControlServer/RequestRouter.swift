@@ -67,6 +67,7 @@ package final class RequestRouter: ControlHandler {
     case .handover(let group, let target, let isForced):
       ask(reply) { $0.handover(of: group, to: target, isForced: isForced, answer: reply) }
     case .record: record(reply)
+    case .drillMark(let mark): note(drill: mark, reply)
     case .reload(let check, let all):
       guard let reload = reloader.value else {
         return reply(.failure(Failure(.busy, "the agent is starting", hint: "ask again in a moment")))
@@ -165,6 +166,20 @@ package final class RequestRouter: ControlHandler {
         var outcome = outcome
         outcome.stateProblem = journal.writer.stateProblem
         reply(.maintenance(outcome))
+      }
+    }
+  }
+
+  /// Answers only once the mark is written, since the drill's next step may kill this agent.
+  private func note(drill mark: DrillMark?, _ reply: @escaping @Sendable (Response) -> Void) {
+    report(on: nil, reply) { [journal] report in
+      let known: [String] = report.groups.map(\.name)
+      if let unknown = Set<String>(mark?.groups ?? []).subtracting(known).min() {
+        return reply(.failure(.unknownGroup(unknown, known: known)))
+      }
+      journal.note(.drill(mark)) { record in
+        guard let problem = journal.health.problem else { return reply(.events(record.map { [$0] } ?? [])) }
+        reply(.failure(Failure(.internal, problem, hint: "check that the state directory is writable")))
       }
     }
   }

@@ -72,7 +72,7 @@ package final class Watchers: Sendable {
     case .status(let group, _):
       state.value.watchers[number] = Watcher(scope: .status(group: group, withArguments: withArguments), send: send)
       status.look { [self] in show($0, to: state.value.watchers[number].map { [$0] } ?? []) }
-    case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload: break
+    case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload, .drillMark: break
     }
     return { [eventLoop, state] in eventLoop.execute { state.value.watchers[number] = nil } }
   }

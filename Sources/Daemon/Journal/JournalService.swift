@@ -71,12 +71,17 @@ package final class JournalService: Sendable {
     }
   }
 
-  package func note(_ event: HostEvent) {
+  package func note(_ event: HostEvent) { note(event, whenWritten: nil) }
+
+  /// - Parameter completion: Gets the record, on some thread, after the attempt to write it to disk.
+  package func note(_ event: HostEvent, whenWritten completion: (@Sendable (EventRecord?) -> Void)?) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
       noteClock()
       state.value.tally.note(event)
-      publish(state.value.journal.note(event, at: time))
+      let record: EventRecord? = state.value.journal.note(event, at: time)
+      publish(record)
+      if let completion { archive.flush { completion(record) } }
     }
   }
 

@@ -86,5 +86,6 @@ struct RecentEvents {
 
   private static let explains: Set<String> = [
     "peer", "path", "link", "late", "lease", "lapse", "agent", "guardian", "maintenance", "configuration", "defect",
+    "drill",
   ]
 }

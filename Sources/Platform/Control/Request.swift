@@ -47,6 +47,8 @@ package enum Command: Hashable, Sendable {
   case drain(QuiesceRequest)
   /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
   case reload(check: Bool, all: Bool)
+  /// Note in the journal that a drill begins or goes on; nil when it has ended.
+  case drillMark(DrillMark?)
 
   /// The word in `command`.
   package var name: String {
@@ -63,19 +65,20 @@ package enum Command: Hashable, Sendable {
     case .services: "services"
     case .drain: "drain"
     case .reload: "reload"
+    case .drillMark: "drill-mark"
     }
   }
 
   /// All words that `command` may be.
   package static let names = [
     "status", "handover", "maintenance", "events", "why", "stats", "probes", "probe", "record", "services",
-    "drain", "reload",
+    "drain", "reload", "drill-mark",
   ]
 
   /// Whether it changes how the cluster stands, or has something run, which only root may.
   package var isChange: Bool {
     switch self {
-    case .handover, .maintenance, .probe, .record, .drain, .reload: true
+    case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark: true
     case .status, .events, .why, .stats, .probes, .services: false
     }
   }
@@ -94,7 +97,7 @@ package enum Command: Hashable, Sendable {
     switch self {
     case .status(_, let watch): watch
     case .events(_, _, let follow, _): follow
-    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload: false
+    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark: false
     }
   }
 }
@@ -166,6 +169,8 @@ package struct Request: Hashable, Sendable {
       (body.on, body.forSeconds) = (drain.isOn, drain.seconds)
     case .reload(let check, let all):
       (body.check, body.all) = (check ? true : nil, all ? true : nil)
+    case .drillMark(let mark):
+      (body.on, body.groups, body.forSeconds) = (mark != nil, mark?.groups, mark?.seconds)
     }
     return try JSONLine.encode(body)
   }
@@ -201,6 +206,7 @@ package struct Request: Hashable, Sendable {
       case "probes": .probes(group: body.group)
       case "probe": .probe(name: try Self.require(body.probe, "probe"), group: body.group)
       case "record": .record
+      case "drill-mark": .drillMark(try Self.checkMark(body))
       case "reload": .reload(check: body.check ?? false, all: body.all ?? false)
       case "services": .services(group: body.group)
       case "drain":
@@ -231,6 +237,13 @@ package struct Request: Hashable, Sendable {
     return seconds
   }
 
+  private static func checkMark(_ body: Body) throws(ProtocolError) -> DrillMark? {
+    let (isOn, seconds): (Bool, Int?) = (try require(body.on, "on"), try checkSeconds(body))
+    let groups: [String] = body.groups ?? []
+    guard groups.isEmpty != isOn else { throw .malformed("\"groups\" is needed with \"on\": true, and only then") }
+    return isOn ? DrillMark(groups: groups, seconds: try require(seconds, "forSeconds")) : nil
+  }
+
   private static func checkPosition(_ body: Body) throws(ProtocolError) -> EventPosition? {
     guard body.before == nil || body.since == nil else {
       throw .malformed("\"before\" and \"since\" exclude each other")
@@ -252,6 +265,7 @@ package struct Request: Hashable, Sendable {
     var command: String
     var token: String?
     var group: String?
+    var groups: [String]?
     var probe: String?
     var service: String?
     var server: String?

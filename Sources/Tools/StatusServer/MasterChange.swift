@@ -17,8 +17,9 @@ struct MasterChange: Hashable, Sendable {
   var outage: Duration?
   /// Whether it happened at some time before `time`, while the agent was not running.
   var wasMissed: Bool = false
+  var isDrill: Bool = false
 
-  /// The last failover, and the last change if that came later: a failback must not hide the failure before it.
+  /// The last failover, and the last change if that came later: a failback or drill must not hide an earlier failure.
   ///
   /// - Parameters:
   ///   - records: What `EventFilter.ofService` admits, oldest first.
@@ -29,11 +30,15 @@ struct MasterChange: Hashable, Sendable {
     var reader = Reader(node: status.node, groups: Set(status.groups.filter { !$0.isAnycast }.map(\.name)))
     for record in records { reader.take(record) }
     let outages: [String: [AvailabilityReport.Outage]] = Dictionary(availability.map { ($0.group, $0.outages) }) { $1 }
+    let drills = DrillPeriods(records)
     var latest: [MasterChange] = []
     for var change in reader.changes.reversed() {
       change.explain(by: outages[change.group] ?? [])
-      if latest.isEmpty || change.isPlanned == false { latest.insert(change, at: 0) }
-      if change.isPlanned == false { break }
+      // The node that a drill has stopped cannot match the change with an outage.
+      if change.outage == nil { change.isDrill = drills.covers(change.group, from: change.time, until: change.time) }
+      let isFailover: Bool = change.isPlanned == false && !change.isDrill
+      if latest.isEmpty || isFailover { latest.insert(change, at: 0) }
+      if isFailover { break }
     }
     return latest
   }
@@ -45,7 +50,7 @@ struct MasterChange: Hashable, Sendable {
       outage.until.map { ($0.milliseconds - time.milliseconds).magnitude } ?? .max
     }
     guard !wasMissed, let end = outages.min(by: { distance($0) < distance($1) }), distance(end) <= 2_000 else { return }
-    outage = .seconds(end.seconds)
+    (outage, isDrill) = (.seconds(end.seconds), end.drill == true)
     guard isPlanned == nil || end.origin != "unknown" else { return }
     (isPlanned, cause) = (end.planned, end.cause)
   }

@@ -26,7 +26,8 @@ struct Baton: ParsableCommand {
       Init.self, Apply.self, RotateKey.self, Status.self, Probes.self, Probe.self, Services.self, Drain.self,
       Handover.self, Maintenance.self,
       Reload.self, Events.self, Why.self,
-      Report.self, Diagnose.self, Record.self, IsMaster.self, PrintMetrics.self, Check.self, Keygen.self,
+      Report.self, Diagnose.self, Record.self, MarkDrill.self, IsMaster.self, PrintMetrics.self, Check.self,
+      Keygen.self,
       ImportFiles.self, Hazards.self,
     ]
   )

@@ -78,7 +78,7 @@ private let hostEvents: [HostEvent] =
     .shortage("EMFILE"),
     .started(version: "0.1.0", after: FormerRun(aliveUntil: time, end: .inOrder)),
     .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
-    .clockSet(by: .seconds(1)),
+    .clockSet(by: .seconds(1)), .drill(DrillMark(groups: ["web"], seconds: 60)), .drill(nil),
     .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
     .reset(group: "web", ResetCount(aborted: 1)),
     .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: true)),

@@ -99,6 +99,44 @@ struct AvailabilityReportTests {
     #expect(availabilityText(report, on: Canvas()).contains("1 hiccup ridden through"))
   }
 
+  private func mark(ago: Int, for seconds: Int, group: String = "web") -> EventRecord {
+    record("drill", ["phase": "running", "forSeconds": "\(seconds)"], ago: .seconds(ago), group: group)
+  }
+
+  @Test func `a drill covers only outages of its groups that lie wholly within it`() throws {
+    func isDrill(_ marks: EventRecord..., lasted: Double? = 20) throws -> Bool {
+      let journal = [beta[0], outage("1", began: 300, lasted: lasted, notedAgo: 279)] + marks
+      return try report([journal]).outages.map(\.drill) == [true]
+    }
+    let end = { (ago: Int) in record("drill", ["phase": "ended"], ago: .seconds(ago), group: nil) }
+    #expect(try isDrill(mark(ago: 310, for: 60)))
+    #expect(try isDrill(mark(ago: 310, for: 20), mark(ago: 295, for: 20), end(278)))
+    #expect(try !isDrill(mark(ago: 310, for: 60, group: "mail")))
+    #expect(try !isDrill(mark(ago: 295, for: 60)))
+    #expect(try !isDrill(mark(ago: 310, for: 60), end(290)))
+    #expect(try !isDrill(mark(ago: 310, for: 20), end(200)))
+    #expect(try !isDrill(mark(ago: 310, for: 15), mark(ago: 290, for: 60)))
+    #expect(try !isDrill(mark(ago: 310, for: 600), lasted: nil))
+  }
+
+  @Test func `the outages of a drill are listed apart, and still count`() throws {
+    let report = try report([
+      [
+        beta[0], mark(ago: 310, for: 60), outage("1", began: 300, lasted: 2, notedAgo: 297),
+        outage("2", began: 200, lasted: 5, notedAgo: 194),
+      ]
+    ])
+    let text = availabilityText(report, on: Canvas())
+    #expect(text.contains("outside drills: 1 outage of 5 s") && text.contains("in drills: 1 outage of 2 s"))
+    #expect(report.unservedSeconds == 7)
+  }
+
+  @Test(arguments: [#"true,"groups":["web"]"#, #"true,"forSeconds":9"#, #"false,"groups":["web"]"#])
+  func `a mark needs groups and a length, and its end takes neither`(keys: String) {
+    let line = Array(#"{"version":1,"command":"drill-mark","on":\#(keys)}"#.utf8)
+    #expect(throws: ProtocolError.self) { try Request(line: line) }
+  }
+
   @Test func `a failing service is an outage until it is told to be over, or another node takes over`() throws {
     let failing: [EventRecord] = [beta[0], outage("1", began: 203, lasted: nil, notedAgo: 200)]
     #expect(try report([failing]).outages.map(\.until) == [nil])

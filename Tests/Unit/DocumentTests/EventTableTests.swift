@@ -170,7 +170,7 @@ private let hostEvents: [HostEvent] = [
   .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: nil)),
   .strayEndpoints("the etcd endpoints belong to different clusters"),
   .strayEndpoints(nil),
-  .clockSet(by: .seconds(1)),
+  .clockSet(by: .seconds(1)), .drill(DrillMark(groups: ["web"], seconds: 60)), .drill(nil),
   .recorded("/var/lib/baton/flights/1.flight", because: "the agent died"),
   .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: true)),
   .action(ActionEvent(.handover(group: "web", to: nil), user: 900, isAdmitted: false)),

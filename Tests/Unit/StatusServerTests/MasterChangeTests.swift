@@ -32,6 +32,12 @@ struct MasterChangeTests {
     #expect(!headline(Self.start, Self.elected, Self.failed, Self.start, Self.elected).contains("Last"))
   }
 
+  @Test func `a drill does not hide the failover`() {
+    let mark: Step = ("drill", ["phase": "running", "forSeconds": "90"])
+    let text: String = headline(Self.elected, Self.failed, Self.beta, mark, Self.elected)
+    #expect(text.contains("Last failover 3 min ago") && text.contains("Last drill 60 s ago"))
+  }
+
   @Test func `a failback does not hide the failover`() {
     let text: String = headline(Self.elected, Self.failed, Self.beta, Self.start, Self.beta, Self.failback)
     #expect(text.contains("Last failover 4 min ago:</b> web from alpha to beta (probe fails)"))

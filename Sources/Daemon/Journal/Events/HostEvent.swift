@@ -56,6 +56,8 @@ package enum HostEvent: Sendable {
   case clockSet(by: Duration)
   /// The last minutes of the node were kept in a file.
   case recorded(String, because: String)
+  /// A drill begins or goes on; nil when it has ended.
+  case drill(DrillMark?)
 
   /// The events for the resets of some groups. More than eight share one.
   package static func reporting(_ resets: [String: ResetCount]) -> [HostEvent] {
@@ -74,6 +76,7 @@ package enum HostEvent: Sendable {
       fields: fields
     )
     if case .outage(let outage, _, _) = self, outage.groups.count > 1 { record.groups = outage.groups }
+    if case .drill(let mark?) = self, mark.groups.count > 1 { record.groups = mark.groups }
     return record
   }
 
@@ -84,7 +87,7 @@ package enum HostEvent: Sendable {
     case .arbiter(let arbiter): arbiter.fault == nil ? .info : .warning
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
     case .strayEndpoints(nil), .program(_, nil): .info
-    case .recorded, .routing(.accepted), .reset, .reloaded: .info
+    case .recorded, .routing(.accepted), .reset, .reloaded, .drill: .info
     case .service(let event): event.level
     case .bgp(let event): event.level
     case .provider(_, let event): event.level
@@ -102,6 +105,7 @@ package enum HostEvent: Sendable {
     case .provider(let group, _): group
     case .action(let event): event.group
     case .outage(let outage, _, _): outage.groups.count == 1 ? outage.groups[0] : nil
+    case .drill(let mark): mark?.groups.count == 1 ? mark?.groups.first : nil
     case .strayEndpoints, .bgp, .reloaded: nil
     case .agentDied, .guardian, .gateRestored, .ownAddress, .heartbeats, .shortage, .started, .clockSet, .recorded,
       .routing, .arbiter:
@@ -135,6 +139,7 @@ package enum HostEvent: Sendable {
     case .reloaded: "configuration"
     case .clockSet: "clock"
     case .recorded: "recording"
+    case .drill: "drill"
     }
   }
 
@@ -176,6 +181,9 @@ package enum HostEvent: Sendable {
       "configuration reloaded by \(requester): \(ReloadReport.summary(of: changes))"
     case .clockSet(let step):
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"
+    case .drill(let mark?):
+      "\(abridged(mark.groups, to: 8)): drill in progress, for up to \(Duration.seconds(mark.seconds).readable)"
+    case .drill(nil): "drill ended"
     case .recorded(let path, let cause): "flight recording saved to \(path): \(cause)"
     }
   }
@@ -215,6 +223,8 @@ package enum HostEvent: Sendable {
       ["version": version, "aliveUntil": "\(former.aliveUntil)", "end": former.end.rawValue]
     case .reloaded(let requester, let changes): ["by": requester, "changes": changes.joined(separator: "; ")]
     case .clockSet(let step): ["stepMilliseconds": "\(step.nanoseconds / 1_000_000)"]
+    case .drill(let mark?): ["phase": "running", "forSeconds": "\(mark.seconds)"]
+    case .drill(nil): ["phase": "ended"]
     case .recorded(let path, let cause): ["path": path, "cause": cause]
     case .hookRan(_, let hook, let run):
       ["hook": hook, "result": run.result, "tookMilliseconds": "\(run.tookMilliseconds)"]

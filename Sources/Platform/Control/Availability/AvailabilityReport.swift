@@ -17,6 +17,8 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     package var cause: String
     /// Whether it was part of a hiccup that was ridden through, so that the old master's connections went on.
     @Nullable package var riddenThrough: Bool? = false
+    /// Whether it began and ended during a drill of the group.
+    @Nullable package var drill: Bool? = false
 
     /// A planned move that was over before a client repeats its SYN. It counts, but is no cause for alarm.
     package var isHandover: Bool { planned && until != nil && seconds < 1 }
@@ -88,6 +90,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
       grouping: aligned.joined().filter { $0.kind == "ride-through" && $0.fields["phase"] == "returned" },
       by: \.group
     )
+    let drills = DrillPeriods(aligned.joined())
     return groups.map { group in
       var availability = Availability(
         histories.compactMap { $0[group.name] },
@@ -100,6 +103,14 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
       }
       var report = AvailabilityReport(availability, of: group, from: from, until: until)
       report.noteHiccups(returns[group.name] ?? [], limit: group.rideThrough?.limit ?? .zero)
+      // An outage that is cut off at `from` may have begun before the drill.
+      for (index, outage) in report.outages.enumerated() where outage.from > from {
+        report.outages[index].drill = drills.covers(
+          group.name,
+          from: outage.from,
+          until: outage.until ?? .distantFuture
+        )
+      }
       return report
     }
   }

@@ -5,7 +5,7 @@ import Base
 extension EventFilter {
   /// The records that availability is made of: all that there are, since what happened before a time says how it began.
   package static let ofService = EventFilter(
-    kind: "transition,master,peer,blocked,outage,agent,start,ride-through",
+    kind: "transition,master,peer,blocked,outage,agent,start,ride-through,drill",
     until: .distantFuture
   )
 }

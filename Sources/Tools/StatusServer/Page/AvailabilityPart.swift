@@ -31,9 +31,11 @@ struct AvailabilityPart {
     return """
       <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(budget)</p>\(strip)\
       <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \
-      <span class="handover">handover</span> <span class="unknown">no data</span></p>\(outages)</div>
+      <span class="handover">handover\(drilled.isEmpty ? "" : " or drill")</span> <span class="unknown">no data</span></p>\(outages)</div>
       """
   }
+
+  private var drilled: [AvailabilityReport.Outage] { report.outages.filter { $0.drill == true } }
 
   /// The month, or what is known of it where much is missing.
   private var span: String {
@@ -53,9 +55,10 @@ struct AvailabilityPart {
     let start: Timestamp = report.until + .seconds(-scale.seconds)
     let gaps: [HTML] = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, least: 0) }
     let shown = report.outages.suffix(500)
+    let isIntended: (AvailabilityReport.Outage) -> Bool = { $0.isHandover || $0.drill == true }
     // Outages are drawn last, so that no failback covers one.
-    let bars: [HTML] = (shown.filter(\.isHandover) + shown.filter { !$0.isHandover }).map {
-      bar($0.isHandover ? "handover" : "unserved", $0.from, $0.until ?? report.until, least: Self.least)
+    let bars: [HTML] = (shown.filter(isIntended) + shown.filter { !isIntended($0) }).map {
+      bar(isIntended($0) ? "handover" : "unserved", $0.from, $0.until ?? report.until, least: Self.least)
     }
     let ticks: [HTML] = zip(["0", "33.3", "66.7", "100"], scale.labels.map { "\($0) ago" } + ["now"]).map { x, label in
       let anchor: String = x == "0" ? "start" : x == "100" ? "end" : "middle"
@@ -78,15 +81,21 @@ struct AvailabilityPart {
 
   /// In words, because a finger cannot hover over a bar.
   private var outages: HTML {
-    var items: [HTML] = report.outages.suffix(Self.listed).reversed().map { outage in
+    let real: [AvailabilityReport.Outage] = report.outages.filter { $0.drill != true }
+    var items: [HTML] = real.suffix(Self.listed).reversed().map { outage in
       // The headline has the length so far, and is more recent than this report.
       if outage.until == nil { return "<li>\(timeElement(outage.from)) ongoing outage: \(outage.cause)</li>" }
       let length: String = Duration.seconds(outage.seconds).readable
       let kind: String = outage.isHandover ? "handover in" : "outage of"
       return "<li>\(timeElement(outage.from)) \(kind) \(length): \(outage.cause)</li>"
     }
-    let more: Int = report.outages.count - items.count
+    let more: Int = real.count - items.count
     if more > 0 { items.append("<li>and \(more) earlier; <code>baton report</code> lists them</li>") }
+    if let last = drilled.last {
+      let total: String = Duration.seconds(drilled.map(\.seconds).reduce(0, +)).readable
+      let count: String = counted(drilled.count, "outage")
+      items.append("<li>\(timeElement(last.from)) last drill; \(count) in drills, \(total) in total</li>")
+    }
     return items.isEmpty ? "" : "<ul class=\"outages\">\(items)</ul>"
   }
 }

@@ -102,7 +102,8 @@ struct Page: Sendable {
   }
 
   private static func line(_ change: MasterChange, at now: Timestamp) -> HTML {
-    let kind: String = change.isPlanned.map { $0 ? "handover" : "failover" } ?? "change of master"
+    let kind: String =
+      change.isDrill ? "drill" : change.isPlanned.map { $0 ? "handover" : "failover" } ?? "change of master"
     let age: String = coarse(now - change.time)
     let time: String = change.wasMissed ? "before the agent started \(age) ago" : "\(age) ago"
     // The line names both nodes already.

@@ -21,28 +21,36 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
   if let count = report.hiccups?.count, count > 0 {
     lines.append("  \(counted(count, "hiccup")) ridden through: the master came back and kept its connections")
   }
-  guard !report.outages.isEmpty else { return (lines + ["  no outages", ""]).joined(separator: "\n") }
-  let lengths = report.outages.map(\.seconds).sorted()
-  let total = Duration.seconds(report.unservedSeconds).readable
-  let most = Duration.seconds(lengths[lengths.count - 1]).readable
-  let median = Duration.seconds(lengths[lengths.count / 2]).readable
-  lines.append(
+  let real: [AvailabilityReport.Outage] = report.outages.filter { $0.drill != true }
+  let drilled: [AvailabilityReport.Outage] = report.outages.filter { $0.drill == true }
+  lines += outageLines(real, label: drilled.isEmpty ? "" : "outside drills: ", on: canvas)
+  if !drilled.isEmpty { lines += [""] + outageLines(drilled, label: "in drills: ", on: canvas) }
+  return lines.joined(separator: "\n") + "\n"
+}
+
+/// A summary of some outages, and their table.
+private func outageLines(_ outages: [AvailabilityReport.Outage], label: String = "", on canvas: Canvas) -> [String] {
+  guard !outages.isEmpty else { return ["  \(label)no outages"] }
+  let lengths: [Double] = outages.map(\.seconds).sorted()
+  let total: String = Duration.seconds(lengths.reduce(0, +)).readable
+  let most: String = Duration.seconds(lengths[lengths.count - 1]).readable
+  let median: String = Duration.seconds(lengths[lengths.count / 2]).readable
+  let summary: String =
     lengths.count == 1
-      ? "  1 outage of \(total)"
-      : "  \(lengths.count) outages, \(total) in total, \(lengths.count > 2 ? "median \(median), " : "")longest \(most)"
-  )
+    ? "1 outage of \(total)"
+    : "\(lengths.count) outages, \(total) in total, \(lengths.count > 2 ? "median \(median), " : "")longest \(most)"
   var table = Table("START", ">DURATION", "", "ORIGIN", "CAUSE")
-  for outage in report.outages {
+  for outage in outages {
     table.add(
       Cell("\(outage.from)"),
-      Cell(Duration.seconds(outage.seconds).readable, outage.isHandover ? .plain : .warning),
+      Cell(Duration.seconds(outage.seconds).readable, outage.isHandover || outage.drill == true ? .plain : .warning),
       outage.until == nil
         ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : outage.riddenThrough == true ? "hiccup" : ""),
       Cell(outage.origin == "people" ? "operator" : outage.origin, outage.origin == "unknown" ? .faint : .plain),
       Cell(outage.cause)
     )
   }
-  return (lines + [""] + table.lines(on: canvas).map { "  \($0)" } + [""]).joined(separator: "\n")
+  return ["  \(label)\(summary)", ""] + table.lines(on: canvas).map { "  \($0)" }
 }
 
 /// The periods that the journals do not cover: the time before they begin, and the sum of the others.
