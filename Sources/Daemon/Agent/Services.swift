@@ -81,10 +81,17 @@ final class Services: Sendable {
       hooks.notify($0)
     }
     arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
-    status = StatusService(journal, hooks: hooks.reports, arbiter: { [arbiter] in arbiter.current }, on: eventLoop)
+    status = StatusService(
+      journal,
+      store,
+      hooks: hooks.reports,
+      arbiter: { [arbiter] in arbiter.current },
+      on: eventLoop
+    )
     watchers = Watchers(status, journal, on: eventLoop)
     flights = FlightFiles(stateDirectory: stateDirectory, journal)
     router = RequestRouter(status, journal, watchers, flights, balancing, on: eventLoop)
+    journal.follow(store.keepMasters)
     journal.follow(watchers.publish)
     journal.begin(signOfLife: signOfLife)
   }

@@ -54,6 +54,7 @@ struct ServicesStage {
     let arbiter = ArbiterService(note: { [journal] in journal.note($0) }, warn: { [journal] in journal.warn($0) })
     status = StatusService(
       journal,
+      StateStore(StateFile(), on: loop) { _, done in done(true) },
       hooks: HookService(on: loop, note: journal.note).reports,
       arbiter: { arbiter.current },
       on: loop

@@ -60,6 +60,38 @@ struct SameOutagesTests {
     }
   }
 
+  @Test("A drill's mark, and when the standby last served, survive the end of an agent")
+  func drill() throws {
+    try DaemonPair.settled { pair in
+      let (alpha, beta, start) = (pair.alpha, pair.beta, Timestamp.now)
+      let lastServed = { (host: Host) in pair.group(on: host)?.member("beta")?.lastServed }
+      #expect(lastServed(alpha) == nil)
+      #expect(try pair.baton(alpha, "drill-mark", "--for", "5m", "unknown").status == 1)
+      let group = try #require(pair.group(on: alpha)).name
+      for host in pair.lab.hosts { #expect(try pair.baton(host, "drill-mark", "--for", "5m", group).status == 0) }
+      // The outage will be dated from the last heartbeat.
+      try pair.exchange(2)
+      try pair.end(alpha, by: SIGKILL)
+      try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master }
+      let serving = Timestamp.now
+      try pair.start(on: alpha)
+      #expect(try outages(2, of: pair, since: start).map(\.drill) == [true, true])
+      try pair.waitUntilSettled(master: alpha)
+      for host in pair.lab.hosts {
+        #expect(try pair.baton(host, "drill-mark", "--end").status == 0)
+        #expect(lastServed(host) ?? start > serving)
+      }
+
+      let before = lastServed(beta)
+      try pair.end(beta, by: SIGTERM)
+      try pair.start(on: beta)
+      try pair.waitUntilSettled(master: alpha)
+      #expect(lastServed(beta) == before)
+      _ = try pair.baton(alpha, "handover", group)
+      #expect(try outages(3, of: pair, since: start).map(\.drill) == [true, true, false])
+    }
+  }
+
   @Test("A standby that restarts learns of an outage that goes on")
   func ongoing() throws {
     try DaemonPair.inLab { pair in

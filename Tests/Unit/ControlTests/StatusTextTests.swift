@@ -29,6 +29,7 @@ struct StatusTextTests {
         web       alpha   beta     10.0.0.100/24       12  master  150       3 min 2 s  available
                                    2001:db8::100/64
           ↳ alpha ranks first among the live nodes
+          ↳ last served: beta not on record, gamma not on record
         database  none    none     10.0.0.200/24        3  fault   100       4.5 s      available
           ↳ probe postgres fails: connection refused
 
@@ -174,6 +175,7 @@ struct StatusTextTests {
         path 2 to beta: no heartbeats received
         the configuration of beta differs from this node's
         gamma has not been seen since this agent started
+        last served: beta not on record, gamma not on record
         safety: available (a partition can cause split brain); preempt: on (fails back to a higher-ranked node)
 
         VIP               INTERFACE  LOCAL

@@ -16,6 +16,7 @@ package final class StatusService: Sendable {
   /// Knows whether actions are enabled.
   package let actions: ActionGuard
   private let journal: JournalService
+  private let store: StateStore
   private let hooks: HookReports
   private let arbiter: @Sendable () -> ArbiterState?
   private let eventLoop: any EventLoop
@@ -25,11 +26,12 @@ package final class StatusService: Sendable {
 
   package init(
     _ journal: JournalService,
+    _ store: StateStore,
     hooks: @escaping HookReports,
     arbiter: @escaping @Sendable () -> ArbiterState?,
     on eventLoop: any EventLoop
   ) {
-    self.journal = journal
+    (self.journal, self.store) = (journal, store)
     actions = ActionGuard { journal.note(.action($0)) }
     self.hooks = hooks
     self.arbiter = arbiter
@@ -86,6 +88,11 @@ package final class StatusService: Sendable {
       throw .unknownGroup(group, known: snapshot.node.groups.map(\.settings.name))
     }
     var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
+    for (index, group) in report.groups.enumerated() {
+      for (place, member) in group.nodes.enumerated() where member.state != .master {
+        report.groups[index].nodes[place].lastServed = store.lastServed(group.name, by: member.node)
+      }
+    }
     report.actions = actions.isEnabled
     report.bgp = BGPAccount(snapshot).report
     report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }

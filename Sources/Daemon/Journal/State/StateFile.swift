@@ -32,6 +32,8 @@ package struct StateFile: Codable, Equatable {
   var voters: [String]?
   /// The past of the databases that groups follow, by group name.
   var roles: [String: StoredRole]?
+  /// When each node was last master, by group name.
+  var lastServed: [String: LastServed.Entry]?
 
   package struct Address: Codable, Hashable {
     package var address: String

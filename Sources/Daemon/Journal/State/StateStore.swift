@@ -13,6 +13,7 @@ package final class StateStore: Sendable {
 
   private struct State {
     var file: StateFile
+    var lastServed: LastServed
     var isChanged = false
     /// The names of all groups that there have been: a term may come after its group was removed.
     var groups: [WireID: String] = [:]
@@ -35,7 +36,10 @@ package final class StateStore: Sendable {
   package init(_ file: StateFile, on eventLoop: any EventLoop, write: @escaping Write) {
     self.eventLoop = eventLoop
     self.write = write
-    state = .makeBoxSendingValue(State(file: file), eventLoop: eventLoop)
+    state = .makeBoxSendingValue(
+      State(file: file, lastServed: LastServed(file.lastServed ?? [:])),
+      eventLoop: eventLoop
+    )
     debouncer = Debouncer(Self.delay, on: eventLoop)
     slowDebouncer = Debouncer(.seconds(2), on: eventLoop)
     retry = Debouncer(Self.retryDelay, on: eventLoop)
@@ -51,6 +55,11 @@ package final class StateStore: Sendable {
       let names = Set(settings.groups.map(\.name))
       state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
+      state.lastServed.configure(
+        local: settings.node.name,
+        nodes: Set(settings.nodes.map(\.name)),
+        groups: Set(settings.groups.filter { !$0.delivery.isAnycast }.map(\.name))
+      )
       return state.file != former
     }
   }
@@ -62,6 +71,14 @@ package final class StateStore: Sendable {
       state.file.terms[name] = term
       return true
     }
+  }
+
+  /// Keeps the change of master that a record of the journal tells of, if any.
+  package func keepMasters(from record: EventRecord) { change(at: .afterMoves) { $0.lastServed.take(record) } }
+
+  /// When a node was last master of a group. To be called on the store's loop.
+  package func lastServed(_ group: String, by node: String) -> Timestamp? {
+    state.value.lastServed.entries[group]?.times[node]
   }
 
   /// Keeps the past of a group's database. A promotion that a crash of the host would lose must not wait.
@@ -145,6 +162,8 @@ package final class StateStore: Sendable {
   private func writeIfChanged() {
     guard state.value.isChanged else { return }
     state.value.isChanged = false
+    let entries: [String: LastServed.Entry] = state.value.lastServed.entries
+    state.value.file.lastServed = entries.isEmpty ? nil : entries
     write(state.value.file) { [self] isWritten in
       guard !isWritten else { return }
       eventLoop.execute { [self] in

@@ -12,7 +12,7 @@ struct TolerantStateFile: Decodable {
 
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
-      routing, drains, agent, voters, roles
+      routing, drains, agent, voters, roles, lastServed
   }
 
   init(from decoder: any Decoder) throws {
@@ -41,6 +41,7 @@ struct TolerantStateFile: Decodable {
     let roles = take([String: Tolerant<StoredRole>].self, .roles, from: fields)
     file.roles = roles?.compactMapValues(\.value)
     if file.roles?.count != roles?.count { damaged.append(Field.roles.rawValue) }
+    file.lastServed = take([String: LastServed.Entry].self, .lastServed, from: fields)
     damaged.sort()
   }
 

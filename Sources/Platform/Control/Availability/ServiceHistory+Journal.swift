@@ -40,7 +40,7 @@ extension ServiceHistory {
 
 extension EventRecord {
   /// What it says of the group that it concerns.
-  fileprivate var sightings: [(Sighting, Timestamp)] {
+  var sightings: [(Sighting, Timestamp)] {
     let shared: [(Sighting, Timestamp)] = fields["anycast"] == "true" ? [(.shared, time)] : []
     switch kind {
     case "transition":

@@ -53,6 +53,12 @@ extension Metrics {
       labels: ["group"]
     ) { $0.groups { $0.since.inSeconds } },
     Definition(
+      "baton_group_last_served_timestamp_seconds",
+      .gauge,
+      "When the node was last known as master; now for the master. Absent without a record, and with anycast.",
+      labels: ["group", "node"]
+    ) { $0.lastServed },
+    Definition(
       "baton_group_term",
       .gauge,
       "The election term, which increases with every change of master.",
@@ -180,6 +186,16 @@ extension Metrics {
 }
 
 extension StatsReport {
+  /// A sample of each node that has been master of a group.
+  fileprivate var lastServed: [Metrics.Definition.Sample] {
+    status.groups.filter { !$0.isAnycast }.flatMap { group in
+      group.nodes.compactMap { member -> Metrics.Definition.Sample? in
+        guard let time: Timestamp = member.state == .master ? status.time : member.lastServed else { return nil }
+        return .init(group.name, member.node, value: time.inSeconds)
+      }
+    }
+  }
+
   /// A sample of each group in which a master needs a majority.
   fileprivate func votes(_ value: (VoteReport) -> Double) -> [Metrics.Definition.Sample] {
     status.groups.compactMap { group in group.votes.map { .init(group.name, value: value($0)) } }

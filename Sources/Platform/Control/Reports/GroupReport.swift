@@ -212,6 +212,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var supersededBy: String? = nil
   /// Its place in the election order, from 1; nil if it could not hold the group, and from a daemon before 0.3.0.
   @Nullable package var rank: Int? = nil
+  /// When the reporting node last knew it as master; nil while it is master, without a record, and with anycast.
+  @Nullable package var lastServed: Timestamp? = nil
 
   package init(
     node: String,

@@ -43,6 +43,7 @@ struct GroupsPart {
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
       <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
       \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\
+      \(group.lastServedNote(at: status.time, coarse).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.moveNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.providerNote(on: status.node).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\

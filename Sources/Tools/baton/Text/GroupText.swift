@@ -36,6 +36,7 @@ private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbos
   if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }
   if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
   guard verbose, !group.isAnycast else { return lines }
+  if let note = group.lastServedNote(at: report.time, \.readable) { lines.append(canvas.paint(note, .faint)) }
   if let connections = group.connections {
     lines.append(canvas.paint("\(counted(connections.listed, "connection")) listed, to be reset after a move", .faint))
   }

@@ -180,6 +180,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
     {
       table.note("↳ \(group.reason)")
     }
+    if verbose, let note = group.lastServedNote(at: report.time, \.readable) { table.note("↳ \(note)") }
     for note in group.moveNotes { table.note("↳ \(note)") }
     if let note = group.providerNote(on: report.node) { table.note("↳ \(note)") }
   }
