@@ -19,5 +19,16 @@ package struct RolloutError: Error, Hashable, Sendable {
     (self.kind, self.message, self.details, self.hint) = (kind, message, details, hint)
   }
 
+  /// One error for the obstacles of several hosts; nil for none.
+  static func combining(_ errors: [RolloutError]) -> RolloutError? {
+    guard errors.count > 1 else { return errors.first }
+    let lines: [String] = errors.flatMap { (error: RolloutError) -> [String] in
+      let line: String = [error.message, error.hint].compactMap(\.self).joined(separator: "; ")
+      return [line] + error.details.map { "  " + $0 }
+    }
+    let kind: Kind = errors.contains { $0.kind == .unreachable } ? .unreachable : .failed
+    return RolloutError(kind, "\(errors.count) hosts are not ready", details: lines)
+  }
+
   func with(hint: String) -> RolloutError { RolloutError(kind, message, details: details, hint: hint) }
 }

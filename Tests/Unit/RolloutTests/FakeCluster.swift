@@ -167,6 +167,11 @@ final class FakeHost: RemoteHost {
   var refusedByCheck: String?
   var refusedByDaemon: String?
   var failingProbes: String?
+  /// The hazards of files with these texts in them.
+  var hazards: [String: Hazard] = [:]
+  /// The addresses for which a neighbour answers.
+  var neighbours: Set<String> = []
+  var alterReport: (inout DaemonState) -> Void = { _ in }
 
   init(name: String, address: String, cluster: FakeCluster) {
     (self.name, self.address, ownName, self.cluster) = (name, address, name, cluster)
@@ -208,6 +213,12 @@ final class FakeHost: RemoteHost {
 
   func check(_ bytes: [UInt8], at place: Place, withKey: Bool) -> HostAnswer {
     has(refusedByCheck, bytes) ? HostAnswer(isSuccess: false, lines: ["unknown key"]) : HostAnswer(isSuccess: true)
+  }
+
+  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) -> [HazardReport]? {
+    let taken = addresses.filter(neighbours.contains).map { HazardReport(hazard: .takenAddress(address: $0), text: $0) }
+    let own = hazards.filter { has($0.key, bytes) }.map { HazardReport(hazard: $0.value, text: $0.key) }
+    return isOld ? nil : own + taken
   }
 
   func probe(_ name: String, of group: String, at place: Place) -> HostAnswer {
@@ -263,7 +274,9 @@ final class FakeHost: RemoteHost {
         present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : [],
         hasQuorum: group.safety == .quorum
       )
+      for virtual in group.virtualAddresses { state.addresses["\(virtual.address)"] = virtual.interface }
     }
+    alterReport(&state)
     return state
   }
 }

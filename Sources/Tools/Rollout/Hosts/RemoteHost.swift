@@ -1,5 +1,7 @@
 // All that a rollout asks of a host. Each request is carried out whole or not at all, whenever the connection may end.
 
+import ConfigFile
+
 /// A host on which this run is root.
 package protocol RemoteHost: AnyObject {
   /// Takes the lock against other runs, for as long as the connection lasts. Returns who has it instead, or nil.
@@ -16,6 +18,10 @@ package protocol RemoteHost: AnyObject {
   func missing(_ paths: [String]) throws(RolloutError) -> [String]
   /// What the host's own `baton check` says to a file, if it were in its place.
   func check(_ bytes: [UInt8], at place: Place, withKey: Bool) throws(RolloutError) -> HostAnswer
+  /// The harm that a file would do there; nil if the host's `baton` is too old to tell, or finds the file invalid.
+  ///
+  /// - Parameter addresses: The VIPs for which no other host may answer.
+  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) throws(RolloutError) -> [HazardReport]?
 
   /// Nil if none runs there.
   func daemon(at place: Place) throws(RolloutError) -> DaemonState?

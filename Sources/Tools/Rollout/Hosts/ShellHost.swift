@@ -11,6 +11,8 @@ final class ShellHost: RemoteHost {
 
   /// Statuses that `baton` and the lines below use for "there is none".
   private static let absent: Int = 3
+  private static let invalidFile: Int = 5
+  private static let unknownCommand: Int = 64
 
   init(node: String, _ session: ShellSession) { (self.node, self.session) = (node, session) }
 
@@ -116,6 +118,24 @@ final class ShellHost: RemoteHost {
       ],
       [trial, Data(bytes).base64EncodedString(), place.path, withKey ? "" : "--without-key"]
     )
+  }
+
+  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) throws(RolloutError) -> [HazardReport]? {
+    let trial: String = "/run/.baton-apply.check"
+    let (status, output) = try run(
+      [
+        "set -e", #"trial=$1"#, #"trap 'rm -f "$trial"' EXIT"#, #"printf %s "$2" | base64 -d >"$1""#,
+        #"baton hazards "$1" "${@:3}""#,
+      ],
+      [trial, Data(bytes).base64EncodedString()] + addresses
+    )
+    if [Self.invalidFile, Self.unknownCommand].contains(status) { return nil }
+    guard status == 0 else { throw failure("check the file", output) }
+    // A later release may know more kinds.
+    return output.split(separator: UInt8(ascii: "\n")).compactMap { (line: ArraySlice<UInt8>) -> HazardReport? in
+      guard let report = try? JSONDecoder().decode(HazardReport.self, from: Data(line)) else { return nil }
+      return HazardReport(hazard: report.hazard, text: place.path + report.text.dropFirst(trial.count))
+    }
   }
 
   // MARK: The daemon

@@ -26,6 +26,9 @@ package struct DaemonState: Hashable, Sendable {
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
     var hasQuorum: Bool = false
+    var isAnycast: Bool = false
+    /// How many of its VIPs this host cannot use.
+    var lacking: Int = 0
   }
 
   var cluster: String
@@ -40,6 +43,8 @@ package struct DaemonState: Hashable, Sendable {
   var version: String = "\(Version.current)"
   /// Its BGP sessions, by their peers.
   var sessions: [String: BGPSessionReport] = [:]
+  /// The interface of each configured VIP.
+  var addresses: [String: String] = [:]
 
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
@@ -82,8 +87,11 @@ extension DaemonState {
         standbys: group.standbys.map(\.node),
         stopObstacle: group.stopObstacle,
         present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
-        hasQuorum: group.safety == "quorum"
+        hasQuorum: group.safety == "quorum",
+        isAnycast: group.isAnycast,
+        lacking: group.member(report.node)?.lacking ?? 0
       )
+      for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }
     }
   }
 }

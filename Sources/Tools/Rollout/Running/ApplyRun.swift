@@ -3,7 +3,6 @@
 import Base
 import ConfigFile
 import Control
-import Health
 import Settings
 
 /// Brings a configuration into force on all its nodes.
@@ -36,7 +35,8 @@ package struct ApplyRun {
     let hasSteps: Bool = rounds.contains { !$0.steps.isEmpty }
     if hasSteps {
       PlanText(cluster: cluster, rounds: rounds).lines(to: target, lost: fleet.lost).forEach(console.say)
-      try check(rounds, cluster)
+      let preflight = Preflight(fleet: fleet, console: console, cluster: cluster, target: target)
+      try preflight.check(rounds, isForced: options.isForced)
       guard try options.mayBegin("Apply?", console) else { return }
       try carryOut(rounds, runner)
     } else if !options.isDryRun {
@@ -68,55 +68,6 @@ package struct ApplyRun {
   }
 
   // MARK: Before the first change
-
-  /// Has every host check every file that it is to get.
-  private func check(_ rounds: [Round], _ cluster: ClusterState) throws(RolloutError) {
-    var refusals: [String] = []
-    var refusing: Set<String> = []
-    var withoutKey: Set<String> = []
-    let steps: [Step] = rounds.flatMap(\.steps).filter { $0.action != .stop }
-    for step in steps where step.key != nil || step.host.place.isWitness { withoutKey.insert(step.node) }
-    // The operator's own file first: its mistakes are those of the intermediate ones too.
-    for step in steps.reversed() where !refusing.contains(step.node) {
-      guard let file = step.file else { continue }
-      let host: any RemoteHost = try fleet.host(step.node)
-      let bytes: [UInt8] = file.bytes(for: step.host)
-      let tooNew: [String] = step.host.daemon.map { NewKeys.refusals(of: file.tree, by: $0) } ?? []
-      var answer: HostAnswer =
-        tooNew.isEmpty
-        ? try host.check(bytes, at: step.host.place, withKey: !withoutKey.contains(step.node))
-        : HostAnswer(isSuccess: false, lines: tooNew)
-      if answer.isSuccess, !file.isIntermediate {
-        let missing: [String] = try host.missing(try newPaths(for: step.node, cluster))
-        let lines: [String] = missing.map { "\(printable($0)) does not exist; copy it to this host first" }
-        if !lines.isEmpty { answer = HostAnswer(isSuccess: false, lines: lines) }
-      }
-      let lines: [String] = NewKeys.explaining(answer.lines).map { "\(step.node): \($0)" }
-      if !answer.isSuccess {
-        refusing.insert(step.node)
-        refusals += lines
-      } else if !file.isIntermediate, !lines.isEmpty {
-        (lines + [""]).forEach(console.say)
-      }
-    }
-    guard refusing.isEmpty else {
-      let verb: String = refusing.count == 1 ? "refuses" : "refuse"
-      throw RolloutError(.invalid, "\(listed(refusing)) \(verb) the file; nothing was changed", details: refusals)
-    }
-  }
-
-  /// The programs, certificates and password files that a node needs and has not needed so far. They may differ from
-  /// host to host, so they are not copied.
-  private func newPaths(for node: String, _ cluster: ClusterState) throws(RolloutError) -> [String] {
-    let paths = { (configuration: NodeConfiguration?) -> Set<String> in
-      guard let configuration, !configuration.settings.ownGroups.isEmpty else { return [] }
-      let probes: [ProbeSpecification] = configuration.settings.ownGroups.flatMap(\.allProbes)
-      return Set(configuration.programs.compactMap(\.arguments.first)).union(probes.flatMap(\.kind.files))
-        .union(configuration.etcd?.tls?.files ?? []).union(configuration.bgpPasswordFiles)
-    }
-    let old: NodeConfiguration? = try cluster.inForce[node]?.configuration(of: node)
-    return paths(try target.configuration(of: node)).subtracting(paths(old)).sorted()
-  }
 
   /// Writes down what each daemon runs, while that can still be told from the other hosts' files.
   private func record(_ cluster: ClusterState) throws(RolloutError) {

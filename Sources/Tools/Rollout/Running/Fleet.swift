@@ -14,6 +14,8 @@ final class Fleet {
   private var byNode: [String: any RemoteHost] = [:]
   /// Nodes that leave the cluster and cannot be reached.
   private(set) var lost: Set<String> = []
+  /// The hosts share one timeout, since another run locks them all.
+  private var lockedOutSince: Duration?
 
   /// Longer than a lock outlives its connection.
   private static let lockTimeout: Duration = .seconds(ShellSession.idleTimeout + 10)
@@ -27,21 +29,31 @@ final class Fleet {
 
   /// Looks at the nodes of a file, at those that they still list, and at all that this run has looked at before.
   func survey(for target: ClusterFile) throws(RolloutError) -> ClusterState {
+    var obstacles: [RolloutError] = []
     // Runs that lock in the same order do not wait for each other forever.
     for node in target.settings.nodes.sorted(by: { $0.name < $1.name }) where !options.skipped.contains(node.name) {
-      try connect(node.name, at: node.addresses.first.map { "\($0)" } ?? node.name)
+      do throws(RolloutError) {
+        try connect(node.name, at: node.addresses.first.map { "\($0)" } ?? node.name)
+      } catch {
+        obstacles.append(error)
+      }
     }
     var states: [HostState] = []
     var seen: Set<String> = []
     while let node = Set(byNode.keys).subtracting(seen).min() {
       seen.insert(node)
-      let state: HostState = try HostSurvey(host: try host(node), node: node, target: target).state()
-      states.append(state)
-      for (name, peer) in (state.daemon?.peers ?? [:]).sorted(by: { $0.key < $1.key })
-      where !target.names.contains(name) {
-        try connect(leaving: name, peer)
+      do throws(RolloutError) {
+        let state: HostState = try HostSurvey(host: try host(node), node: node, target: target).state()
+        states.append(state)
+        for (name, peer) in (state.daemon?.peers ?? [:]).sorted(by: { $0.key < $1.key })
+        where !target.names.contains(name) {
+          try connect(leaving: name, peer)
+        }
+      } catch {
+        obstacles.append(error)
       }
     }
+    if let error = RolloutError.combining(obstacles.uniqued()) { throw error }
     return ClusterState(try withKeys(states, target))
   }
 
@@ -77,9 +89,10 @@ final class Fleet {
   }
 
   private func lock(_ host: any RemoteHost, _ node: String) throws(RolloutError) {
-    let began: Duration = console.now
     var hasTold: Bool = false
     while let holder = try host.lock(for: options.owner) {
+      let began: Duration = lockedOutSince ?? console.now
+      lockedOutSince = began
       guard console.now - began < Self.lockTimeout else {
         throw RolloutError(
           .failed,

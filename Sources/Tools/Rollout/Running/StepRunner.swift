@@ -5,7 +5,7 @@ import Base
 /// What the operator has asked of a run.
 package struct RolloutOptions: Sendable {
   package var isDryRun: Bool = false
-  /// Whether to go on although VIPs go down for a moment, or a host stops being eligible.
+  /// Whether to go on although the change introduces a hazard, VIPs go down for a moment, or a host stops being eligible.
   package var isForced: Bool = false
   /// How long each effect is waited for.
   package var timeout: Duration = .seconds(30)
@@ -35,6 +35,10 @@ struct StepRunner {
   private static let loadTimeout: Duration = .seconds(10)
   /// A probe that fails so often in a row is wrong.
   private static let probeAttempts: Int = 3
+  /// Reports are read one after another, and may catch a move halfway.
+  private static let secondLook: Duration = .milliseconds(250)
+  /// Shorter waits are routine, and are not mentioned.
+  private static let quietWait: Duration = .seconds(2)
 
   /// - Parameter willRun: Is told of each step before it begins.
   func run(_ rounds: [Round], willRun: (Step, _ round: Int) -> Void = { _, _ in }) throws(RolloutError) {
@@ -53,7 +57,23 @@ struct StepRunner {
 
   /// Waits until nothing is amiss in what the members of a round report.
   func settle(_ round: Round, _ shortfall: ([String: DaemonState]) -> String?) throws(RolloutError) {
-    try wait { () throws(RolloutError) in shortfall(try daemons(round.members)) }
+    try watch(round.members, shortfall)
+  }
+
+  /// Waits for the reports of these nodes, but not while they show damage.
+  private func watch(_ nodes: Set<String>, started: String? = nil, _ shortfall: ([String: DaemonState]) -> String?)
+    throws(RolloutError)
+  {
+    let check = DamageCheck(before: before, isForced: options.isForced, started: started)
+    try wait { () throws(RolloutError) -> String? in
+      var reports: [String: DaemonState] = try daemons(nodes)
+      if !isRollback, check.damage(in: reports) != nil {
+        console.sleep(Self.secondLook)
+        reports = try daemons(nodes)
+        if let damage = check.damage(in: reports) { throw RolloutError(.failed, damage) }
+      }
+      return shortfall(reports)
+    }
   }
 
   private func daemons(_ nodes: some Sequence<String>) throws(RolloutError) -> [String: DaemonState] {
@@ -73,8 +93,14 @@ struct StepRunner {
   ) throws(RolloutError) {
     let began: Duration = console.now
     var pause: Duration = .milliseconds(50)
+    var mentioned: Set<String> = []
     while let problem = try shortfall() {
-      guard console.now - began < timeout ?? options.timeout else { throw RolloutError(.failed, problem, hint: hint) }
+      let waited: Duration = console.now - began
+      let left: Duration = (timeout ?? options.timeout) - waited
+      guard left > .zero else { throw RolloutError(.failed, problem, hint: hint) }
+      if waited >= Self.quietWait, mentioned.insert(problem).inserted {
+        console.say("Waiting up to \(left.components.seconds + 1) s, because \(problem)")
+      }
       console.sleep(pause)
       pause = min(pause * 2, .milliseconds(500))
     }
@@ -141,7 +167,9 @@ struct StepRunner {
         throw RolloutError(.failed, message, details: answer.lines, hint: "if that is as it should be, pass --force")
       }
     }
-    try wait { () throws(RolloutError) in verification.shortfall(try host.daemon(at: place)) }
+    try watch(Set(before.hosts.keys), started: step.action == .start ? step.node : nil) {
+      verification.shortfall($0[step.node])
+    }
   }
 
   private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {

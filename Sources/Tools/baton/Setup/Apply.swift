@@ -68,7 +68,7 @@ struct RolloutArguments: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Do not ask before the first change.")
   var yes: Bool = false
 
-  @Flag(help: "Go on even if a restart takes VIPs down, or a node can no longer hold them.")
+  @Flag(help: "Go on despite a dangerous warning, a restart that takes VIPs down, or a node that cannot hold them.")
   var force: Bool = false
 
   @Option(help: "Log in as this user.")

@@ -21,7 +21,13 @@ struct Hazards: ParsableCommand {
       Terminal.complain("cannot list the interfaces of this host")
       throw Exit.failed
     }
-    let loaded = try NodeConfiguration.load(path: file, hostName: HostName.current, network: network)
+    let loaded: NodeConfiguration
+    do throws(ConfigurationErrors) {
+      loaded = try NodeConfiguration.load(path: file, hostName: HostName.current, network: network)
+    } catch {
+      Terminal.complain(error.diagnostics.map(\.description))
+      throw Exit.invalidConfiguration
+    }
     let host = HostCheck(loaded, at: file, network: network)
     let taken: [Diagnostic] = try DuplicateAddressCheck(host: host).diagnostics(for: Set(newAddresses))
     for diagnostic in loaded.warnings + host.diagnostics() + taken {
