@@ -43,6 +43,7 @@ struct Handover: ParsableCommand {
   @OptionGroup var daemon: DaemonOptions
 
   func run() throws {
+    SessionWarning.give(before: .handover(group: group, to: node), daemon)
     let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
       let report = try client.handover(group: group, to: node, force: force)
       if json {

@@ -41,6 +41,7 @@ struct Maintenance: ParsableCommand {
   }
 
   func run() throws {
+    if state == .on { SessionWarning.give(before: .maintenance, daemon) }
     let node: String = try daemon.ask { (client) throws(ControlError) in
       let outcome = try client.maintenance(on: state == .on, forSeconds: span?.seconds)
       if json {

@@ -42,6 +42,15 @@ package struct ClusterFile: Sendable {
 
   func node(_ name: String) -> NodeSettings? { settings.nodes.first { $0.name == name } }
 
+  /// Whether a node that holds a VIP has no cause in this file to give it up.
+  package func keeps(_ address: IPAddress, on node: String) -> Bool {
+    settings.groups.contains { (group: GroupSettings) -> Bool in
+      guard group.virtualAddresses.contains(where: { $0.address == address }) else { return false }
+      let ranking: [String] = group.ranking(of: settings.nodes).map(\.node)
+      return group.preempt && !group.delivery.isAnycast ? ranking.first == node : ranking.contains(node)
+    }
+  }
+
   /// Whether two files differ only in comments, layout and `node:`.
   func hasSameSettings(as other: ClusterFile) -> Bool {
     tree.entries.filter { $0.key != "node" } == other.tree.entries.filter { $0.key != "node" }

@@ -24,6 +24,7 @@ struct Reload: ParsableCommand {
   @OptionGroup var daemon: DaemonOptions
 
   func run() throws {
+    if !check { SessionWarning.give(before: .reload, daemon) }
     let report: ReloadReport = try daemon.askProcess { (client) throws(ControlError) in
       let report: ReloadReport = try verdict(of: client)
       if json { try printJSON(report, pretty: true) }
