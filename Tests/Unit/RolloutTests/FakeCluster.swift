@@ -161,6 +161,8 @@ final class FakeHost: RemoteHost {
   var running: FakeDaemon?
   var isUp: Bool = true
   var lockHolder: String?
+  var serverAddress: IPAddress?
+  private(set) var undo: Undo?
   /// As in 0.1.0, a witness cannot reload, and a refusal is silent.
   var isOld: Bool = false
   /// Files with these texts in them are refused by `baton check`, by the daemon, or make the probes fail.
@@ -200,6 +202,13 @@ final class FakeHost: RemoteHost {
   func missing(_ paths: [String]) -> [String] { paths.filter { files[$0] == nil } }
   func canReload(_ place: Place) -> Bool { !(isOld && place.isWitness) }
   func log(at place: Place) -> [String] { ["the log of \(name)"] }
+
+  func arm(_ undo: Undo) -> HostAnswer {
+    self.undo = undo
+    return HostAnswer(isSuccess: true)
+  }
+
+  func disarmUndo() { undo = nil }
 
   func witnessFiles() -> [String] {
     files.keys.filter { $0.hasPrefix(UsualPaths.witness) && $0.hasSuffix(".yaml") }.sorted()

@@ -1,5 +1,6 @@
 // All that a rollout asks of a host. Each request is carried out whole or not at all, whenever the connection may end.
 
+import Base
 import ConfigFile
 
 /// A host on which this run is root.
@@ -7,6 +8,11 @@ package protocol RemoteHost: AnyObject {
   /// Takes the lock against other runs, for as long as the connection lasts. Returns who has it instead, or nil.
   func lock(for owner: String) throws(RolloutError) -> String?
   func hostName() throws(RolloutError) -> String
+  /// The host's address at which ssh has arrived, if known.
+  var serverAddress: IPAddress? { get }
+  /// Has the host undo the next step if the connection ends before `disarmUndo`.
+  func arm(_ undo: Undo) throws(RolloutError) -> HostAnswer
+  func disarmUndo() throws(RolloutError)
 
   /// Nil if there is no such file.
   func read(_ path: String) throws(RolloutError) -> HostFile?

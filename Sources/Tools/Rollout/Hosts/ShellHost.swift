@@ -1,5 +1,6 @@
 // A host's requests as lines of bash. They use coreutils, systemctl, and need no more of `baton` than 0.1.0 has.
 
+import Base
 import ConfigFile
 import Control
 import FoundationEssentials
@@ -42,6 +43,15 @@ final class ShellHost: RemoteHost {
   }
 
   func hostName() throws(RolloutError) -> String { try answer(["uname -n"]).lines.first ?? "" }
+
+  var serverAddress: IPAddress? { session.serverAddress }
+
+  func arm(_ undo: Undo) throws(RolloutError) -> HostAnswer { try answer(UndoScript.arm, [UndoScript.text(of: undo)]) }
+
+  func disarmUndo() throws(RolloutError) {
+    let (status, output) = try run(UndoScript.disarm)
+    guard status == 0 else { throw failure("confirm the step", output) }
+  }
 
   // MARK: Files
 

@@ -10,7 +10,7 @@ struct RotationPlanner {
   let cluster: ClusterState
   let file: ClusterFile
 
-  private static let mark: String = "# baton rotate-key is changing to key "
+  static let mark: String = "# baton rotate-key is changing to key "
   private static let titles: [String] = ["accept", "sign with", "keep only"]
 
   /// - Parameter generator: Makes the key, unless an interrupted run has made one.

@@ -37,9 +37,10 @@ package struct ApplyRun {
       PlanText(cluster: cluster, rounds: rounds).lines(to: target, lost: fleet.lost).forEach(console.say)
       let preflight = Preflight(fleet: fleet, console: console, cluster: cluster, target: target)
       try preflight.check(rounds, isForced: options.isForced)
-      guard try options.mayBegin("Apply?", console) else { return }
+      guard try Precautions(runner: runner, rounds: rounds).mayBegin("Apply?") else { return }
       try carryOut(rounds, runner)
     } else if !options.isDryRun {
+      try AccessGuard(runner).adopt()
       try record(cluster)
     }
     guard let last = rounds.last else { return }

@@ -20,8 +20,8 @@ package struct RotationRun {
     var generator = SystemRandomNumberGenerator()
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
-    guard try options.mayBegin("Replace the key?", console) else { return }
     var runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster, keyAccess: .rotatedKey)
+    guard try Precautions(runner: runner, rounds: rounds).mayBegin("Replace the key?") else { return }
     var begun: [(step: Step, round: Int)] = []
     do throws(RolloutError) {
       try runner.run(rounds) { begun.append(($0, $1)) }

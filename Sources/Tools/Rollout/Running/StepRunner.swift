@@ -16,6 +16,8 @@ package struct RolloutOptions: Sendable {
   package var owner: String = ""
   /// The permissions of the operator's file.
   package var access = FileAccess(mode: 0o644)
+  /// The operator's ssh session on this machine.
+  package var session: LoginSession?
 
   package init() {}
 }
@@ -44,12 +46,18 @@ struct StepRunner {
   func run(_ rounds: [Round], willRun: (Step, _ round: Int) -> Void = { _, _ in }) throws(RolloutError) {
     let total: Int = rounds.map(\.steps.count).reduce(0, +)
     var number: Int = 0
+    var access = AccessGuard(self)
+    if !isRollback { try access.adopt() }
     for (index, round) in rounds.enumerated() {
       for step in round.steps {
         number += 1
         console.say("[\(number)/\(total)] \(step.text)")
         willRun(step, index)
-        try perform(step)
+        if isRollback {
+          try perform(step)
+        } else {
+          try access.attempt(step, isLast: number == total) { () throws(RolloutError) in try perform(step) }
+        }
       }
       try settle(round) { RoundVerification(round: round, before: before).shortfall($0) }
     }

@@ -70,7 +70,7 @@ struct PlanText {
     if let inForce, let disk, ![inForce.shared, target.shared].contains(disk),
       host.disk?.content?.isIntermediate != true
     {
-      notes.append("its file on disk has other changes, which are not in force and will be lost")
+      notes.append("its file on disk has other changes, which are not in force")
     }
     guard let old = inForce?.shared ?? disk else { return notes + ["has no configuration yet"] }
     guard (inForce ?? host.disk?.content)?.isIntermediate != true else { return notes + ["is at an intermediate step"] }

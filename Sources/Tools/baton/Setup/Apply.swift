@@ -113,6 +113,7 @@ struct RolloutArguments: ParsableArguments {
       var options = RolloutOptions()
       (options.isDryRun, options.isForced, options.access) = (dryRun, force, source.access)
       options.named = Set(destinations.keys)
+      options.session = LoginSession.current
       options.owner = "process \(getpid()) on \(HostName.current)"
       if let timeout { options.timeout = .seconds(timeout.seconds) }
       leaveOnInterrupt { (number: Int32) in

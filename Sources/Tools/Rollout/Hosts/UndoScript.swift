@@ -1,0 +1,64 @@
+// An `Undo` in bash. A transient unit waits for the run's lock, which ends with the connection, and then runs the script
+// if it is still there.
+
+import FoundationEssentials
+
+enum UndoScript {
+  /// Seconds in which an interrupted run can be repeated before its step is undone.
+  private static let grace: Int = 10
+
+  /// Stores the script `$1`, and starts one unit for each connection.
+  static let arm: [String] = [
+    "set -e",
+    #"systemctl --quiet is-active baton-undo-$$ || systemd-run --quiet --collect --unit baton-undo-$$ "#
+      + #"--description "Undo of an unconfirmed step of baton apply" bash -c "exec 9>>$lock; flock 9; flock -u 9"#,
+    #"[ -e $lock.undo ] || exit 0; sleep \#(grace); flock 9; [ -e $lock.undo ] || exit 0; exec bash $lock.undo""#,
+    #"printf %s "$1" >"$lock.new""#, #"mv -f "$lock.new" "$lock.undo""#,
+  ]
+  static let disarm: [String] = [#"rm -f "$lock.undo""#]
+
+  static func text(of undo: Undo) -> String {
+    let encoded = { (bytes: [UInt8]?) -> String in Data(bytes ?? []).base64EncodedString() }
+    return #"""
+      set -e
+      umask 077
+      rm "$0"
+      file=$(realpath \#(ShellSession.quote(undo.place.path))) record=\#(ShellSession.quote(undo.place.recordPath))
+      unit=\#(undo.place.unit) order=\#(undo.order)
+      written=\#(encoded(undo.written)) old=\#(encoded(undo.former?.inForce)) disk=\#(encoded(undo.former?.disk))
+      put() {
+        local new=${2%/*}/.baton-apply.new
+        [ ! -e "$2" ] || cp -p "$2" "$new"
+        printf %s "$1" | base64 -d >"$new"
+        sync "$new"
+        mv -fT "$new" "$2"
+      }
+      load() {
+        case $order:$(baton --help) in
+          restart:*) systemctl try-restart $unit ;;
+          *$'\n  reload '*) baton reload >/dev/null 2>&1 ;;
+          *) systemctl reload $unit && sleep 2 ;;
+        esac
+      }
+      [ "$(base64 -w 0 "$file")" = "$written" ] || exit 0
+      may_stop() {
+        status=$(baton status --json) || [ $? != 3 ] || return 0
+        [[ $status =~ \"safeToStop\"\ *:\ *true ]]
+      }
+      if \#(undo.needsStandby) && ! may_stop; then
+        echo "the unconfirmed step of baton apply stays: stopping $unit could take VIPs down"
+        exit
+      fi
+      if [ $order = stop ]; then
+        systemctl --quiet disable --now $unit
+      else
+        put "$old" "$file"
+        load || { put "$written" "$file"; echo "cannot $order $unit with the former file; see its log"; exit 1; }
+        sleep 0.1
+        put "$old" "$record"
+        [ "$disk" = "$old" ] || put "$disk" "$file"
+      fi
+      echo "the unconfirmed step of baton apply is undone"
+      """#
+  }
+}

@@ -1,0 +1,35 @@
+// Decides whether a host may take a step back on its own, without knowing what has become of the run.
+
+import Settings
+
+/// A step that its host undoes unless the run confirms it.
+package struct Undo: Sendable {
+  let place: Place
+  /// The order that reverses the step.
+  let order: ServiceOrder
+  /// The step's file. The host undoes nothing once it has another.
+  let written: [UInt8]
+  /// The file that was in force, and the one that was on disk, which may be the operator's only copy of an edit.
+  let former: (inForce: [UInt8], disk: [UInt8])?
+  /// Whether the host first makes sure that every group stays up without it.
+  let needsStandby: Bool
+
+  /// Nil for a witness and for a key, which leave the host's network alone, and where going back alone could part the
+  /// node from its peers.
+  init?(_ step: Step, in cluster: ClusterState) {
+    guard !step.host.place.isWitness, let file = step.file, !file.isIntermediate else { return nil }
+    (place, written) = (step.host.place, file.bytes(for: step.host))
+    switch step.action {
+    case .stop, .write: return nil
+    case .start: (order, former, needsStandby) = (.stop, nil, !cluster.running.isEmpty)
+    case .reload, .restart:
+      guard let old = cluster.inForce[step.node], !old.isIntermediate, !old.hasSameSettings(as: file), step.key == nil,
+        old.keyFile == file.keyFile, old.settings.hasQuorum == file.settings.hasQuorum,
+        !SafetyRules(cluster: cluster, target: file).changesMembers
+      else { return nil }
+      let bytes: [UInt8] = old.bytes(for: step.host)
+      former = (bytes, step.host.disk?.file.bytes ?? bytes)
+      (order, needsStandby) = step.action == .reload ? (.reload, false) : (.restart, true)
+    }
+  }
+}
