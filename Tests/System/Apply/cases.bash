@@ -14,7 +14,7 @@ try_changes() {
 }
 
 try_obstacles() {
-  try "sudo wants a password" refuses_password
+  try "sudo wants a password, without a terminal" refuses_password
   try "one host refuses the file" refuses_file
   # The VIP goes to the standby and back, and each move may cost the request that is under way.
   may_lose=2 try "the new probe fails on the master" rolls_back
@@ -115,7 +115,7 @@ refuses_password() {
   echo "admin ALL=(ALL) ALL" >"$LAB/gamma/root/etc/sudoers.d/admin"
   trap 'echo "admin ALL=(ALL) NOPASSWD: ALL" >"$LAB/gamma/root/etc/sudoers.d/admin"' EXIT
   describe "$by_http" >"$LAB/alpha/root/srv/next.yaml"
-  ends_with 1 operate runuser -u admin -- baton apply /srv/next.yaml
+  ends_with 1 operate setsid --wait runuser -u admin -- baton apply /srv/next.yaml
   has_said "cannot run bash as root on gamma"
   is_in_force alpha beta gamma
 }
