@@ -18,7 +18,7 @@ final class ShellHost: RemoteHost {
   init(node: String, _ session: ShellSession) { (self.node, self.session) = (node, session) }
 
   /// - Parameter arguments: Become `$1`, `$2` and so on. Nothing from outside is part of the script itself.
-  private func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (
+  func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (
     status: Int, output: [UInt8]
   ) {
     let words: String = arguments.map(ShellSession.quote).joined(separator: " ")

@@ -158,7 +158,7 @@ package final class ShellSession {
   }
 
   /// A word that bash reads as exactly this text, on one line.
-  static func quote(_ text: String) -> String {
+  package static func quote(_ text: String) -> String {
     let escaped: [String] = text.utf8.map { (byte: UInt8) -> String in
       let isPlain: Bool = (0x20..<0x7f).contains(byte) && byte != UInt8(ascii: "'") && byte != UInt8(ascii: "\\")
       return isPlain ? String(Unicode.Scalar(byte)) : (byte < 16 ? "\\x0" : "\\x") + String(byte, radix: 16)

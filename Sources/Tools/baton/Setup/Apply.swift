@@ -71,50 +71,20 @@ struct RolloutArguments: ParsableArguments {
   @Flag(help: "Go on despite a dangerous warning, a restart that takes VIPs down, or a node that cannot hold them.")
   var force: Bool = false
 
-  @Option(help: "Log in as this user.")
-  var user: String?
-
-  @Option(
-    name: .customLong("host"),
-    help: ArgumentHelp(
-      """
-      How ssh reaches a node: [USER@]HOST[:PORT]. Repeatable. Default: its name if ~/.ssh/config has it, else its first \
-      address.
-      """,
-      valueName: "node=destination"
-    )
-  )
-  var hosts: [String] = []
+  @OptionGroup var access: SSHArguments
 
   @Option(help: ArgumentHelp("How long to wait for the effect of each step. Default: 30s.", valueName: "time"))
   var timeout: Span?
 
-  private var destinations: [String: String] {
-    let pairs: [[Substring]] = hosts.map { $0.split(separator: "=", maxSplits: 1) }.filter { $0.count == 2 }
-    return Dictionary(pairs.map { (String($0[0]), String($0[1])) }) { $1 }
-  }
-
-  func validate() throws {
-    guard destinations.count == hosts.count else {
-      throw ValidationError("--host takes NODE=DESTINATION, such as beta=admin@beta.example.org, once for each node")
-    }
-    if let wrong = destinations.values.filter({ SSHDestination($0) == nil }).min() {
-      throw ValidationError("--host: \(quoted(wrong)) is not [USER@]HOST[:PORT], with a port from 1 to 65535")
-    }
-  }
-
   func run(_ body: (RolloutSource, RolloutOptions, any Console) throws(RolloutError) -> Void) throws {
     let console = TerminalConsole(
-      ssh: SSH(destinations: destinations, user: user),
+      ssh: access.ssh,
       asks: !yes && isatty(STDIN_FILENO) == 1
     )
     do throws(RolloutError) {
       let source = try RolloutSource(file)
-      var options = RolloutOptions()
+      var options: RolloutOptions = access.options
       (options.isDryRun, options.isForced, options.access) = (dryRun, force, source.access)
-      options.named = Set(destinations.keys)
-      options.session = LoginSession.current
-      options.owner = "process \(getpid()) on \(HostName.current)"
       if let timeout { options.timeout = .seconds(timeout.seconds) }
       leaveOnInterrupt { (number: Int32) in
         let text: StaticString = "\nbaton: interrupted; run the same command again to finish\n"
@@ -124,9 +94,7 @@ struct RolloutArguments: ParsableArguments {
       }
       try body(source, options, console)
     } catch {
-      let details: String = error.details.map { "\n  " + $0 }.joined()
-      Terminal.complain(error.message + details, hint: error.hint)
-      throw error.kind == .invalid ? Exit.invalidConfiguration : Exit.failed
+      throw Exit.complaining(of: error)
     }
   }
 }
@@ -163,22 +131,13 @@ struct RolloutSource {
   }
 }
 
-/// The operator's terminal, clock and ssh.
-private struct TerminalConsole: Console {
+private struct TerminalConsole: OperatorConsole {
   let ssh: SSH
   let asks: Bool
-
-  func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost {
-    try ssh.connect(to: node, at: address)
-  }
 
   func say(_ line: String) { Terminal.write(line + "\n") }
 
   func confirm(_ question: String) -> Bool {
     !asks || ["y", "yes"].contains(Terminal.ask("\(question) [y/N]", nil)?.lowercased() ?? "")
   }
-
-  var now: Duration { BootClock.now - Instant(nanoseconds: 0) }
-
-  func sleep(_ span: Duration) { usleep(UInt32(span / .microseconds(1))) }
 }
