@@ -24,7 +24,7 @@ let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package
 /// Optimising takes most of a release build's time, so targets that no failover waits for get less of it.
 func settings(of target: String) -> [SwiftSetting] {
   switch target {
-  case "Drill", "failover-drill", "Fuzzing", "KeepalivedImport", "Rollout", "Testbed":
+  case "Drill", "failover-drill", "Fuzzing", "KeepalivedImport", "Rehearsal", "Rollout", "Testbed":
     strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
   case "baton", "ConfigFile", "Control", "ControlServer", "Journal", "StatusServer":
     strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
@@ -179,8 +179,8 @@ let package = Package(
     tools.program(
       "baton",
       [
-        "Balancing", "Base", "BGP", "ConfigFile", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rollout",
-        "Settings", "Sodium", "System", argumentParser,
+        "Balancing", "Base", "BGP", "ConfigFile", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rehearsal",
+        "Rollout", "Settings", "Sodium", "System", argumentParser,
       ]
     ),
     tools.library(
@@ -192,6 +192,7 @@ let package = Package(
       embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
     tools.library("Rollout", ["Base", "CLinux", "ConfigFile", "Control", "Health", "Settings", "System"]),
+    tools.library("Rehearsal", ["Base", "Control", "Health", "Rollout", "Settings", "System"]),  // baton drill
     tools.program(
       "baton-web",
       ["Base", "ConfigFile", "Control", "Sodium", "StatusServer", "System", argumentParser, logging]
@@ -260,6 +261,7 @@ let package = Package(
     ),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
+    unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings"]),
     unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),

@@ -23,7 +23,8 @@ struct Baton: ParsableCommand {
       """,
     version: Version.text(of: "baton", with: Component.ofCommandLine + [.libnl, .libsodium, .libyaml]),
     subcommands: [
-      Init.self, Apply.self, RotateKey.self, Status.self, Probes.self, Probe.self, Services.self, Drain.self,
+      Init.self, Apply.self, RotateKey.self, DrillCommand.self, Status.self, Probes.self, Probe.self, Services.self,
+      Drain.self,
       Handover.self, Maintenance.self,
       Reload.self, Events.self, Why.self,
       Report.self, Diagnose.self, Record.self, MarkDrill.self, IsMaster.self, PrintMetrics.self, Check.self,

@@ -1,0 +1,80 @@
+// The result of a drill. `--json` prints it, so keys are added and never renamed or removed.
+
+import Control
+
+package struct DrillReport: Encodable, Sendable {
+  package enum Result: String, Encodable, Sendable {
+    case planned, passed, failed
+  }
+
+  /// The idle connections that were open when a step began.
+  struct Connections: Encodable, Hashable, Sendable {
+    var kept: Int = 0
+    /// Reset or closed, so that a client would reconnect.
+    var told: Int = 0
+    /// Broken without the client's knowledge.
+    var hung: Int = 0
+  }
+
+  struct Measurement: Encodable, Sendable {
+    let group: String
+    let kind: String
+    let address: String
+    @Nullable var port: UInt16?
+    let outageMilliseconds: Int
+    /// False if the outage outlasted the step.
+    let recovered: Bool
+  }
+
+  struct HookRun: Encodable, Sendable {
+    let node: String
+    let group: String
+    let name: String
+    let succeeded: Bool
+    let result: String
+    let tookMilliseconds: Int64
+  }
+
+  struct Failure: Codable, Hashable, Sendable {
+    enum Cause: String, Codable, Sendable {
+      case announcement, routing, firewall, service, hook, budget, host
+      case noMove = "no-move"
+      case twoHolders = "two-holders"
+    }
+
+    let cause: Cause
+    let message: String
+  }
+
+  struct Step: Encodable, Sendable {
+    let title: String
+    /// `handover`, `return`, or a fault's word.
+    let action: String
+    let groups: [String]
+    let began: Timestamp
+    var ended: Timestamp
+    var outageMilliseconds: Int = 0
+    var measurements: [Measurement] = []
+    var connections = Connections()
+    var successors: [String] = []
+    var hooks: [HookRun] = []
+    var twoHoldersMilliseconds: Int = 0
+    @Nullable var forecastMilliseconds: Int? = nil
+    var forecastSuccessors: [String] = []
+    @Nullable var failure: Failure? = nil
+  }
+
+  package var result: Result = .planned
+  /// The node that the drill ran on.
+  @Nullable var onNode: String? = nil
+  var plan: [String] = []
+  var steps: [Step] = []
+  /// Why the drill has stopped.
+  @Nullable var failure: Failure? = nil
+  /// All that is not as the drill found it.
+  var leftovers: [String] = []
+}
+
+extension Duration {
+  var roundedMilliseconds: Int { Int((self / .milliseconds(1)).rounded()) }
+}

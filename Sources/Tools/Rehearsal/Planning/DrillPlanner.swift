@@ -1,0 +1,154 @@
+// Decides which trials are safe. It only looks at what it is given.
+
+import Base
+import Control
+import Health
+import Rollout
+import Settings
+
+struct DrillPlan: Sendable {
+  var groups: [GroupSettings] = []
+  var trials: [Trial] = []
+  /// The groups that are left out, with the reasons.
+  var skipped: [String] = []
+}
+
+struct DrillPlanner {
+  /// The settings in force, by node. Fingerprints leave some out, so a restriction in any file counts.
+  let settings: [String: ClusterSettings]
+  let view: ClusterView
+  /// The addresses at which the drill's ssh sessions, and the operator's own, have arrived.
+  let sessionAddresses: Set<IPAddress>
+  let options: DrillOptions
+
+  var nodes: [String] { settings.keys.sorted() }
+  var groups: [GroupSettings] { nodes.first.flatMap { settings[$0]?.groups } ?? [] }
+
+  func plan() throws(RolloutError) -> DrillPlan {
+    if let name = options.group, !groups.contains(where: { $0.name == name }) {
+      let known: String = abridged(groups.map(\.name), to: 8)
+      throw RolloutError(.failed, "there is no group \(quoted(name))", hint: "the groups are \(known)")
+    }
+    let problems: [String] = view.problems(among: nodes)
+    guard problems.isEmpty else {
+      throw RolloutError(.failed, "the cluster is not healthy", details: problems, hint: "run `baton diagnose` there")
+    }
+    var plan = DrillPlan()
+    for group in groups where options.group ?? group.name == group.name {
+      if let reason = reasonToSkip(group) {
+        plan.skipped.append("\(group.name) \(reason)")
+      } else {
+        plan.groups.append(group)
+      }
+    }
+    guard !plan.groups.isEmpty else { throw RolloutError(.failed, "no group can be drilled", details: plan.skipped) }
+    var obstacles: [String] = []
+    for group in plan.groups {
+      let standbys: [String] = standbys(of: group)
+      if standbys.isEmpty { obstacles.append("\(group.name) has no standby") }
+      for master in view.masters(of: group.name) {
+        plan.trials += standbys.map { trial(.handover(to: $0), on: master, [group], others: []) }
+      }
+    }
+    for master in plan.trials.map(\.master).uniqued() where !options.faults.isEmpty {
+      let held: [GroupSettings] = groups.filter { view[master, $0.name]?.isMaster == true }
+      let drilled: [GroupSettings] = held.filter(plan.groups.contains)
+      let others: [GroupSettings] = held.filter { !drilled.contains($0) }
+      obstacles += groups.compactMap { obstacle(toFaultsOn: master, $0) }
+      for case .unit(let name) in options.faults where drilled.allSatisfy(\.probes.isEmpty) {
+        obstacles.append("no probe would notice that \(name) stops on \(master); add one")
+      }
+      plan.trials += options.faults.uniqued().map { trial(.fault($0), on: master, drilled, others: others) }
+    }
+    for address in sessionAddresses.intersection(plan.trials.flatMap(\.addresses)).sorted() {
+      obstacles.append("an ssh session of this drill goes through the VIP \(address); use the host's own address")
+    }
+    guard obstacles.isEmpty else { throw RolloutError(.failed, "the drill is not safe", details: obstacles) }
+    return plan
+  }
+
+  private func versions(of group: GroupSettings) -> [GroupSettings] {
+    settings.values.compactMap { $0.groups.first { $0.name == group.name } }
+  }
+
+  func hasPrograms(_ group: GroupSettings) -> Bool {
+    versions(of: group).contains { !$0.hooks.isEmpty || $0.delivery.provider != nil }
+      || nodes.contains { view[$0, group.name]?.hooks.isEmpty == false }
+  }
+
+  private func standbys(of group: GroupSettings) -> [String] {
+    let masters: [String] = view.masters(of: group.name)
+    guard masters.count == 1 else { return [] }
+    let manual: [String] = versions(of: group).flatMap(\.handoverOnly)
+    return view[masters[0], group.name]?.standbys.filter { !manual.contains($0) } ?? []
+  }
+
+  /// Why no drill may move a group.
+  private func protection(of group: GroupSettings) -> String? {
+    let versions: [GroupSettings] = versions(of: group)
+    if versions.flatMap(\.probes).contains(where: \.kind.asksRole) { return "follows a database's role" }
+    if let node = view.masters(of: group.name).first(where: versions.flatMap(\.handoverOnly).contains) {
+      return "is on \(node), which is handover-only"
+    }
+    return group.vrrp == nil ? nil : "is elected by VRRP, so it cannot be handed back"
+  }
+
+  private func reasonToSkip(_ group: GroupSettings) -> String? {
+    if let protection = protection(of: group) { return protection }
+    if group.delivery.isAnycast { return "is anycast, and has no master to move" }
+    guard options.group == nil, hasPrograms(group) else { return nil }
+    return "has hooks or a provider, and is drilled only by `baton drill \(group.name)`"
+  }
+
+  private func obstacle(toFaultsOn node: String, _ group: GroupSettings) -> String? {
+    guard let state = view[node, group.name] else { return nil }
+    let start: String = "a fault on \(node) would"
+    if state.stopObstacle == .noMajority { return "\(start) leave \(group.name) without a majority" }
+    // A new agent forgets the hold, and takes the group.
+    if state.holdsFailback { return "\(start) end the held failback of \(group.name); hand it back first" }
+    // The service may be a synchronous replica, or have a vote in the database's own election.
+    for case .unit(let name) in options.faults where group.probes.contains(where: \.kind.asksRole) {
+      return "stopping \(name) on \(node) could move \(group.name), which follows a database's role"
+    }
+    guard state.isMaster else { return nil }
+    if let protection = protection(of: group) { return "\(start) move \(group.name), which \(protection)" }
+    if state.stopObstacle != nil || !group.delivery.isAnycast && standbys(of: group).isEmpty {
+      return "\(start) drop \(group.name), which has no standby"
+    }
+    if group.delivery.isDirectReturn, options.faults.contains(.loss) {
+      return "the fault `loss` would cut off \(node) as a real server of \(group.name), unnoticed by the balancer"
+    }
+    guard hasPrograms(group), !options.allowsHooks else { return nil }
+    return "\(start) move \(group.name), whose hooks or provider may fence a host or start a second instance; "
+      + "--allow-hooks accepts that"
+  }
+
+  private func trial(_ action: Trial.Action, on master: String, _ drilled: [GroupSettings], others: [GroupSettings])
+    -> Trial
+  {
+    let all: [GroupSettings] = drilled + others
+    let longest = { (time: (GroupSettings) -> Duration?) -> Duration in all.compactMap(time).max() ?? .zero }
+    var trial = Trial(action: action, master: master, groups: drilled.map(\.name), others: others.map(\.name))
+    trial.returning = all.filter { !$0.delivery.isAnycast }.map(\.name)
+    trial.addresses = all.flatMap(\.clientAddresses)
+    let detection: Duration = settings[master]?.timing.detectionTime() ?? .zero
+    let startup: Duration = settings[master]?.startupDelay ?? .zero
+    trial.moveTime = .seconds(10) + detection * 2
+    trial.moveTime += longest { $0.hooks.values.map(\.timeout).reduce($0.rideThrough, +) }
+    trial.moveTime += longest { $0.delivery.provider?.timeout }
+    if case .unit = trial.fault {
+      trial.moveTime += longest { $0.probes.map { $0.interval * $0.fall + $0.timeout + $0.kind.debounce }.max() }
+    }
+    let isOnLink: Bool = drilled.allSatisfy { $0.delivery.link != nil }
+    trial.followTime = max(isOnLink ? .seconds(3) : options.timeout, options.budget ?? .zero)
+    trial.returnTime = trial.moveTime + options.timeout + startup + longest(\.delivery.drainOrOverlap)
+    return trial
+  }
+}
+
+extension GroupSettings {
+  /// The VIPs, and the addresses that a provider moves.
+  var clientAddresses: [IPAddress] {
+    (virtualAddresses.map(\.address) + (delivery.provider?.addresses ?? [])).uniqued()
+  }
+}

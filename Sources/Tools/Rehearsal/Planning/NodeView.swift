@@ -1,0 +1,95 @@
+// The part of a node's status that a drill plans and judges by.
+
+import Control
+
+struct NodeView: Sendable {
+  struct Group: Sendable {
+    var isMaster: Bool = false
+    var term: UInt64 = 0
+    /// When this node entered its state.
+    var since = Timestamp(milliseconds: 0)
+    /// The nodes that a planned move may go to, best first.
+    var standbys: [String] = []
+    var stopObstacle: StopObstacle?
+    var holdsFailback: Bool = false
+    /// The node that may not preempt after too many hiccups.
+    var barred: String?
+    /// Whether a hook runs, the cloud has yet to follow, or a takeover is provisional.
+    var isBusy: Bool = false
+    var forecast: Duration?
+    var connections: Int?
+    var hooks: [HookReport] = []
+  }
+
+  /// By the host's clock.
+  var time = Timestamp(milliseconds: 0)
+  var fingerprint: String = ""
+  var problems: [String] = []
+  var agent: Int?
+  var guardian: Int?
+  var addressLifetimeSeconds: Int = 0
+  var groups: [String: Group] = [:]
+}
+
+extension NodeView {
+  init(_ status: StatusReport) {
+    self.init(time: status.time, agent: status.lease?.agent, guardian: status.lease?.guardian)
+    fingerprint = status.configuration
+    problems = status.findings.filter { $0.severity > .notice }.map(\.line)
+    addressLifetimeSeconds = status.lease?.addressLifetimeSeconds ?? 0
+    for group in status.withStopVerdict.groups {
+      let hooks: [HookReport] = group.hooks ?? []
+      let runsHook: Bool = hooks.contains { $0.runningSince != nil || $0.waiting > 0 }
+      groups[group.name] = Group(
+        isMaster: group.state == .master,
+        term: group.term,
+        since: group.since,
+        standbys: group.successors.map(\.node),
+        stopObstacle: group.stopObstacle,
+        holdsFailback: group.member(status.node)?.failbackHeld == true,
+        barred: group.rideThrough?.barred,
+        isBusy: runsHook || group.provider?.moving == true || group.rideThrough?.provisionalFor != nil,
+        forecast: status.takeoverTime(of: group),
+        connections: group.connections?.listed,
+        hooks: hooks
+      )
+    }
+  }
+}
+
+/// The nodes whose agents answer.
+struct ClusterView: Sendable {
+  var nodes: [String: NodeView]
+
+  subscript(node: String, group: String) -> NodeView.Group? { nodes[node]?.groups[group] }
+
+  func masters(of group: String) -> [String] { nodes.keys.filter { self[$0, group]?.isMaster == true }.sorted() }
+
+  func problems(among names: [String]) -> [String] {
+    names.flatMap { (node: String) in (nodes[node]?.problems ?? ["the agent does not answer"]).map { "\(node): \($0)" }
+    }
+  }
+
+  /// How masters and failback differ from an earlier view.
+  func changes(since before: ClusterView) -> [String] {
+    var changes: [String] = []
+    for group in Set(before.nodes.values.flatMap(\.groups.keys)).sorted() {
+      let (was, now): ([String], [String]) = (before.masters(of: group), masters(of: group))
+      if was != now {
+        let place: String = now.isEmpty ? "no node that answers" : now.joined(separator: " and ")
+        let remedy: String = was.count == 1 ? "; run `baton handover \(group) --to \(was[0])`" : ""
+        changes.append("\(group) is on \(place), and was on \(was.joined(separator: " and "))\(remedy)")
+      }
+      for node in nodes.keys.sorted() {
+        guard let old = before[node, group], let new = self[node, group] else { continue }
+        if old.holdsFailback != new.holdsFailback {
+          changes.append("the failback of \(group) to \(node) is \(new.holdsFailback ? "now" : "no longer") held")
+        }
+        if let barred = new.barred, old.barred == nil {
+          changes.append("\(node) bars the failback of \(group) to \(barred) for five minutes")
+        }
+      }
+    }
+    return changes
+  }
+}

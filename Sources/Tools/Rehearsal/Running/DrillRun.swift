@@ -1,0 +1,186 @@
+// `baton drill` from its start to its end: plan, checks, the question, the trials, and a look at what is left.
+
+import Base
+import Rollout
+import Settings
+import System
+
+package struct DrillRun {
+  let site: DrillSite
+  let options: DrillOptions
+
+  private var console: any Console { site.console }
+
+  /// Throws only while nothing has been changed.
+  package func run() throws(RolloutError) -> DrillReport {
+    let found: ClusterView = try site.view(of: site.nodes)
+    let planner = DrillPlanner(
+      settings: site.settings,
+      view: found,
+      sessionAddresses: site.sessionAddresses,
+      options: options
+    )
+    let plan: DrillPlan = try planner.plan()
+    try checkHosts(for: plan.trials)
+    let (targets, silent) = try tryTargets(of: plan)
+    var report = DrillReport(onNode: site.localNode)
+    report.plan = DrillPlanText(planner: planner, plan: plan).lines(
+      targets: targets,
+      silent: silent,
+      on: site.localNode
+    )
+    report.plan.forEach(console.say)
+    guard !options.isDryRun else { return report }
+    guard console.confirm("Start the drill?") else {
+      throw RolloutError(.failed, "nothing was changed", hint: "answer `yes` on a terminal, or pass --yes")
+    }
+    do throws(RolloutError) {
+      try carryOut(plan, planner, targets, &report)
+    } catch {
+      report.failure = .init(error)
+    }
+    if !report.steps.isEmpty { report.leftovers = leftovers(of: plan, since: found, isPatient: report.failure == nil) }
+    _ = site.mark([], for: .zero)
+    report.result = report.failure == nil && report.leftovers.isEmpty ? .passed : .failed
+    return report
+  }
+
+  private func carryOut(
+    _ plan: DrillPlan,
+    _ planner: DrillPlanner,
+    _ targets: [ClientTarget],
+    _ report: inout DrillReport
+  ) throws(RolloutError) {
+    var number: Int = 0
+    for trial in plan.trials where report.failure == nil {
+      let own: [ClientTarget] = Array(
+        targets.filter { trial.groups.contains($0.group) }.prefix(ClientTarget.mostAtOnce)
+      )
+      let runner = TrialRunner(site: site, trial: trial, groups: plan.groups, targets: own, budget: options.budget)
+      if number > 0 { _ = waitUntilEmpty(atMost: options.timeout) { site.reachableView.problems(among: site.nodes) } }
+      try checkHosts(for: [trial])
+      let unmarked: [String] = site.mark(trial.groups + trial.others, for: trial.deadline + .seconds(15))
+      if number == 0, !unmarked.isEmpty {
+        console.say(
+          "The journal on \(unmarked.joined(separator: ", ")) cannot mark this drill, and counts its outages as real."
+        )
+      }
+      report.steps += try runner.run(
+        confirm: { () throws(RolloutError) in try confirm(trial, planner) },
+        announce: { (title: String) in
+          number += 1
+          console.say("[\(number)/\(plan.trials.count * 2)] \(title)")
+        }
+      )
+      report.failure = report.steps.compactMap(\.failure).first
+    }
+  }
+
+  /// The cluster may have changed during the question, or during an earlier trial.
+  private func confirm(_ trial: Trial, _ first: DrillPlanner) throws(RolloutError) -> ClusterView {
+    let view: ClusterView = try site.view(of: site.nodes)
+    let planner = DrillPlanner(
+      settings: site.settings,
+      view: view,
+      sessionAddresses: first.sessionAddresses,
+      options: options
+    )
+    let isReloaded: Bool = view.nodes.contains { $0.value.fingerprint != first.view.nodes[$0.key]?.fingerprint }
+    guard try planner.plan().trials.contains(trial), !isReloaded else {
+      throw RolloutError(
+        .failed,
+        "the cluster has changed since the plan was made",
+        details: view.changes(since: first.view)
+      )
+    }
+    return view
+  }
+
+  private func checkHosts(for trials: [Trial]) throws(RolloutError) {
+    var obstacles: [String] = []
+    for node in site.servers {
+      let host: any DrillHost = try site.host(node)
+      var found: [String] = try host.remains()
+      for fault in trials.filter({ $0.master == node }).compactMap(\.fault) {
+        if let obstacle = try host.service(fault.service).obstacle(to: fault) { found.append(obstacle) }
+        if fault == .loss, try !host.has(program: "nft") {
+          found.append("the fault `loss` needs `nft`; install nftables")
+        }
+      }
+      obstacles += found.uniqued().map { "\(node): \($0)" }
+    }
+    guard obstacles.isEmpty else { throw RolloutError(.failed, "the drill is not safe", details: obstacles) }
+  }
+
+  /// A probe may ask a port that is closed to clients, so only targets that answer now are measured.
+  private func tryTargets(of plan: DrillPlan) throws(RolloutError) -> (
+    answering: [ClientTarget], silent: [ClientTarget]
+  ) {
+    var (answering, silent): ([ClientTarget], [ClientTarget]) = ([], [])
+    let hint: String = "run the drill where clients are, and name a port that they use with --port"
+    defer { site.client.stop() }
+    for group in plan.groups {
+      site.client.start(ClientTarget.all(of: group, ports: options.ports))
+      console.sleep(.seconds(1))
+      for reading in site.client.readings {
+        // A target that is rate-limited would show outages where there are none.
+        let failures: Int = reading.attempts.dropLast(reading.attempts.count / 2).count { $0.outcome != .answered }
+        let isReliable: Bool = reading.isAnswering && failures * 10 <= reading.attempts.count
+        if isReliable { answering.append(reading.target) } else { silent.append(reading.target) }
+      }
+      guard answering.contains(where: { $0.group == group.name }) else {
+        throw RolloutError(.failed, "no VIP of \(group.name) answers this host, so nothing can be measured", hint: hint)
+      }
+    }
+    for port in options.ports where !answering.contains(where: { $0.port == port }) {
+      throw RolloutError(.failed, "no VIP answers this host on port \(port)", hint: hint)
+    }
+    return (answering, silent)
+  }
+
+  private func leftovers(of plan: DrillPlan, since found: ClusterView, isPatient: Bool) -> [String] {
+    waitUntilEmpty(atMost: isPatient ? options.timeout : .seconds(3)) {
+      var (lines, reached): ([String], [String]) = ([], [])
+      for node in site.nodes {
+        do throws(RolloutError) {
+          let host: any DrillHost = try site.host(node)
+          lines += try host.remains().map { "\(node): \($0)" }
+          for name in plan.trials.filter({ $0.master == node }).compactMap(\.fault?.service).uniqued() {
+            if try !host.service(name).isActive {
+              lines.append("\(node): \(name) is stopped; run `systemctl start \(name)`")
+            }
+          }
+          reached.append(node)
+        } catch {
+          lines.append(
+            "\(node): unknown, since the connection is lost; it undoes its step by itself, so see `baton status` there"
+          )
+        }
+      }
+      let view: ClusterView = site.reachableView
+      return lines + (reached.isEmpty ? [] : view.changes(since: found)) + view.problems(among: reached)
+    }
+  }
+
+  private func waitUntilEmpty(atMost limit: Duration, _ look: () -> [String]) -> [String] {
+    let began: Duration = console.now
+    var lines: [String] = look()
+    while !lines.isEmpty, console.now - began < limit {
+      console.sleep(.milliseconds(500))
+      lines = look()
+    }
+    return lines
+  }
+}
+
+extension DrillRun {
+  package init(_ shells: [NodeShell], options: DrillOptions, console: any Console) {
+    var (hosts, settings): ([String: any DrillHost], [String: ClusterSettings]) = ([:], [:])
+    for shell in shells { (hosts[shell.node], settings[shell.node]) = (SystemdHost(shell: shell), shell.settings) }
+    let own: [IPAddress] = InterfaceAddress.all().map(\.address)
+    let local: String? = shells.first { $0.settings.node.boundAddresses.contains(where: own.contains) }?.node
+    var site = DrillSite(hosts: hosts, settings: settings, client: NetworkClient(), console: console, localNode: local)
+    site.sessionAddresses = Set((shells.map(\.serverAddress) + [LoginSession.current?.address]).compactMap(\.self))
+    self.init(site: site, options: options)
+  }
+}

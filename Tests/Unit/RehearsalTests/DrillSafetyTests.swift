@@ -1,0 +1,124 @@
+import Base
+import Control
+import Testing
+
+@testable import Rehearsal
+
+struct DrillSafetyTests {
+  @Test func changesNothingWithoutConsent() throws {
+    let site = try FakeSite()
+    site.answer = { false }
+    #expect(site.refuses("nothing was changed"))
+    (site.answer, site.options.isDryRun) = ({ true }, true)
+    #expect(try site.run().result == .planned && site.orders.isEmpty)
+  }
+
+  @Test func needsHealthAndAStandby() throws {
+    let site = try FakeSite()
+    site.edit = { if $0 == "gamma" { $1.problems = ["path down"] } }
+    #expect(site.refuses("gamma: path down"))
+    site.edit = { $1.groups["web"]?.standbys = [] }
+    #expect(site.refuses("no standby"))
+  }
+
+  @Test func looksAgainAfterTheQuestion() throws {
+    let site = try FakeSite()
+    site.answer = {
+      site.masters["web"] = "beta"
+      return true
+    }
+    #expect(try site.run().result == .failed && site.orders.isEmpty)
+  }
+
+  @Test func refusesASessionThroughAMovingVIP() throws {
+    let site = try FakeSite(db: "")
+    site.sessions = [try #require(IPAddress("192.0.2.20"))]
+    (site.options.group, site.options.faults) = ("web", [.kill])
+    #expect(site.refuses("192.0.2.20"))
+    site.options.faults = []
+    #expect(try site.run().result == .passed)
+  }
+
+  @Test(arguments: [
+    ("probes: { role: { redis: '127.0.0.1:6379', role: primary } }", "role"),
+    ("handover-only: [alpha]", "handover-only"),
+  ])
+  func neverMovesAProtectedGroup(keys: String, reason: String) throws {
+    let site = try FakeSite(db: keys)
+    (site.options.group, site.options.allowsHooks) = ("db", true)
+    #expect(site.refuses(reason))
+    (site.options.group, site.options.faults) = ("web", [.kill])
+    #expect(site.refuses(reason))
+    (site.options.group, site.options.faults) = (nil, [])
+    #expect(try Set(site.run().steps.flatMap(\.groups)) == ["web"])
+  }
+
+  @Test func stopsNoServiceBesideAReplica() throws {
+    let site = try FakeSite(db: "probes: { role: { redis: '127.0.0.1:6379', role: primary } }")
+    (site.options.faults, site.masters["db"]) = ([.unit("redis-sentinel.service")], "beta")
+    #expect(site.refuses("role"))
+  }
+
+  @Test func skipsAHandoverOnlyStandby() throws {
+    let site = try FakeSite(web: "handover-only: [gamma]")
+    _ = try site.run()
+    #expect(site.orders == ["beta", "undo"])
+  }
+
+  @Test func hooksNeedTheNameAndFaultsAFlag() throws {
+    let site = try FakeSite(web: "hooks: { master: [/bin/true] }")
+    #expect(site.refuses("baton drill web"))
+    (site.options.group, site.options.faults) = ("web", [.loss])
+    #expect(site.refuses("--allow-hooks"))
+    site.options.allowsHooks = true
+    #expect(try site.run().result == .passed)
+  }
+
+  @Test func faultsSpareGroupsOnOtherNodes() throws {
+    let site = try FakeSite(db: "")
+    (site.options.group, site.options.faults, site.masters["db"]) = ("web", [.stop], "beta")
+    site.edit = { $1.groups["db"]?.stopObstacle = .noMajority }
+    #expect(site.refuses("majority"))
+    site.edit = { $1.groups["db"]?.holdsFailback = true }
+    #expect(site.refuses("failback"))
+  }
+
+  @Test func stopsNoServiceThatOthersNeed() throws {
+    let site = try FakeSite()
+    site.options.faults = [.unit("NetworkManager.service")]
+    #expect(site.refuses("never stopped"))
+    (site.options.faults, site.dependents) = ([.unit("nginx.service")], ["shop.service"])
+    #expect(site.refuses("shop.service"))
+  }
+
+  @Test(arguments: ["", "all", "unit", "unit=", "unit=*", "unit=-x", "unit=a b"])
+  func refusesOtherFaults(word: String) { #expect(Fault(word) == nil) }
+
+  @Test(arguments: [
+    ("http: 'http://127.0.0.1/'", ["ping", "tcp", "http"]), ("tcp: '127.0.0.1:22'", ["ping"]),
+    ("tcp: '127.0.0.1:3306'", ["ping"]),
+  ])
+  func asksOnlyHarmlessQuestions(probe: String, kinds: [String]) throws {
+    #expect(try FakeSite(probe: probe).run().steps.first?.measurements.map(\.kind) == kinds)
+  }
+
+  @Test func planNamesAllThatIsAffected() throws {
+    let site = try FakeSite(db: "hooks: { master: [/bin/fence, secret] }")
+    let hook = HookReport(
+      name: "master",
+      command: ["/bin/fence", "secret"],
+      user: "root",
+      last: nil,
+      runningSince: nil,
+      waiting: 0
+    )
+    site.edit = {
+      $1.groups["db"]?.hooks = [hook]
+      $1.groups["db"]?.connections = 41
+    }
+    (site.options.faults, site.options.allowsHooks, site.options.isDryRun) = ([.stop], true, true)
+    let plan = try site.run().plan.joined()
+    for part in ["also move db", "/bin/fence", "now 41"] { #expect(plan.contains(part)) }
+    #expect(!plan.contains("secret"))
+  }
+}

@@ -1,0 +1,144 @@
+import Base
+import ConfigFile
+import Control
+import Rollout
+import Settings
+
+@testable import Rehearsal
+
+/// Three nodes, a client and an operator. alpha is master of all groups, and time passes only in `sleep`.
+final class FakeSite: Console, DrillClient {
+  static let names = ["alpha", "beta", "gamma"]
+
+  var settings: [String: ClusterSettings] = [:]
+  var options = DrillOptions()
+  var sessions: Set<IPAddress> = []
+  var masters: [String: String] = [:]
+  var active: Trial?
+  var orders: [String] = []
+  var marked: [String] = []
+  var now = Duration.zero
+  var agent = 100
+  var isConnected = true
+  var undoes = true
+  var dependents: [String] = []
+  var answer: () -> Bool = { true }
+  var edit: (String, inout NodeView) -> Void = { _, _ in }
+  /// What the client gets while a standby serves.
+  var onStandby: (ClientTarget) -> Reading.Outcome = { _ in .answered }
+  var readings: [Reading] = []
+
+  /// The arguments are further keys of the groups; `db` exists only if it has some.
+  init(web: String = "", db: String? = nil, probe: String = "http: 'http://127.0.0.1/'") throws {
+    let priority = "priority: { alpha: 200, beta: 100, gamma: 50 }"
+    var text = """
+      cluster: shop
+      key-file: key
+      nodes: { alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 }, gamma: { address: 192.0.2.13 } }
+      groups:
+        web: { \(priority), virtual-addresses: [192.0.2.10/24 on eth0], probes: { service: { \(probe) } }, \(web) }
+
+      """
+    if let db { text += "  db: { \(priority), virtual-addresses: [192.0.2.20/24 on eth0], \(db) }\n" }
+    for node in Self.names {
+      settings[node] = try NodeConfiguration.parse(
+        bytes: Array(text.utf8),
+        fileName: "baton.yaml",
+        hostName: "",
+        node: node,
+        tick: .milliseconds(1)
+      ).settings
+    }
+    for group in settings["alpha"]?.groups ?? [] { masters[group.name] = "alpha" }
+  }
+
+  func run() throws(RolloutError) -> DrillReport {
+    var hosts: [String: any DrillHost] = [:]
+    for node in Self.names { hosts[node] = Host(site: self, node: node) }
+    let site = DrillSite(hosts: hosts, settings: settings, client: self, console: self, sessionAddresses: sessions)
+    return try DrillRun(site: site, options: options).run()
+  }
+
+  /// Whether the drill is refused with this text, before any change.
+  func refuses(_ text: String) -> Bool {
+    do {
+      _ = try run()
+      return false
+    } catch {
+      return orders.isEmpty && ([error.message] + error.details).contains { $0.contains(text) }
+    }
+  }
+
+  func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost {
+    throw RolloutError(.unreachable, node)
+  }
+  func say(_ line: String) {}
+  func confirm(_ question: String) -> Bool { answer() }
+
+  func sleep(_ span: Duration) {
+    now += span
+    for (index, reading) in readings.enumerated() {
+      let outcome = masters[reading.target.group] == "alpha" ? .answered : onStandby(reading.target)
+      readings[index].attempts.append(.init(sent: Instant(nanoseconds: 0) + now, outcome: outcome))
+    }
+  }
+
+  func start(_ targets: [ClientTarget]) { readings = targets.map { Reading(target: $0) } }
+  func closeConnections() -> DrillReport.Connections { .init(told: 1) }
+  func stop() { readings = [] }
+
+  struct Host: DrillHost {
+    let site: FakeSite
+    let node: String
+
+    private func reach() throws(RolloutError) {
+      guard site.isConnected else { throw RolloutError(.unreachable, "the connection to \(node) is lost") }
+    }
+
+    func view() throws(RolloutError) -> NodeView? {
+      try reach()
+      var view = NodeView(agent: site.agent)
+      for (group, master) in site.masters {
+        view.groups[group] = .init(
+          isMaster: master == node,
+          standbys: FakeSite.names.filter { $0 != master },
+          forecast: .milliseconds(190)
+        )
+      }
+      site.edit(node, &view)
+      return view
+    }
+
+    func service(_ name: String) -> ServiceFacts {
+      ServiceFacts(names: [name], isActive: site.active?.fault?.service != name, dependents: site.dependents)
+    }
+
+    func has(program: String) -> Bool { true }
+
+    func mark(_ groups: [String], for span: Duration) -> Bool {
+      site.marked = groups
+      return true
+    }
+
+    func begin(_ trial: Trial, on node: NodeView) {
+      let successor = if case .handover(let standby) = trial.action { standby } else { "beta" }
+      site.orders.append(trial.fault?.word ?? successor)
+      site.active = trial
+      site.agent += 1
+      for group in trial.returning { site.masters[group] = successor }
+    }
+
+    func undo() throws(RolloutError) {
+      try reach()
+      site.orders.append("undo")
+      guard site.undoes else { return }
+      for group in site.active?.returning ?? [] { site.masters[group] = node }
+      site.active = nil
+    }
+
+    func remains() throws(RolloutError) -> [String] {
+      try reach()
+      return site.active?.master == node ? ["still undoing"] : []
+    }
+  }
+}
