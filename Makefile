@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-clouds test-systemd test-apply test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-clouds test-systemd test-apply test-drill test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -49,6 +49,11 @@ test-rpm: $(if $(RPM),,rpm) $(if $(PACKAGE),,deb)
 test-apply: $(if $(PACKAGE),,deb)
 	etc/install-dependencies systemd
 	Tests/System/Apply/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
+
+# Tries `baton drill` from a workstation beside the same hosts, and prints its tables. PACKAGE and CASES are as above.
+test-drill: $(if $(PACKAGE),,deb)
+	etc/install-dependencies systemd
+	Tests/System/Drill/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Tries the Ansible role on two hosts with the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a
 # package that is built already; CASES is as above, here and for kernel and page.
@@ -98,7 +103,7 @@ test-upgrade: programs
 test-all: check deb
 	$(MAKE) test TESTS=--all
 	for suite in bookworm trixie; do \
-	  $(MAKE) test-systemd test-apply test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
+	  $(MAKE) test-systemd test-apply test-drill test-ansible test-kernel SUITE=$$suite PACKAGE=".build/baton_*.deb" || exit 1; \
 	  $(MAKE) test-systemd SUITE=$$suite PACKAGE=".build/baton_*.deb" CASES="kill -9" || exit 1; \
 	done
 	$(MAKE) test-rpm PACKAGE=".build/baton_*.deb"
