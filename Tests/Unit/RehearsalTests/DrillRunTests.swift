@@ -59,6 +59,46 @@ struct DrillRunTests {
     #expect(try site.run().failure?.cause == (time > 0 ? .hook : nil))
   }
 
+  @Test(arguments: [true, false])
+  func waitsForAMoveOnlyIfAProbeNotices(notices: Bool) throws {
+    let site = try FakeSite()
+    site.options.faults = [.unit("cron.service")]
+    var (times, limit): ([Duration], Duration) = ([], .zero)
+    site.edit = { node, view in
+      guard let trial = site.active, trial.fault != nil else { return }
+      view.groups["web"] = .init(isMaster: node == "alpha", hasFailedAttempt: notices)
+      times.append(site.now)
+      limit = trial.moveTime
+    }
+    #expect(try site.run().failure?.cause == .noMove)
+    let span = try #require(times.last) - times[0]
+    #expect((span > limit / 2) == notices)
+  }
+
+  @Test func letsADrainEndBeforeTheNextTrial() throws {
+    let site = try FakeSite()
+    site.edit = { _, view in
+      guard site.orders.count >= 2, site.now < .seconds(100) else { return }
+      view.groups["web"]?.drainTime = .seconds(100) - site.now
+      #expect(site.orders.count == 2)
+    }
+    #expect(try site.run().result == .passed)
+  }
+
+  @Test(arguments: [true, false])
+  func notesTheHeldFailbackOfAMiddleNode(preempts: Bool) throws {
+    let notes = try FakeSite(web: "preempt: \(preempts)").run().notes
+    #expect(notes.map { String($0.prefix(4)) } == (preempts ? ["beta"] : []))
+  }
+
+  @Test func deadlineCoversBothOfSystemdsLimits() {
+    let trial = Trial(action: .fault(.loss), master: "alpha", groups: ["web"], moveTime: .seconds(12))
+    let limits = TrialScript(trial: trial, node: NodeView()).options
+      .filter { $0.contains("TimeoutStartSec") || $0.contains("RuntimeMaxSec") }
+      .compactMap { Int($0.drop { !$0.isNumber }) }
+    #expect(trial.deadline == .seconds(limits.reduce(0, +)))
+  }
+
   @Test func findsTwoHolders() throws {
     let site = try FakeSite()
     site.edit = { if $0 == "alpha" { $1.groups["web"]?.isMaster = true } }

@@ -1,5 +1,6 @@
 import Base
 import Control
+import Settings
 import Testing
 
 @testable import Rehearsal
@@ -57,6 +58,42 @@ struct DrillSafetyTests {
     let site = try FakeSite(db: "probes: { role: { redis: '127.0.0.1:6379', role: primary } }")
     (site.options.faults, site.masters["db"]) = ([.unit("redis-sentinel.service")], "beta")
     #expect(site.refuses("role"))
+  }
+
+  @Test func refusesAFailingProbeOfAMovedGroup() throws {
+    let site = try FakeSite(db: "")
+    site.edit = { if $0 == "gamma" { $1.groups["db"]?.failingProbes = ["lag"] } }
+    (site.options.group, site.options.faults) = ("web", [.kill])
+    #expect(site.refuses("gamma: probe lag"))
+    site.options.faults = []
+    #expect(try site.run().result == .passed)
+  }
+
+  @Test(arguments: [("", "etcd", "arbiter"), ("hooks: { master: [/bin/true] }", "shop", "second instance")])
+  func refusesAUnitDespiteTheFlag(keys: String, unit: String, reason: String) throws {
+    let site = try FakeSite(web: keys)
+    (site.options.group, site.options.faults, site.options.allowsHooks) = ("web", [.unit(unit)], true)
+    #expect(site.refuses(reason))
+  }
+
+  @Test func hooksOfAStandbyNeedTheFlag() throws {
+    let site = try FakeSite(db: "hooks: { fault: [/bin/true] }")
+    (site.options.faults, site.masters["db"]) = ([.stop], "beta")
+    #expect(site.refuses("--allow-hooks"))
+    site.options.allowsHooks = true
+    #expect(try site.run().result == .passed)
+  }
+
+  @Test(arguments: [true, false], ["198.51.100.7", "192.0.2.2"])
+  func refusesASessionThatTheGroupRoutes(byRule: Bool, client: String) throws {
+    let site = try FakeSite()
+    if byRule {
+      site.settings["beta"]?.groups[0].rules = [try VirtualRule(from: nil, to: IPNetwork("198.51.100.0/24"), table: 7)]
+    } else {
+      site.settings["beta"]?.groups[0].routes = [try VirtualRoute(to: nil, via: IPAddress("192.0.2.1"))]
+    }
+    site.sessions = [try #require(IPAddress(client))]
+    #expect(site.refuses("routes or rules") == (client != "192.0.2.2"))
   }
 
   @Test func skipsAHandoverOnlyStandby() throws {

@@ -18,10 +18,12 @@ struct SystemdHost: DrillHost {
       #"for unit in $(systemctl show --value -p RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo "$1")"#,
       #"do systemctl --quiet is-active -- "$unit" && echo "$unit"; done"#,
     ]
+    let state: [String] = try shell.lines([#"systemctl is-active "$1""#], [name])
     return ServiceFacts(
       names: try [name] + shell.lines([#"systemctl show --value -p Names "$1" | tr ' ' '\n'"#], [name]),
-      isActive: try shell.run([#"systemctl --quiet is-active "$1""#], [name]).status == 0,
-      dependents: try shell.lines(dependents, [name])
+      isActive: state == ["active"] || state == ["reloading"],
+      dependents: try shell.lines(dependents, [name]),
+      isStopping: state == ["deactivating"]
     )
   }
 

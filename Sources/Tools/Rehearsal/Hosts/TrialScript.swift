@@ -60,13 +60,31 @@ struct TrialScript {
     return ([#"exec 9>>"$LOCK""#, "flock -n 9", Self.signal] + lines).joined(separator: "; ")
   }
 
-  /// Takes the groups back. An attempt may run hooks, so attempts get rarer.
+  /// Takes each group back once this node is fit for it. A group is left alone after it has been back or has moved on,
+  /// since an operator may have moved it. A `before-` hook may fence a host, so it gets a single attempt.
   var handBack: String {
-    let attempt: String = #"baton is-master -- "$group" || baton handover --to \#(words([trial.master])) -- "$group""#
-    return [
-      "for pause in \(trial.fault == nil ? 0 : 1) 1 1 2 2 4 4 8 8 16 16 32 64 128; do sleep $pause", "away=",
-      "for group in \(words(trial.returning)); do \(attempt) || away=yes; done", #"[ -n "$away" ] || break; done"#,
-    ].joined(separator: "; ")
+    let standby: String = if case .handover(let standby) = trial.action { standby } else { "" }
+    return #"""
+      home=\#(words([trial.master])) standby=\#(words([standby])) away=(\#(words(trial.returning)))
+      declare -A holder attempts
+      keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
+      settle() {
+        status=$(baton status --json -- "$1" 2>/dev/null) || return
+        master=$(keys 2 master)
+        [[ $master != "master:$home," ]] || { baton is-master -- "$1"; return; }
+        [[ $master != master:null, ]] || return
+        : "${holder[$1]:=${standby:+master:$standby,}}" "${holder[$1]:=$master}"
+        [[ $master == "${holder[$1]}" ]] || { echo "$1 has moved on, and is left there"; return 0; }
+        [[ $(keys 2 state) == state:backup, && $(keys 6 verdict) != *failing* ]] || return
+        [[ $(keys 6 'eligible|node') == *"eligible:true,node:$home,"* ]] || return
+        attempts[$1]+=x
+        baton handover --to "$home" -- "$1" || [[ $(keys 6 name) == *name:before-* || ${attempts[$1]} == xxxxx ]]
+      }
+      for ((round = 0; round < \#(trial.returnTime.components.seconds) && ${#away[@]}; round++)); do
+        [[ $round == 0 && $standby ]] || sleep 1
+        for index in "${!away[@]}"; do if settle "${away[index]}"; then unset "away[index]"; fi; done
+      done
+      """#
   }
 
   /// Waits until the kernel has removed the VIPs. Without `ip`, that takes their whole lifetime.
@@ -102,7 +120,7 @@ struct TrialScript {
     let properties: [String] = [
       "ExecStartPre=/bin/bash -c ${ACTION}", "ExecStopPost=-/bin/bash -c ${REPAIR}",
       "ExecStopPost=-/bin/bash -c ${RETURN}",
-      "TimeoutStartSec=\(trial.moveTime.components.seconds)", "RuntimeMaxSec=\(trial.deadline.components.seconds)",
+      "TimeoutStartSec=\(trial.moveTime.components.seconds)", "RuntimeMaxSec=\(trial.holdTime.components.seconds)",
       "TimeoutStopSec=\(stopSeconds)", "OOMScoreAdjust=-900", "SyslogIdentifier=baton-drill",
     ]
     return [

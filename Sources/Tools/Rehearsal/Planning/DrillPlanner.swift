@@ -17,7 +17,7 @@ struct DrillPlanner {
   /// The settings in force, by node. Fingerprints leave some out, so a restriction in any file counts.
   let settings: [String: ClusterSettings]
   let view: ClusterView
-  /// The addresses at which the drill's ssh sessions, and the operator's own, have arrived.
+  /// Both ends of the drill's ssh sessions, and of the operator's own.
   let sessionAddresses: Set<IPAddress>
   let options: DrillOptions
 
@@ -63,12 +63,51 @@ struct DrillPlanner {
     for address in sessionAddresses.intersection(plan.trials.flatMap(\.addresses)).sorted() {
       obstacles.append("an ssh session of this drill goes through the VIP \(address); use the host's own address")
     }
+    let moving: [String] = plan.trials.flatMap { $0.groups + $0.others }.uniqued()
+    obstacles += view.failingProbes(of: moving)
+    for group in groups where moving.contains(group.name) && versions(of: group).contains(where: routesSession) {
+      obstacles.append(
+        "an ssh session of this drill may depend on the routes or rules of \(group.name); connect from a network that they do not cover"
+      )
+    }
     guard obstacles.isEmpty else { throw RolloutError(.failed, "the drill is not safe", details: obstacles) }
     return plan
   }
 
   private func versions(of group: GroupSettings) -> [GroupSettings] {
     settings.values.compactMap { $0.groups.first { $0.name == group.name } }
+  }
+
+  private func routesSession(_ group: GroupSettings) -> Bool {
+    let matches = { (network: IPNetwork?) -> Bool in sessionAddresses.contains { network?.contains($0) ?? true } }
+    if group.rules.contains(where: { matches($0.from) && matches($0.to) }) { return true }
+    let links: [IPNetwork] = group.virtualAddresses.map { IPNetwork(of: $0.address, prefixLength: $0.prefixLength) }
+    return group.routes.contains { (route: VirtualRoute) in
+      let isMain: Bool = route.table == RoutingTable.main
+      guard isMain || !group.rules.contains(where: { $0.table == route.table }) else { return false }
+      let closer: [IPNetwork] = links.filter { isMain && $0.prefixLength > route.destination.prefixLength }
+      return sessionAddresses.contains { (address: IPAddress) in
+        route.destination.contains(address) && !closer.contains { $0.contains(address) }
+      }
+    }
+  }
+
+  private func has(_ hooks: [Hook], in group: GroupSettings, on node: String) -> Bool {
+    let configured: GroupSettings? = settings[node]?.groups.first { $0.name == group.name }
+    let reported: [String] = view[node, group.name]?.hooks.map(\.name) ?? []
+    return hooks.contains { configured?.hooks[$0] != nil || reported.contains($0.rawValue) }
+  }
+
+  /// The holds that a return leaves. Status shows them only once a lower-ranked node is master.
+  func heldFailbacks(after trial: Trial) -> [String] {
+    guard case .handover(let standby) = trial.action else { return [] }
+    return groups.filter { $0.preempt && trial.groups.contains($0.name) }.compactMap { (group: GroupSettings) in
+      let lower: String = standbys(of: group).drop { $0 != standby }.dropFirst().joined(separator: " or ")
+      guard !lower.isEmpty else { return nil }
+      return
+        "\(standby) has handed \(group.name) back, which holds its failback: it takes over as before, but does not "
+        + "preempt \(lower) until it has been master again or its batond restarts."
+    }
   }
 
   func hasPrograms(_ group: GroupSettings) -> Bool {
@@ -107,16 +146,25 @@ struct DrillPlanner {
     // A new agent forgets the hold, and takes the group.
     if state.holdsFailback { return "\(start) end the held failback of \(group.name); hand it back first" }
     // The service may be a synchronous replica, or have a vote in the database's own election.
-    for case .unit(let name) in options.faults where group.probes.contains(where: \.kind.asksRole) {
+    for case .unit(let name) in options.faults
+    where versions(of: group).flatMap(\.probes).contains(where: \.kind.asksRole) {
       return "stopping \(name) on \(node) could move \(group.name), which follows a database's role"
     }
-    guard state.isMaster else { return nil }
+    guard state.isMaster else {
+      guard !options.allowsHooks, has([.backup, .fault], in: group, on: node) else { return nil }
+      return "\(start) run the backup or fault hook of \(group.name) there; --allow-hooks accepts that"
+    }
     if let protection = protection(of: group) { return "\(start) move \(group.name), which \(protection)" }
     if state.stopObstacle != nil || !group.delivery.isAnycast && standbys(of: group).isEmpty {
       return "\(start) drop \(group.name), which has no standby"
     }
     if group.delivery.isDirectReturn, options.faults.contains(.loss) {
       return "the fault `loss` would cut off \(node) as a real server of \(group.name), unnoticed by the balancer"
+    }
+    let startsServices: Bool = nodes.contains { has([.master, .beforePromote], in: group, on: $0) }
+    for case .unit(let name) in options.faults where startsServices {
+      return
+        "a hook of \(group.name) may start \(name) on the successor, and the undoing a second instance on \(node); leave out `unit`"
     }
     guard hasPrograms(group), !options.allowsHooks else { return nil }
     return "\(start) move \(group.name), whose hooks or provider may fence a host or start a second instance; "
@@ -137,6 +185,7 @@ struct DrillPlanner {
     trial.moveTime += longest { $0.hooks.values.map(\.timeout).reduce($0.rideThrough, +) }
     trial.moveTime += longest { $0.delivery.provider?.timeout }
     if case .unit = trial.fault {
+      trial.noticeTime = longest { $0.probes.map { $0.interval + $0.timeout + $0.kind.debounce }.max() }
       trial.moveTime += longest { $0.probes.map { $0.interval * $0.fall + $0.timeout + $0.kind.debounce }.max() }
     }
     let isOnLink: Bool = drilled.allSatisfy { $0.delivery.link != nil }

@@ -19,6 +19,12 @@ struct NodeView: Sendable {
     var forecast: Duration?
     var connections: Int?
     var hooks: [HookReport] = []
+    /// A probe with a weight fails without a finding.
+    var failingProbes: [String] = []
+    /// Whether the last attempt of a probe has failed, whatever its verdict.
+    var hasFailedAttempt: Bool = false
+    /// The rest of the time that this node's open connections were promised.
+    var drainTime: Duration?
   }
 
   /// By the host's clock.
@@ -40,6 +46,7 @@ extension NodeView {
     for group in status.withStopVerdict.groups {
       let hooks: [HookReport] = group.hooks ?? []
       let runsHook: Bool = hooks.contains { $0.runningSince != nil || $0.waiting > 0 }
+      let drain: DrainingReport? = group.member(status.node)?.draining
       groups[group.name] = Group(
         isMaster: group.state == .master,
         term: group.term,
@@ -51,7 +58,10 @@ extension NodeView {
         isBusy: runsHook || group.provider?.moving == true || group.rideThrough?.provisionalFor != nil,
         forecast: status.takeoverTime(of: group),
         connections: group.connections?.listed,
-        hooks: hooks
+        hooks: hooks,
+        failingProbes: group.probes.filter { $0.verdict == .failing }.map(\.name),
+        hasFailedAttempt: group.probes.contains { $0.consequence != "ignore" && $0.lastOutcome != "passed" },
+        drainTime: drain.flatMap { $0.connections == 0 ? nil : Duration.milliseconds($0.remainingMilliseconds) }
       )
     }
   }
@@ -69,6 +79,19 @@ struct ClusterView: Sendable {
     names.flatMap { (node: String) in (nodes[node]?.problems ?? ["the agent does not answer"]).map { "\(node): \($0)" }
     }
   }
+
+  func failingProbes(of groups: [String]) -> [String] {
+    nodes.keys.sorted().flatMap { (node: String) in
+      groups.flatMap { (group: String) -> [String] in
+        (self[node, group]?.failingProbes ?? []).map {
+          "\(node): probe \($0) of \(group) fails; see `baton probes` there"
+        }
+      }
+    }
+  }
+
+  /// Nil unless a node drains connections.
+  var drainTime: Duration? { nodes.values.flatMap(\.groups.values).compactMap(\.drainTime).max() }
 
   /// How masters and failback differ from an earlier view.
   func changes(since before: ClusterView) -> [String] {

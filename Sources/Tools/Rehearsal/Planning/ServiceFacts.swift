@@ -5,6 +5,7 @@ struct ServiceFacts: Sendable {
   var isActive: Bool
   /// The running units that systemd would stop with it, and not start again.
   var dependents: [String] = []
+  var isStopping: Bool = false
 
   /// Prefixes of the services that ssh, the network or the undoing depend on.
   private static let vital: [String] = [
@@ -18,6 +19,9 @@ struct ServiceFacts: Sendable {
   func obstacle(to fault: Fault) -> String? {
     if case .unit = fault, names.contains(where: { Self.vital.contains(where: $0.lowercased().hasPrefix) }) {
       return "\(fault.service) is never stopped, since ssh, the network or Baton may depend on it"
+    }
+    if names.contains(where: { $0.lowercased().contains("etcd") }) {
+      return "\(fault.service) is never stopped, since etcd may be an arbiter or elect a database's primary"
     }
     guard isActive else { return "\(fault.service) is not running; `systemctl list-units` shows the names" }
     // batond starts its own parts again.

@@ -72,6 +72,8 @@ struct Trial: Hashable, Sendable {
   var addresses: [IPAddress] = []
   /// How long the cluster may take to move the groups.
   var moveTime: Duration = .zero
+  /// How long it takes until every probe has tried a stopped service.
+  var noticeTime: Duration = .zero
   /// How long clients may then stay without an answer.
   var followTime: Duration = .zero
   /// How long the master may take to recover and get the groups back.
@@ -79,8 +81,11 @@ struct Trial: Hashable, Sendable {
 
   var fault: Fault? { if case .fault(let fault) = action { fault } else { nil } }
 
-  /// When the master begins to undo the action, unless the drill has asked for that or has ended.
-  var deadline: Duration { moveTime + followTime + .seconds(10) }
+  /// How long the master waits for the drill once the action is done.
+  var holdTime: Duration { moveTime + followTime + .seconds(10) }
+
+  /// The latest start of the undoing, counted from the start of the action, which may take `moveTime`.
+  var deadline: Duration { moveTime + holdTime }
 
   var title: String {
     switch action {

@@ -57,7 +57,7 @@ package struct DrillRun {
         targets.filter { trial.groups.contains($0.group) }.prefix(ClientTarget.mostAtOnce)
       )
       let runner = TrialRunner(site: site, trial: trial, groups: plan.groups, targets: own, budget: options.budget)
-      if number > 0 { _ = waitUntilEmpty(atMost: options.timeout) { site.reachableView.problems(among: site.nodes) } }
+      awaitCalm(before: trial)
       try checkHosts(for: [trial])
       let unmarked: [String] = site.mark(trial.groups + trial.others, for: trial.deadline + .seconds(15))
       if number == 0, !unmarked.isEmpty {
@@ -73,6 +73,20 @@ package struct DrillRun {
         }
       )
       report.failure = report.steps.compactMap(\.failure).first
+      if report.steps.suffix(2).allSatisfy({ !$0.successors.isEmpty }) {
+        report.notes += planner.heldFailbacks(after: trial)
+      }
+    }
+  }
+
+  /// A drain is awaited between trials, since the client's own idle connections would prolong it within one.
+  private func awaitCalm(before trial: Trial) {
+    let drain: Duration? = site.reachableView.drainTime
+    if let drain { console.say("Waiting up to \(drain.readable) for connections to drain.") }
+    _ = waitUntilEmpty(atMost: options.timeout + (drain ?? .zero)) {
+      let view: ClusterView = site.reachableView
+      guard view.drainTime == nil else { return ["draining"] }
+      return view.problems(among: site.nodes) + view.failingProbes(of: trial.groups + trial.others)
     }
   }
 
@@ -86,7 +100,7 @@ package struct DrillRun {
       options: options
     )
     let isReloaded: Bool = view.nodes.contains { $0.value.fingerprint != first.view.nodes[$0.key]?.fingerprint }
-    guard try planner.plan().trials.contains(trial), !isReloaded else {
+    guard try planner.plan().trials.contains(trial), !isReloaded, view.drainTime == nil else {
       throw RolloutError(
         .failed,
         "the cluster has changed since the plan was made",
@@ -180,7 +194,8 @@ extension DrillRun {
     let own: [IPAddress] = InterfaceAddress.all().map(\.address)
     let local: String? = shells.first { $0.settings.node.boundAddresses.contains(where: own.contains) }?.node
     var site = DrillSite(hosts: hosts, settings: settings, client: NetworkClient(), console: console, localNode: local)
-    site.sessionAddresses = Set((shells.map(\.serverAddress) + [LoginSession.current?.address]).compactMap(\.self))
+    site.sessionAddresses = Set(shells.flatMap(\.sessionAddresses))
+    if let login = LoginSession.current { site.sessionAddresses.formUnion([login.address, login.clientAddress]) }
     self.init(site: site, options: options)
   }
 }

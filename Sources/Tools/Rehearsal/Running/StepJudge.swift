@@ -20,6 +20,9 @@ struct StepJudge {
   private var elapsed: Duration = .zero
   private var movedAt: Duration?
   private var answeringSince: Duration?
+  private var isNoticed: Bool = false
+  /// When the service of a `unit` fault was first seen stopped.
+  var stoppedAt: Duration?
   private(set) var twoHolders: Duration = .zero
 
   /// Longer than the client waits for an answer, so that every loss is known by then.
@@ -40,6 +43,13 @@ struct StepJudge {
       } > 1
     }
     if doubled != nil { twoHolders += time - elapsed }
+    isNoticed =
+      isNoticed
+      || trial.groups.contains { (group: String) in
+        next[trial.master, group].map { $0.hasFailedAttempt || !$0.failingProbes.isEmpty || !$0.isMaster } ?? true
+      }
+    // The view was taken after the previous round, so that round's time counts.
+    let isUnwatched: Bool = !isNoticed && stoppedAt.map { elapsed - $0 > trial.noticeTime } == true
     let isSteady: Bool = trial.returning.allSatisfy { view.masters(of: $0) == next.masters(of: $0) }
     (view, elapsed) = (next, time)
     movedAt = hasMoved && isSteady && !isUndoing ? movedAt ?? time : nil
@@ -47,6 +57,7 @@ struct StepJudge {
     answeringSince = movedAt != nil && silent == nil ? answeringSince ?? time : nil
     // A return is the remedy for a failure, so it is always awaited.
     if !isReturn, let failure = definiteFailure { return .failed(failure) }
+    if isUnwatched { return .failed(noMove) }
     if let answeringSince, time - answeringSince >= Self.calm { return definiteFailure.map(Verdict.failed) ?? .passed }
     if let movedAt, let silent, time - movedAt > trial.followTime { return .failed(cause(of: silent, among: readings)) }
     let limit: Duration = isReturn ? trial.returnTime : trial.moveTime
@@ -123,8 +134,14 @@ struct StepJudge {
 
   private var noMove: Failure {
     var reasons: [String] = view.nodes.values.flatMap(\.problems).sorted().uniqued()
-    if case .unit(let name) = trial.fault, !isReturn, reasons.isEmpty {
-      reasons = ["no probe has noticed that \(name) is stopped"]
+    if case .unit(let name) = trial.fault, !isReturn {
+      guard isNoticed || stoppedAt == nil else {
+        return Failure(
+          cause: .noMove,
+          message: "no probe has noticed that \(name) is stopped, so it is started again; add a probe for it"
+        )
+      }
+      reasons.append(isNoticed ? "a probe fails, but its `weight` may be too small" : "\(name) is still stopping")
     }
     let start: String = "the move of \(abridged(trial.groups, to: 3)) has not finished after \(elapsed.readable)"
     return Failure(cause: .noMove, message: ([start] + reasons.prefix(4)).joined(separator: "; "))

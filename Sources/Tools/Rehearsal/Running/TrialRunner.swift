@@ -60,6 +60,10 @@ struct TrialRunner {
       while verdict == nil {
         site.console.sleep(.milliseconds(100))
         let isUndoing: Bool = try isReturn ? !site.host(trial.master).remains().isEmpty : false
+        if case .unit(let name) = trial.fault, !isReturn, judge.stoppedAt == nil {
+          let service: ServiceFacts = try site.host(trial.master).service(name)
+          if !service.isActive, !service.isStopping { judge.stoppedAt = site.console.now - began }
+        }
         view = try site.view(of: site.servers)
         verdict = judge.take(view, site.client.readings, isUndoing: isUndoing, after: site.console.now - began)
       }

@@ -27,9 +27,12 @@ extension DrillReport {
     if result == .passed {
       lines.append("Passed. The longest outage was \(steps.map(\.outageMilliseconds).max() ?? 0) ms.")
     }
+    lines += notes
     guard leftovers.isEmpty else { return lines + ["Not as the drill found it:"] + leftovers.map { "  " + $0 } }
     return lines + [
-      steps.isEmpty ? "Nothing was changed." : "Groups, services and failback are as the drill found them."
+      steps.isEmpty
+        ? "Nothing was changed."
+        : "Groups, services and failback are \(notes.isEmpty ? "" : "otherwise ")as the drill found them."
     ]
   }
 }

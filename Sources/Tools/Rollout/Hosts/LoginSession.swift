@@ -8,6 +8,7 @@ import System
 package struct LoginSession: Sendable {
   /// The address of this host at which the operator has logged in.
   package let address: IPAddress
+  package let clientAddress: IPAddress
   /// The local and the remote end, as /proc/net/tcp writes them.
   private let ends: [String]
 
@@ -22,6 +23,7 @@ package struct LoginSession: Sendable {
     guard words.count == 4, let client = IPAddress(words[0])?.unmapped, let clientPort = UInt16(words[1]),
       let server = IPAddress(words[2])?.unmapped, let serverPort = UInt16(words[3])
     else { return nil }
+    clientAddress = client
     (address, ends) = (server, [Self.end(server, serverPort), Self.end(client, clientPort)])
   }
 

@@ -36,8 +36,8 @@ package struct NodeShell {
     return shells
   }
 
-  /// The host's address at which ssh has arrived, if known.
-  package var serverAddress: IPAddress? { host.serverAddress }
+  /// Both ends of the ssh connection, if known.
+  package var sessionAddresses: [IPAddress] { [host.serverAddress, host.clientAddress].compactMap(\.self) }
 
   /// Runs lines of bash, in which `$lock` is the path of the lock.
   package func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (

@@ -45,6 +45,7 @@ final class ShellHost: RemoteHost {
   func hostName() throws(RolloutError) -> String { try answer(["uname -n"]).lines.first ?? "" }
 
   var serverAddress: IPAddress? { session.serverAddress }
+  var clientAddress: IPAddress? { session.clientAddress }
 
   func arm(_ undo: Undo) throws(RolloutError) -> HostAnswer { try answer(UndoScript.arm, [UndoScript.text(of: undo)]) }
 

@@ -17,6 +17,7 @@ package final class ShellSession {
   private(set) var preamble: [UInt8] = []
   /// The host's address at which sshd has accepted the connection.
   private(set) var serverAddress: IPAddress?
+  private(set) var clientAddress: IPAddress?
 
   /// How long the shell outlives a connection that has fallen silent, in seconds. With it ends its lock.
   static let idleTimeout: Int = 30
@@ -94,6 +95,7 @@ package final class ShellSession {
         }
         hasAnswered = true
       } else if words.first == Self.connectionMark[...] {
+        clientAddress = words.count == 5 ? IPAddress(String(words[1].prefix { $0 != "%" }))?.unmapped : nil
         serverAddress = words.count == 5 ? IPAddress(String(words[3].prefix { $0 != "%" }))?.unmapped : nil
       } else {
         preamble += line.prefix(200) + [UInt8(ascii: "\n")]

@@ -26,7 +26,7 @@ struct DrillCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Faults to add, with commas: stop, kill, stall, loss, unit=NAME.", valueName: "list"))
   var faults: [String] = []
 
-  @Flag(help: "Let faults move groups with hooks or a provider.")
+  @Flag(help: "Let faults run hooks and providers.")
   var allowHooks: Bool = false
 
   @Option(help: "A TCP port of the VIPs to connect to. Repeatable. Default: those of the probes.")
