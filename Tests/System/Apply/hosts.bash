@@ -121,7 +121,8 @@ interrupt() {
     case $way in
       KILL) lab_on alpha kill -s KILL "$process" ;;
       INT) lab_on alpha kill -s INT -- "-$process" ;;
-      ssh) lab_on alpha pgrep --parent "$process" --exact ssh | { mapfile -t found; lab_on alpha kill -s KILL "${found[@]}"; } ;;
+      # The second connection may end by itself once the first is gone.
+      ssh) lab_on alpha pgrep --parent "$process" --exact ssh | { mapfile -t found; lab_on alpha kill -s KILL "${found[@]}" || true; } ;;
     esac
     echo "$way at step $step ($moment)" | tee -a "$LAB/kills"
     break
