@@ -7,13 +7,15 @@ enum UndoScript {
   /// Seconds in which an interrupted run can be repeated before its step is undone.
   private static let grace: Int = 10
 
-  /// Stores the script `$1`, and starts one unit for each connection.
+  /// Stores the script `$1`, and starts one unit for each connection. A unit runs only its own connection's script:
+  /// that of a later run has a grace time of its own.
   static let arm: [String] = [
     "set -e",
     #"systemctl --quiet is-active baton-undo-$$ || systemd-run --quiet --collect --unit baton-undo-$$ "#
       + #"--description "Undo of an unconfirmed step of baton apply" bash -c "exec 9>>$lock; flock 9; flock -u 9"#,
-    #"[ -e $lock.undo ] || exit 0; sleep \#(grace); flock 9; [ -e $lock.undo ] || exit 0; exec bash $lock.undo""#,
-    #"printf %s "$1" >"$lock.new""#, #"mv -f "$lock.new" "$lock.undo""#,
+    #"[ -e $lock.undo ] || exit 0; sleep \#(grace); flock 9"#,
+    #"grep -qsx '# shell $$' $lock.undo || exit 0; exec bash $lock.undo""#,
+    #"printf '%s\n# shell %s\n' "$1" $$ >"$lock.new""#, #"mv -f "$lock.new" "$lock.undo""#,
   ]
   static let disarm: [String] = [#"rm -f "$lock.undo""#]
 
