@@ -99,6 +99,15 @@ struct DrillRunTests {
     #expect(trial.deadline == .seconds(limits.reduce(0, +)))
   }
 
+  @Test func trustsNoAnswerWhileItsOwnNodeDrains() throws {
+    let site = try FakeSite(web: "safety: available, drain: 30s")
+    let drains = { site.active != nil && site.now < .seconds(30) }
+    site.localNode = "alpha"
+    site.edit = { if $0 == "alpha", drains() { $1.groups["web"]?.drainTime = .seconds(1) } }
+    site.onStandby = { _ in drains() ? .answered : .refused }
+    #expect(try site.run().steps.first?.failure?.cause == .service)
+  }
+
   @Test func findsTwoHolders() throws {
     let site = try FakeSite()
     site.edit = { if $0 == "alpha" { $1.groups["web"]?.isMaster = true } }

@@ -19,6 +19,7 @@ final class FakeSite: Console, DrillClient {
   var marked: [String] = []
   var now = Duration.zero
   var agent = 100
+  var localNode: String?
   var isConnected = true
   var undoes = true
   var dependents: [String] = []
@@ -55,7 +56,14 @@ final class FakeSite: Console, DrillClient {
   func run() throws(RolloutError) -> DrillReport {
     var hosts: [String: any DrillHost] = [:]
     for node in Self.names { hosts[node] = Host(site: self, node: node) }
-    let site = DrillSite(hosts: hosts, settings: settings, client: self, console: self, sessionAddresses: sessions)
+    let site = DrillSite(
+      hosts: hosts,
+      settings: settings,
+      client: self,
+      console: self,
+      localNode: localNode,
+      sessionAddresses: sessions
+    )
     return try DrillRun(site: site, options: options).run()
   }
 

@@ -20,6 +20,8 @@ struct DrillPlanner {
   /// Both ends of the drill's ssh sessions, and of the operator's own.
   let sessionAddresses: Set<IPAddress>
   let options: DrillOptions
+  /// The node that the drill runs on.
+  let localNode: String?
 
   var nodes: [String] { settings.keys.sorted() }
   var groups: [GroupSettings] { nodes.first.flatMap { settings[$0]?.groups } ?? [] }
@@ -184,6 +186,7 @@ struct DrillPlanner {
     trial.moveTime = .seconds(10) + detection * 2
     trial.moveTime += longest { $0.hooks.values.map(\.timeout).reduce($0.rideThrough, +) }
     trial.moveTime += longest { $0.delivery.provider?.timeout }
+    if master == localNode { trial.moveTime += longest { $0.delivery.link?.drain } }
     if case .unit = trial.fault {
       trial.noticeTime = longest { $0.probes.map { $0.interval + $0.timeout + $0.kind.debounce }.max() }
       trial.moveTime += longest { $0.probes.map { $0.interval * $0.fall + $0.timeout + $0.kind.debounce }.max() }

@@ -18,7 +18,8 @@ package struct DrillRun {
       settings: site.settings,
       view: found,
       sessionAddresses: site.sessionAddresses,
-      options: options
+      options: options,
+      localNode: site.localNode
     )
     let plan: DrillPlan = try planner.plan()
     try checkHosts(for: plan.trials)
@@ -97,7 +98,8 @@ package struct DrillRun {
       settings: site.settings,
       view: view,
       sessionAddresses: first.sessionAddresses,
-      options: options
+      options: options,
+      localNode: site.localNode
     )
     let isReloaded: Bool = view.nodes.contains { $0.value.fingerprint != first.view.nodes[$0.key]?.fingerprint }
     guard try planner.plan().trials.contains(trial), !isReloaded, view.drainTime == nil else {

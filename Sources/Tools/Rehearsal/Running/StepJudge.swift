@@ -34,8 +34,8 @@ struct StepJudge {
 
   /// Nil while the step goes on.
   ///
-  /// - Parameter isUndoing: Whether the master is still at work on the return.
-  mutating func take(_ next: ClusterView, _ readings: [Reading], isUndoing: Bool, after time: Duration) -> Verdict? {
+  /// - Parameter isPending: Whether the master is still at work on the return, or the client's own node drains.
+  mutating func take(_ next: ClusterView, _ readings: [Reading], isPending: Bool, after time: Duration) -> Verdict? {
     // Nodes are asked one after the other, so a single round may see both ends of a move.
     let doubled: String? = trial.returning.first { (group: String) in
       next.masters(of: group).count {
@@ -52,11 +52,13 @@ struct StepJudge {
     let isUnwatched: Bool = !isNoticed && stoppedAt.map { elapsed - $0 > trial.noticeTime } == true
     let isSteady: Bool = trial.returning.allSatisfy { view.masters(of: $0) == next.masters(of: $0) }
     (view, elapsed) = (next, time)
-    movedAt = hasMoved && isSteady && !isUndoing ? movedAt ?? time : nil
+    movedAt = hasMoved && isSteady && !isPending ? movedAt ?? time : nil
     let silent: Reading? = readings.first { !$0.isAnswering }
     answeringSince = movedAt != nil && silent == nil ? answeringSince ?? time : nil
-    // A return is the remedy for a failure, so it is always awaited.
+    // A return is the remedy for a failure, so it is awaited until the master gives up.
     if !isReturn, let failure = definiteFailure { return .failed(failure) }
+    let isAway: Bool = trial.returning.contains { view.masters(of: $0) != [trial.master] }
+    if isReturn, !isPending, isAway, let failure = definiteFailure, failure.cause == .hook { return .failed(failure) }
     if isUnwatched { return .failed(noMove) }
     if let answeringSince, time - answeringSince >= Self.calm { return definiteFailure.map(Verdict.failed) ?? .passed }
     if let movedAt, let silent, time - movedAt > trial.followTime { return .failed(cause(of: silent, among: readings)) }

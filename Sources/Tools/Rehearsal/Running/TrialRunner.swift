@@ -54,6 +54,7 @@ struct TrialRunner {
     )
     var judge = StepJudge(trial, isReturn: isReturn, groups: groups, before: before)
     var (view, verdict): (ClusterView, StepJudge.Verdict?) = (before, nil)
+    var connections: DrillReport.Connections?
     let began: Duration = site.console.now
     do throws(RolloutError) {
       try act()
@@ -65,18 +66,26 @@ struct TrialRunner {
           if !service.isActive, !service.isStopping { judge.stoppedAt = site.console.now - began }
         }
         view = try site.view(of: site.servers)
-        verdict = judge.take(view, site.client.readings, isUndoing: isUndoing, after: site.console.now - began)
+        // A draining node still has the VIPs, so a client on it reaches the successor only afterwards.
+        let drainsHere: Bool = trial.groups.contains { view[site.localNode ?? "", $0]?.drainTime != nil }
+        if drainsHere, !isUndoing, connections == nil { connections = site.client.closeConnections() }
+        verdict = judge.take(
+          view,
+          site.client.readings,
+          isPending: isUndoing || drainsHere,
+          after: site.console.now - began
+        )
       }
     } catch {
       // A hook that has refused the handover is the better explanation.
       view = site.reachableView
-      verdict = judge.take(view, [], isUndoing: true, after: site.console.now - began) ?? .failed(.init(error))
+      verdict = judge.take(view, [], isPending: true, after: site.console.now - began) ?? .failed(.init(error))
     }
     // After a failure, nothing delays the return.
     if case .failed(let failure) = verdict {
       step.failure = failure
     } else {
-      step.connections = site.client.closeConnections()
+      step.connections = connections ?? site.client.closeConnections()
     }
     record(
       judge,
