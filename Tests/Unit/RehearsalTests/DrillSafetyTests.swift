@@ -96,6 +96,12 @@ struct DrillSafetyTests {
     #expect(site.refuses("routes or rules") == (client != "192.0.2.2"))
   }
 
+  @Test(arguments: [true, false])
+  func stopsOnlyAServiceThatCanStartAgain(can: Bool) {
+    let facts = ServiceFacts(names: ["shop.service"], isActive: true, canStartAgain: can)
+    #expect((facts.obstacle(to: .unit("shop.service")) == nil) == can)
+  }
+
   @Test func skipsAHandoverOnlyStandby() throws {
     let site = try FakeSite(web: "handover-only: [gamma]")
     _ = try site.run()

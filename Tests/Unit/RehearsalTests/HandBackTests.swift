@@ -1,5 +1,4 @@
 import Glibc
-import Rollout
 import Testing
 
 @testable import Rehearsal
@@ -10,7 +9,7 @@ struct HandBackTests {
     ("", 5), ("hook=before-promote", 1), ("owner=gamma", 0), ("owner=alpha", 0), ("eligible=false", 0),
     ("verdict=failing", 0),
   ])
-  func limitsItsAttempts(change: String, attempts: Int32) {
+  func limitsItsAttempts(change: String, attempts: Int32) throws {
     let trial = Trial(
       action: .handover(to: "beta"),
       master: "alpha",
@@ -32,6 +31,9 @@ struct HandBackTests {
       \#(TrialScript(trial: trial, node: NodeView()).handBack)
       exit $((100 + count))
       """#
-    #expect(system("bash -c \(ShellSession.quote(script)) >/dev/null") >> 8 == 100 + attempts)
+    let shell = try #require(popen("bash >/dev/null", "w"))
+    fputs(script, shell)
+    let status = pclose(shell) >> 8
+    #expect(status == 100 + attempts)
   }
 }

@@ -19,11 +19,13 @@ struct SystemdHost: DrillHost {
       #"do systemctl --quiet is-active -- "$unit" && echo "$unit"; done"#,
     ]
     let state: [String] = try shell.lines([#"systemctl is-active "$1""#], [name])
+    let traits: [String] = try shell.lines([#"systemctl show -p Transient,CanStart "$1""#], [name])
     return ServiceFacts(
       names: try [name] + shell.lines([#"systemctl show --value -p Names "$1" | tr ' ' '\n'"#], [name]),
       isActive: state == ["active"] || state == ["reloading"],
       dependents: try shell.lines(dependents, [name]),
-      isStopping: state == ["deactivating"]
+      isStopping: state == ["deactivating"],
+      canStartAgain: !traits.contains("Transient=yes") && !traits.contains("CanStart=no")
     )
   }
 

@@ -6,6 +6,8 @@ struct ServiceFacts: Sendable {
   /// The running units that systemd would stop with it, and not start again.
   var dependents: [String] = []
   var isStopping: Bool = false
+  /// False for a unit that is transient, masked or refuses a manual start.
+  var canStartAgain: Bool = true
 
   /// Prefixes of the services that ssh, the network or the undoing depend on.
   private static let vital: [String] = [
@@ -24,6 +26,10 @@ struct ServiceFacts: Sendable {
       return "\(fault.service) is never stopped, since etcd may be an arbiter or elect a database's primary"
     }
     guard isActive else { return "\(fault.service) is not running; `systemctl list-units` shows the names" }
+    guard canStartAgain else {
+      return
+        "\(fault.service) could not be started again, as it is transient, masked or refuses that; leave out `\(fault.word)`"
+    }
     // batond starts its own parts again.
     let others: [String] = dependents.filter { !$0.hasPrefix("baton-helper.") && !$0.hasPrefix("baton-scripts.") }
     guard !fault.healsItself, !others.isEmpty else { return nil }
