@@ -73,7 +73,7 @@ package struct DrillReport: Encodable, Sendable {
   @Nullable var failure: Failure? = nil
   /// All that is not as the drill found it.
   var leftovers: [String] = []
-  /// Lasting effects that do not fail the drill.
+  /// Lasting effects and limits of the measurement, which do not fail the drill.
   var notes: [String] = []
 }
 

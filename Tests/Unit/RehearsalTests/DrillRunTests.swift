@@ -108,6 +108,13 @@ struct DrillRunTests {
     #expect(try site.run().steps.first?.failure?.cause == .service)
   }
 
+  @Test(arguments: ["alpha", "beta"])
+  func notesALossOfItsOwnNode(node: String) throws {
+    let site = try FakeSite(web: "preempt: false")
+    (site.localNode, site.options.faults) = (node, [.loss])
+    #expect(try site.run().notes.isEmpty == (node == "beta"))
+  }
+
   @Test func findsTwoHolders() throws {
     let site = try FakeSite()
     site.edit = { if $0 == "alpha" { $1.groups["web"]?.isMaster = true } }

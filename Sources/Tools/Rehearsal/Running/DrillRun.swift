@@ -74,6 +74,12 @@ package struct DrillRun {
         }
       )
       report.failure = report.steps.compactMap(\.failure).first
+      if trial.fault == .loss, trial.master == site.localNode {
+        report.notes.append(
+          "\(trial.master) reaches no successor until its own VIPs expire, so the outage and hung connections of "
+            + "\(quoted(trial.title)) are not a client's. Measure that step from another host."
+        )
+      }
       if report.steps.suffix(2).allSatisfy({ !$0.successors.isEmpty }) {
         report.notes += planner.heldFailbacks(after: trial)
       }
