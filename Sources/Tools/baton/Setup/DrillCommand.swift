@@ -30,7 +30,7 @@ struct DrillCommand: ParsableCommand {
   var allowHooks: Bool = false
 
   @Option(help: "A TCP port of the VIPs to connect to. Repeatable. Default: those of the probes.")
-  var port: [UInt16] = []
+  var port: [Int] = []
 
   @Option(
     help: ArgumentHelp("Fail on a longer outage, such as 500ms.", valueName: "time"),
@@ -56,7 +56,10 @@ struct DrillCommand: ParsableCommand {
   @OptionGroup var access: SSHArguments
 
   @Option(
-    help: ArgumentHelp("How long to wait for routers, a cloud or a node's recovery. Default: 30s.", valueName: "time")
+    help: ArgumentHelp(
+      "How long to wait for routers, a cloud or a node's recovery, 1s to 10m. Default: 30s.",
+      valueName: "time"
+    )
   )
   var timeout: Span?
 
@@ -70,7 +73,9 @@ struct DrillCommand: ParsableCommand {
         "--faults: \(quoted(wrong)) is none of stop, kill, stall, loss and unit=NAME, such as unit=nginx"
       )
     }
-    guard !port.contains(0), port.count <= 16 else { throw ValidationError("--port takes 1 to 65535, up to 16 times") }
+    guard port.allSatisfy((1...65_535).contains), port.count <= 16 else {
+      throw ValidationError("--port takes 1 to 65535, up to 16 times")
+    }
     // Both lengthen the time for which a fault may last.
     guard max(budget ?? .zero, .seconds(timeout?.seconds ?? 0)) <= .seconds(600) else {
       throw ValidationError("--budget and --timeout take at most 10m")
@@ -79,7 +84,8 @@ struct DrillCommand: ParsableCommand {
 
   func run() throws {
     var options = DrillOptions()
-    (options.group, options.faults, options.ports) = (group, faultWords.compactMap(Fault.init), port)
+    (options.group, options.faults) = (group, faultWords.compactMap(Fault.init))
+    options.ports = port.map { UInt16(clamping: $0) }
     (options.budget, options.allowsHooks, options.isDryRun) = (budget, allowHooks, dryRun)
     if let timeout { options.timeout = .seconds(timeout.seconds) }
     let console = DrillConsole(ssh: access.ssh, asks: !yes, usesStandardError: json)
