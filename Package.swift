@@ -24,9 +24,9 @@ let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package
 /// Optimising takes most of a release build's time, so targets that no failover waits for get less of it.
 func settings(of target: String) -> [SwiftSetting] {
   switch target {
-  case "Drill", "failover-drill", "Fuzzing", "KeepalivedImport", "Rehearsal", "Rollout", "Testbed":
+  case "Drill", "failover-drill", "Fuzzing", "Rehearsal", "Rollout", "Testbed":
     strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
-  case "baton", "ConfigFile", "Control", "ControlServer", "Journal", "StatusServer":
+  case "baton", "ConfigFile", "Control", "ControlServer", "Journal", "KeepalivedImport", "StatusServer":
     strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
   default: strict
   }
