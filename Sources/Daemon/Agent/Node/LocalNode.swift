@@ -156,12 +156,12 @@ extension NIOLoopBound<LocalNode> {
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they
   /// get all of one: they come right after a heartbeat.
   ///
-  /// - Parameter willApply: Called in the same turn of the loop, before any event that the change causes.
+  /// - Parameter didApply: Called once the settings are in force, in the same turn of the loop.
   func reconfigure(
     _ settings: ClusterSettings,
     keys: KeyRing,
     ports: BoundHealthPorts,
-    willApply: @escaping @Sendable () -> Void
+    didApply: @escaping @Sendable () -> Void
   ) {
     let (new, count) = (PreparedSettings(settings, ports), settings.addressCount)
     let applied = eventLoop.flatSubmit {
@@ -170,8 +170,8 @@ extension NIOLoopBound<LocalNode> {
         value.host != nil && max(count, former.addressCount) > HostLease.few && former.interval < .seconds(1)
       let delay = isTight ? value.driver.timeToHeartbeat + .milliseconds(1) : .zero
       return eventLoop.scheduleTask(in: TimeAmount(delay)) {
-        willApply()
         value.reconfigure(new, keys: keys)
+        didApply()
       }.futureResult
     }
     // A loop that refuses is ending.
