@@ -39,6 +39,8 @@ final class DaemonPair {
       for host in pair.lab.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
+        // Without preemption, beta would keep the group if alpha were slow to start.
+        if !plan.preempt { try pair.wait(for: "\(host.name) to run") { pair.status(of: host) != nil } }
       }
       try pair.waitUntilSettled(master: pair.alpha)
       try body(pair)
