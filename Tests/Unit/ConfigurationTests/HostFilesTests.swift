@@ -90,6 +90,10 @@ import Testing
   func `imported scripts are tested behind others`(script: String, count: Int) throws {
     let shim = try directory.write("keepalived-notify", Array("#!/bin/sh\n".utf8), permissions: 0o755)
     #expect(try diagnostics(hook: "[/bin/sh, -c, \"/bin/true; \(shim) GROUP a 'a=2 b=1' \(script)\"]").count == count)
+  }
+
+  @Test(arguments: [("/bin/true", 0), ("/none", 1)])
+  func `the script of the last real server is tested`(script: String, count: Int) throws {
     let others = String(repeating: "a) /bin/true;; ", count: 40)
     let line = "case \"$BATON_SERVICE $BATON_SERVER\" in \(others)\"b c\") \(script);; esac"
     #expect(try diagnostics(hook: "[/bin/sh, -c, '\(line)']").count == count)
