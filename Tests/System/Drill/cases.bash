@@ -146,7 +146,7 @@ survives() {
   read -r -u "$channel" process
   while IFS= read -r -u "$channel" line && [[ $line != "[$step/"* ]]; do
     echo "$line"
-    if [[ $line =~ itself\ after\ ([0-9]+) ]]; then deadline=${BASH_REMATCH[1]}; fi
+    if [[ $line =~ starts\ within\ ([0-9]+) ]]; then deadline=${BASH_REMATCH[1]}; fi
   done
   [[ $line == "[$step/"* ]]
   if ((step % 2)); then within 10 is_armed; else sleep 0.2; fi
