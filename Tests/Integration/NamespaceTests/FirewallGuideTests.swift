@@ -146,9 +146,13 @@ private struct Firewall {
     conntrackds.append(try pair.program(conntrackd(on: host), on: host))
     try pair.wait(for: "conntrackd on \(host.name)") { (try? Tool.run(conntrackd(on: host) + ["-s"])) != nil }
     let head: Substring = DaemonPlan().text(for: host, in: pair.lab).split(separator: "groups:")[0]
-    let group: [Substring] = try block(with: "gateway:", for: host).split(separator: "\n")
-      .filter { commitsEarly || !$0.contains("before-promote") }
-    try Files.write(head + group.joined(separator: "\n") + "\n", to: pair.configurationPath(on: host))
+    var group: String = try block(with: "gateway:", for: host)
+    if !commitsEarly {
+      // On a busy machine the talkers may send nothing before a prompt `master` hook has committed.
+      group.replace(/\ *before-promote.*\n/, with: "")
+      group.replace("master: [", with: #"master: [/bin/sh, -c, 'sleep 1; exec "$0" "$@"', "#)
+    }
+    try Files.write(head + group, to: pair.configurationPath(on: host))
   }
 
   /// The outside has no route to the client, so nothing gets through without NAT.
