@@ -14,7 +14,8 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   package var endIndex: Int { peers.count }
 
   package internal(set) subscript(node: Int) -> PeerRecord {
-    _read { yield peers[node] }
+    // With `_read`, debug builds of Swift before 6.4 copy the record from freed memory (swiftlang/swift#89836).
+    get { peers[node] }
     _modify { yield &peers[node] }
   }
 
