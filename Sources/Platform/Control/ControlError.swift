@@ -68,7 +68,7 @@ extension ControlError: CustomStringConvertible {
       check `systemctl status batond`, or start it with `systemctl start batond`; \
       if it uses another directory, pass --runtime-directory
       """
-    case .permissionDenied(_, let group?): "become root or a member of the group \"\(group)\""
+    case .permissionDenied(_, let group?): "become root; to only read, membership of the group \"\(group)\" is enough"
     case .permissionDenied(_, nil): "become root"
     case .pathTooLong: "choose a shorter --runtime-directory"
     case .timeout: "it may be stopped or overloaded: check `systemctl status batond`"

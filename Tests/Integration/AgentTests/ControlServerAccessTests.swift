@@ -143,7 +143,7 @@ struct ControlServerAccessTests {
     let outsider = OtherUser.run(["status"], group: OtherUser.user, directory: harness.directory)
     #expect(outsider?.status == 4)
     #expect(outsider?.output.contains("permission denied on \(harness.socketPath)") == true)
-    #expect(outsider?.output.contains(#"a member of the group "4242""#) == true)
+    #expect(outsider?.output.contains(#"membership of the group "4242""#) == true)
   }
 
   @Test("only root may change anything", .enabled(if: OtherUser.isPossible))

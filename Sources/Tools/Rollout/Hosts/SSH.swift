@@ -85,7 +85,8 @@ package struct SSH {
       throw RolloutError(
         .unreachable,
         "cannot reach \(node) \(way)",
-        hint: "to reach it another way, add `Host \(node)` to ~/.ssh/config, or pass --host \(node)=[USER@]HOST[:PORT]"
+        hint: "log in once with ssh, which asks about an unknown host key; "
+          + "to reach it another way, add `Host \(node)` to ~/.ssh/config, or pass --host \(node)=[USER@]HOST[:PORT]"
       )
     }
     if let tool = printableLines(tools.output).first {
