@@ -16,7 +16,10 @@ import Testing
 struct BatonTests {
   static let interval = Duration.milliseconds(300)
   /// What a busy machine may add to an outage.
-  static let slack = Duration.milliseconds(100)
+  static let slack = Duration.milliseconds(100) * pace
+  /// A sanitizer makes everything slower, and takes memory of its own.
+  static let isSanitized = getenv("BATON_SANITIZER") != nil
+  static let pace = isSanitized ? 5 : 1
 
   /// The programs are built next to the bundle of tests.
   static var programs: String {

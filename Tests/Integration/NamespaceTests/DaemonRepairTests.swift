@@ -38,7 +38,8 @@ extension BatonTests {
     @Test("What a killed daemon left behind is gone before the next one takes part; what others put there stays")
     func staleAddresses() throws {
       var plan = DaemonPlan()
-      plan.virtualAddresses.append(Self.dropped + "/24")
+      // Up to a hundred addresses would expire by themselves within 3 s, before a slow machine has started both daemons.
+      plan.virtualAddresses += (1...100).map { "10.78.0.\($0)/24" } + [Self.dropped + "/24"]
       plan.preempt = false
       try DaemonPair.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)

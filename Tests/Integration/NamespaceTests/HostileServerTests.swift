@@ -11,11 +11,8 @@ import Testing
 extension BatonTests {
   @Suite("Hostile servers")
   struct HostileServerTests {
-    /// A sanitizer makes everything slower, and takes memory of its own.
-    private static let isSanitized = getenv("BATON_SANITIZER") != nil
-    private static let pace = isSanitized ? 5 : 1
     /// Long enough to read what a server sends without end, up to the limit, on a machine that does much else.
-    private static let patience = Duration.seconds(6) * pace
+    private static let patience = Duration.seconds(6) * BatonTests.pace
 
     @Test("They cost no memory, and nobody else is late")
     func hostileServers() throws {
@@ -32,7 +29,7 @@ extension BatonTests {
         var plan = DaemonPlan()
         // Long enough for a machine that does much else: a daemon that the others hold up would not answer at all. What they
         // cost in milliseconds is measured by the drill.
-        let goodRhythm = "interval: \(2 * Self.pace)s, timeout: \(2 * Self.pace)s, fall: 2"
+        let goodRhythm = "interval: \(2 * BatonTests.pace)s, timeout: \(2 * BatonTests.pace)s, fall: 2"
         plan.probes =
           "{ \(hostile), good: { http: \"http://127.0.0.1:\(HostileServer.goodPort)/\", \(goodRhythm) } }"
         try pair.write(plan, on: alpha)
@@ -61,7 +58,7 @@ extension BatonTests {
         }
         #expect(wasGoodServerHealthy)
         // What they send without end would be hundreds of megabytes; some pages are the allocator's in any case.
-        if Self.isSanitized { return }
+        if BatonTests.isSanitized { return }
         #expect(most - before <= 4096, "\(before) KiB before, \(most) KiB at most")
       }
     }

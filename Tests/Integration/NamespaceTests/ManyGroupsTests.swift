@@ -12,8 +12,9 @@ extension BatonTests {
   struct ManyGroupsTests {
     @Test("Nodes that are switched off do not keep the others from hearing each other")
     func absentNodes() throws {
-      try inLab(groups: 200, absent: 5) { pair in
-        try pair.expectToLast("alpha alone has them", for: .seconds(7)) { held(in: pair) == [200, 0] }
+      let count = 200 / BatonTests.pace
+      try inLab(groups: count, absent: 5) { pair in
+        try pair.expectToLast("alpha alone has them", for: .seconds(7)) { held(in: pair) == [count, 0] }
         for host in pair.lab.hosts { #expect(!pair.log(of: host).contains("EAGAIN")) }
       }
     }

@@ -295,7 +295,7 @@ extension ProbeTests {
         expectedHeaders: row.expectedHeaders,
         expectedBody: row.expectedBody,
         maximumBody: row.maximumBody,
-        timeout: mayTimeOut ? .milliseconds(500) : .seconds(30)
+        timeout: mayTimeOut ? .milliseconds(500) : .seconds(240)
       )
       try await withProbes([probe]) { _, results in
         let result = try await results.next()

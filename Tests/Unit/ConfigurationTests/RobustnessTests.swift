@@ -70,11 +70,14 @@ func `every byte may be replaced by one that means something to YAML`(byte: UInt
 }
 
 @Test(arguments: ["[", "{", "- ", "? ", "a: {", "\"", "|\n ", "&a ", "a: b\n", "%", "a", "\n", "*a ", "key: [1, "])
-func `a mebibyte of one thing is refused in reasonable time`(piece: String) {
-  let text = String(repeating: piece, count: (1 << 20) / piece.utf8.count)
-  let clock = ContinuousClock()
-  let time = clock.measure { check(Array(text.utf8)) }
-  #expect(time < .seconds(20), "took \(time)")
+func `the time for a mebibyte of one thing does not grow with its square`(piece: String) {
+  let times = [16, 1024].map { kibibytes in
+    let text = Array(String(repeating: piece, count: kibibytes * 1024 / piece.utf8.count).utf8)
+    let before = processorTime()
+    check(text)
+    return (processorTime() - before) / kibibytes
+  }
+  #expect(times[1] < times[0] * 16, "took \(times) for a KiB")
 }
 
 /// That of this thread: other tests take the processor for long stretches.

@@ -93,7 +93,8 @@ package struct MatrixReport {
       wait(clients.filter { $0.isKept == nil }),
       wait(clients.filter { $0.isKept != nil }),
       (runs.map(\.twoMasters).max() ?? .zero).readable,
-      clients.compactMap(\.reconnect?.measured).max()?.readable ?? "-",
+      // The address sanitizer finds overlapping copies in Swift 6.3's runtime when this is a key path.
+      clients.compactMap { $0.reconnect?.measured }.max()?.readable ?? "-",
     ]
   }
 }
