@@ -39,19 +39,20 @@ is_in_force() {
   return 1
 }
 
-# announce_restart UNIT DIRECTORY: names the groups that a restart takes down, and says if it may wait for a drain. A host may have
+# announce restart|stop UNIT DIRECTORY: names the groups that this takes down, and says if it may wait for a drain. A host may have
 # no JSON parser, so this relies on the layout: one key a line, sorted, and a group's keys indented by six spaces.
-announce_restart() {
-  baton status --json --runtime-directory "$2" 2>/dev/null | awk -F '"' -v unit="$1" '
+announce() {
+  baton status --json --runtime-directory "$3" 2>/dev/null | awk -F '"' -v action="$1" -v unit="$2" '
+    BEGIN { doing = action == "stop" ? "stopping" : "restarting"; effect = action == "stop" ? "go down when" : "are down while" }
     $1 != "      " { next }
     $2 == "drainMilliseconds" { may_drain = $3 !~ /: 0,/ }
     $2 == "name" { group = $4 }
     $2 == "state" && $4 == "master" && may_drain { waits = 1 }
     $2 == "stopObstacle" && $4 != "" {
       lack = $4 == "no-majority" ? "voter to spare" : "standby"
-      print "baton: warning: group " group " has no " lack ", so its VIPs are down while " unit " restarts"
+      print "baton: warning: group " group " has no " lack ", so its VIPs " effect " " unit " " action "s"
     }
-    END { if (waits) print "baton: restarting " unit "; groups with a drain first let open connections finish" }' >&2
+    END { if (waits) print "baton: " doing " " unit "; groups with a drain first let open connections finish" }' >&2
 }
 
 restart_node() {
@@ -60,7 +61,7 @@ restart_node() {
   printf '%s\n' "$mistakes" | grep -F baton-scripts.service >&2 || true
   if systemctl --quiet is-active batond.service; then
     is_in_force batond /run/baton || return 0
-    announce_restart batond /run/baton
+    announce restart batond /run/baton
   fi
   invoke restart batond.service
 }
@@ -68,7 +69,7 @@ restart_node() {
 restart_witness() {
   witness_files | while read -r file; do accepts baton-witness --without-key "$file" || exit 1; done || return 0
   is_in_force baton-witness /run/baton-witness || return 0
-  for directory in /run/baton-witness/*; do announce_restart baton-witness "$directory"; done
+  for directory in /run/baton-witness/*; do announce restart baton-witness "$directory"; done
   invoke restart baton-witness.service
 }
 
@@ -109,6 +110,8 @@ after_installation() {
 # Stops batond while its program is there; it hands its addresses over first.
 before_removal() {
   [ -d /run/systemd/system ] || return 0
+  announce stop batond /run/baton
+  for directory in /run/baton-witness/*; do announce stop baton-witness "$directory"; done
   invoke stop baton-web.service baton-witness.service batond.service baton-scripts.socket baton-scripts.service baton-helper.socket \
     baton-helper.service baton-witness-helper.socket baton-witness-helper.service baton-shutdown.service
 }

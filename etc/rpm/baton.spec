@@ -14,6 +14,7 @@ License: Apache-2.0 AND Apache-2.0 WITH Swift-exception AND BSD-2-Clause AND ISC
 # The programs are static, and only the cloud providers and some hooks need Python.
 AutoReqProv: no
 Requires(posttrans): findutils gawk grep
+Requires(preun): gawk
 OrderWithRequires: systemd
 Suggests: bash-completion nftables openssh-clients python3-boto3 python3-hcloud
 
