@@ -6,6 +6,8 @@ import Election
 private let fileRefused: UInt8 = 1
 private let maintenanceEnds: UInt8 = 2
 private let tellsLateness: UInt8 = 4
+private let lacksVoters: UInt8 = 8
+private let lacksArbiter: UInt8 = 16
 
 extension ByteWriter {
   /// Writes the record as a block.
@@ -14,6 +16,8 @@ extension ByteWriter {
       var flags: UInt8 = host.hasRefusedFile ? fileRefused : 0
       if host.maintenanceEnd != nil { flags |= maintenanceEnds }
       if host.worstLateness != nil { flags |= tellsLateness }
+      if !host.unreachedVoters.isEmpty { flags |= lacksVoters }
+      if host.lacksArbiter { flags |= lacksArbiter }
       writer.write(flags)
       writer.write(UInt8(clamping: host.keys.count))
       for key in host.keys {
@@ -22,6 +26,7 @@ extension ByteWriter {
       }
       if let end = host.maintenanceEnd { writer.write(end.nanoseconds) }
       if let lateness = host.worstLateness { writer.write(UInt32(clamping: lateness.nanoseconds / 1000)) }
+      if !host.unreachedVoters.isEmpty { writer.write(nodes: host.unreachedVoters) }
     }
   }
 }
@@ -45,6 +50,11 @@ extension ByteReader {
       guard let microseconds = read(UInt32.self) else { return nil }
       host.worstLateness = .microseconds(microseconds)
     }
+    if flags & lacksVoters != 0 {
+      guard let voters = readNodes() else { return nil }
+      host.unreachedVoters = voters
+    }
+    host.lacksArbiter = flags & lacksArbiter != 0
     return host
   }
 }

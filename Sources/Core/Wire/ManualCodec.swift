@@ -7,10 +7,13 @@ extension ByteWriter {
   mutating func write(_ record: ManualRecord) {
     write(record.list.term)
     write(record.list.revision)
-    for nodes in [record.list.nodes, record.file] {
-      write(UInt8(clamping: nodes.count))
-      for node in nodes { write(node.rawValue) }
-    }
+    write(nodes: record.list.nodes)
+    write(nodes: record.file)
+  }
+
+  mutating func write(nodes: [WireID]) {
+    write(UInt8(clamping: nodes.count))
+    for node in nodes { write(node.rawValue) }
   }
 }
 
@@ -24,7 +27,7 @@ extension ByteReader {
     return true
   }
 
-  private mutating func readNodes() -> [WireID]? {
+  mutating func readNodes() -> [WireID]? {
     guard let count = read(UInt8.self), count <= ManualRecord.mostNodes, remaining >= 4 * Int(count) else { return nil }
     return (0..<count).compactMap { _ in read(UInt32.self).map(WireID.init(rawValue:)) }
   }

@@ -11,7 +11,7 @@ struct DrainWait {
     case done
     /// What it is still busy with, a sentence each. A drain without connections is waited for in silence.
     case pending([String])
-    /// Why no successor serves. An election or a retry may still mend that.
+    /// Why no successor serves, or none would without this node. An election or a retry may still mend that.
     case unserved(String)
     /// Why waiting is of no use.
     case stuck(String, hint: String)
@@ -51,8 +51,14 @@ struct DrainWait {
     let more: Int = notes.count - Self.mostNotes
     if more > 0 { notes = notes.prefix(Self.mostNotes) + ["and \(counted(more, "more group"))"] }
     guard notes.isEmpty, !isDraining else { return .pending(notes) }
-    return status.groups.filter { group == nil || $0.name == group }.compactMap(outage).first.map { .unserved($0) }
-      ?? .done
+    let problem: String? =
+      group == nil ? obstacleToReboot(in: status) : status.groups.first { $0.name == group }.flatMap(outage)
+    return problem.map { .unserved($0) } ?? .done
+  }
+
+  private func obstacleToReboot(in status: StatusReport) -> String? {
+    status.groups.compactMap(outage).first
+      ?? status.groups.first { $0.needsVote(of: node) }.map { "\($0.name) has no majority without the vote of \(node)" }
   }
 
   /// Why a group that the node has left may not be served.
@@ -90,8 +96,7 @@ struct DrainWait {
   func conclusion(in status: StatusReport) -> String {
     let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
     guard others > 0 else {
-      return "\(node) serves no clients"
-        + (status.groups.compactMap(outage).first.map { "; " + $0 } ?? ", and can be rebooted")
+      return "\(node) serves no clients" + (obstacleToReboot(in: status).map { "; " + $0 } ?? ", and can be rebooted")
     }
     return
       "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "

@@ -27,7 +27,7 @@ struct Maintenance: ParsableCommand {
   )
   var span: Span?
 
-  @Flag(help: "Return when this host serves no clients and can be rebooted; fail if no other node serves its groups.")
+  @Flag(help: "Return when this host serves no clients and can be rebooted; fail if a group still needs it.")
   var wait: Bool = false
 
   @Flag(help: "Print JSON.")

@@ -44,8 +44,32 @@ extension BatonTests {
       }
     }
 
+    @Test func `a master knows that its standby would have no majority`() throws {
+      try DaemonPair.inLab(size: 3) { pair in
+        let (hosts, gamma) = (pair.lab.hosts, pair.lab.hosts[2])
+        var plan = DaemonPlan()
+        plan.priorities = [200, 150, 100]
+        for host in hosts { try pair.write(plan, on: host) }
+        for host in hosts { try pair.start(on: host) }
+        try pair.waitUntilSettled(master: pair.alpha)
+        try pair.wait(for: "a voter to spare") { pair.status(of: pair.alpha)?.safeToStop == true }
+
+        try pair.nft(gamma, "add table inet wall")
+        try pair.nft(gamma, "add chain inet wall in { type filter hook input priority -300; }")
+        try pair.nft(gamma, "add rule inet wall in ip saddr \(pair.beta.addresses[0]) drop")
+        try pair.wait(for: "alpha to know") { pair.group(on: pair.alpha)?.stopObstacle == .noMajority }
+        #expect(pair.group(on: pair.alpha)?.votes?.others.first { $0.node == "beta" }?.unreached == ["gamma"])
+        #expect(try pair.diagnose(on: pair.alpha).status == 1)
+        #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 1)
+
+        try pair.nft(gamma, "delete table inet wall")
+        try pair.wait(for: "the voter to be back") { pair.status(of: pair.alpha)?.safeToStop == true }
+        #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 0)
+      }
+    }
+
     private func packageWarnings(on host: Host, _ pair: DaemonPair) throws -> String {
-      let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce_restart batond "$3" 2>&1"#
+      let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce stop batond "$3" 2>&1"#
       return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host)])
     }
   }

@@ -60,6 +60,16 @@ import Testing
     #expect(cause.contains(fault) && !handover.conclusion(in: status).contains("rebooted"))
   }
 
+  @Test(arguments: [VoteReport.Answer.silent, .withheld])
+  func `no reboot is advised while the master needs this node's vote`(witness: VoteReport.Answer) {
+    var status = status(master: "beta")
+    let others: [VoteReport.Voter] = [.init(node: "beta", answer: .withheld), .init(node: "gamma", answer: witness)]
+    status.groups[0].votes = VoteReport(majority: 2, inForce: true, promisedTo: "beta", others: others)
+    #expect((maintenance.progress(in: status) == .done) == (witness != .silent))
+    #expect(handover.progress(in: status) == .done)
+    #expect(handover.conclusion(in: status).contains("rebooted") == (witness != .silent))
+  }
+
   @Test func `maintenance fails when only the standby's provider does`() {
     var status = status(master: "alpha")
     status.groups[0].nodes[1].providerFails = true

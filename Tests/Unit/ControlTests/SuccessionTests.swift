@@ -62,6 +62,35 @@ import Testing
     #expect(obstacle { ($0.state, $0.master, $0.votes) = (.witness, nil, votes) } == nil)
   }
 
+  @Test func `only the voters that the successor reaches count`() {
+    func status(voters: [String], betaLacks: [String]?) -> StatusReport {
+      var others = voters.map { VoteReport.Voter(node: $0, answer: .granted) }
+      others[0].unreached = betaLacks
+      let votes = VoteReport(majority: (voters.count + 1) / 2 + 1, inForce: true, promisedTo: nil, others: others)
+      return self.status { $0.votes = votes }.withStopVerdict
+    }
+    let (three, five) = (["beta", "gamma"], ["beta", "gamma", "delta", "epsilon"])
+    #expect(status(voters: three, betaLacks: nil).safeToStop == true)
+    let exposed = status(voters: three, betaLacks: ["gamma"])
+    #expect(exposed.groups[0].stopObstacle == .noMajority && exposed.findings.first?.severity == .exposed)
+    #expect(exposed.findings.contains { $0.text.hasPrefix("beta has no contact with gamma") })
+    #expect(status(voters: five, betaLacks: ["gamma"]).safeToStop == true)
+    #expect(status(voters: five, betaLacks: ["gamma", "delta"]).safeToStop == false)
+  }
+
+  @Test(arguments: [false, true]) func `so does etcd`(isLacking: Bool) {
+    var beta = VoteReport.Voter(node: "beta", answer: .granted)
+    beta.lacksArbiter = isLacking
+    let votes = VoteReport(
+      majority: 2,
+      inForce: true,
+      promisedTo: nil,
+      others: [beta],
+      arbiter: .init(answer: .notAsked)
+    )
+    #expect(obstacle { $0.votes = votes } == (isLacking ? .noMajority : nil))
+  }
+
   @Test func `the daemon's verdict is not recomputed`() {
     var status = status { $0.stopObstacle = .noMajority }
     status.safeToStop = false

@@ -38,6 +38,17 @@ struct HostBlockTests {
     #expect(try signer.decode(datagram) == heartbeat)
   }
 
+  @Test func `the voters that a node lacks come last`() throws {
+    var heartbeat: Heartbeat = example(groups: 0)
+    var host = HostRecord(keys: [KeyTag(id: 7, check: 0x0102_0304)])
+    (host.worstLateness, host.unreachedVoters, host.lacksArbiter) = (.microseconds(5), [WireID(rawValue: 9)], true)
+    heartbeat.host = host
+    let block: [UInt8] = Self.block(14, [28, 1] + Self.key + [0, 0, 0, 5, 1, 0, 0, 0, 9])
+    let datagram: [UInt8] = try codec((7, secret)).encode(heartbeat)
+    #expect(Array(datagram.dropLast(32).dropFirst(100)) == block && datagram.count == heartbeat.encodedSize)
+    #expect(try read(block).host == host)
+  }
+
   @Test(arguments: [(ProgramVerdict.sound, UInt16(0xf9ff)), (.impaired, 0xfbff), (.cannotTakeOver, 0xfdff)])
   func `a verdict on programs replaces only its own bits`(verdict: ProgramVerdict, bits: UInt16) {
     #expect(HookSet(bits: 0xffff).with(programs: verdict).bits == bits)
@@ -57,6 +68,7 @@ struct HostBlockTests {
     let late: [UInt8] = Array(repeating: 0x7f, count: 8)
     let values: [[UInt8]] = [
       [], [0, 0], [0, 17] + many, [0, 2] + Self.key, [2, 1] + Self.key, [2, 1] + Self.key + late,
+      [8, 1] + Self.key + [2, 0, 0, 0, 9],
     ]
     for blocks in values.map({ Self.block(14, $0) }) + [good + good] {
       #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(blocks) }

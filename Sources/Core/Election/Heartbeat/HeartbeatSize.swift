@@ -86,8 +86,12 @@ extension GroupRecord {
 }
 
 extension HostRecord {
-  /// The bytes of its block: type and length, flags and count, the keys, the end of maintenance, and the lateness.
-  var encodedSize: Int { 3 + 2 + 5 * keys.count + (maintenanceEnd == nil ? 0 : 8) + (worstLateness == nil ? 0 : 4) }
+  /// The bytes of its block: type and length, flags and count, the keys, the end of maintenance, the lateness, and the
+  /// voters.
+  var encodedSize: Int {
+    let times: Int = (maintenanceEnd == nil ? 0 : 8) + (worstLateness == nil ? 0 : 4)
+    return 3 + 2 + 5 * keys.count + times + (unreachedVoters.isEmpty ? 0 : 1 + 4 * unreachedVoters.count)
+  }
 }
 
 extension AddressSpans {

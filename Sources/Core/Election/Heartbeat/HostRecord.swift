@@ -3,7 +3,7 @@
 import Base
 import Settings
 
-/// What a node says of its keys, its file and its maintenance.
+/// What a node says of its keys, its file, its maintenance and its voters.
 package struct HostRecord: Hashable, Codable, Sendable {
   /// Its first `mostKeys` keys, in the order of its key file.
   package var keys: [KeyTag]
@@ -13,6 +13,10 @@ package struct HostRecord: Hashable, Codable, Sendable {
   package var maintenanceEnd: Instant?
   /// The longest time by which its agent has been late; nil before release 0.3.0.
   package var worstLateness: Duration?
+  /// The nodes with which it has no two-way contact; empty without a quorum.
+  package var unreachedVoters: [WireID] = []
+  /// Whether etcd is configured and does not renew its lease.
+  package var lacksArbiter: Bool = false
 
   package static let mostKeys: Int = 16
 

@@ -104,7 +104,8 @@ extension Node {
       guard sessions[index].isAlive else { return }
       let fitting = groups.indices.prefix(Heartbeat.longest / GroupRecord.leastSize)
       let records = records(on: fitting, to: index, at: turn.now)
-      guard let part = Heartbeat.parts(of: records, upTo: Heartbeat.longest - reservedSize).first else { return }
+      let limit: Int = Heartbeat.longest - reservedSize(at: turn.now)
+      guard let part = Heartbeat.parts(of: records, upTo: limit).first else { return }
       let nonce = generator.nonce()
       let failure = sessions[index].paths[path].challengeFailure
       sessions[index].paths[path].size.ask(nonce, failure: failure, at: turn.now)
@@ -122,7 +123,7 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard !schedule.isMute else { return }
-    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - reservedSize)
+    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - reservedSize(at: turn.now))
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
       // One answer will do for all parts.
@@ -146,16 +147,24 @@ extension Node {
     if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.groups = Array(records)
     heartbeat.arbiter = quorumState.arbiter.store?.identity
-    heartbeat.host = host.record(maintenanceEnd: maintenance.until.map { max($0, turn.now) })
+    heartbeat.host = hostRecord(at: turn.now)
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
   /// The bytes that the blocks on the arbiter and on this host take from each heartbeat.
-  private var reservedSize: Int {
-    (quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize)
-      + (host.record(maintenanceEnd: maintenance.until)?.encodedSize ?? 0)
+  private func reservedSize(at now: Instant) -> Int {
+    (quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize) + (hostRecord(at: now)?.encodedSize ?? 0)
+  }
+
+  private func hostRecord(at now: Instant) -> HostRecord? {
+    guard var record = host.record(maintenanceEnd: maintenance.until.map { max($0, now) }) else { return nil }
+    guard settingsIndex.hasQuorum else { return record }
+    // A master that reaches every voter could not tell otherwise that its standby would find no majority.
+    record.unreachedVoters = sessions.compactMap { $0.isTwoWay ? nil : settingsIndex.members.ids[$0.node] }
+    record.lacksArbiter = settings.arbiter != nil && quorumState.arbiter.lease?.ends ?? now <= now
+    return record
   }
 
   /// What every heartbeat of this node says.

@@ -104,18 +104,19 @@ extension Snapshot {
       majority: votes.majority,
       inForce: votes.isInForce,
       promisedTo: votes.promisedTo.map { settings.nodes[$0].name },
-      others: votes.others.map { voter in
-        let name = settings.nodes[voter.node].name
-        switch voter.answer {
-        case .silent: return .init(node: name, answer: .silent)
-        case .unaware: return .init(node: name, answer: .unaware)
-        case .withheld: return .init(node: name, answer: .withheld)
-        case .granted(let until):
-          return .init(node: name, answer: .granted, remainingMilliseconds: until.map(milliseconds))
-        }
-      },
+      others: votes.others.map { HostAccount($0.node, self).completing(report(voter: $0)) },
       arbiter: votes.arbiter.map(report(arbiter:))
     )
+  }
+
+  private func report(voter: VoteStatus.Voter) -> VoteReport.Voter {
+    let name: String = settings.nodes[voter.node].name
+    return switch voter.answer {
+    case .silent: .init(node: name, answer: .silent)
+    case .unaware: .init(node: name, answer: .unaware)
+    case .withheld: .init(node: name, answer: .withheld)
+    case .granted(let until): .init(node: name, answer: .granted, remainingMilliseconds: until.map(milliseconds))
+    }
   }
 
   private func report(arbiter answer: VoteStatus.ArbiterAnswer) -> VoteReport.Arbiter {

@@ -45,6 +45,17 @@ struct HostAccount {
     return report
   }
 
+  func completing(_ report: VoteReport.Voter) -> VoteReport.Voter {
+    let settings: ClusterSettings = snapshot.settings
+    // Heartbeats to and from a witness are seconds apart, so they would show gaps that have long closed.
+    guard let host, !settings.node.isWitness, !settings.nodes[index].isWitness else { return report }
+    var report: VoteReport.Voter = report
+    let names: [String] = settings.nodes.map(\.name).filter { host.unreachedVoters.contains(WireID(name: $0)) }
+    report.unreached = names.isEmpty ? nil : names
+    report.lacksArbiter = host.lacksArbiter
+    return report
+  }
+
   /// Adds it to the report on the node's part in a group.
   func completing(_ report: GroupNodeReport, in group: GroupStatus, ranking: [Int]) -> GroupNodeReport {
     var report: GroupNodeReport = report

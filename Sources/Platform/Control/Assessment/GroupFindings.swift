@@ -21,7 +21,7 @@ extension GroupReport {
       }
       list.add(.warning, "no reachable node is eligible" + (result ?? ""))
     }
-    for warning in warnings { list.add(.warning, warning) }
+    for warning in warnings + (votes?.gaps ?? []) { list.add(.warning, warning) }
     if state == .fault, otherRole(of: node) == nil {
       let probe: ProbeReport? = probes.first { $0.verdict == .failing && $0.consequence == "ineligible" }
       let cause: String? = probe.map { "probe \($0.name) fails\($0.lastOutcome.map { ": \($0)" } ?? "")" }

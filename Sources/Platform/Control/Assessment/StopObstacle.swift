@@ -14,7 +14,7 @@ package enum StopObstacle: String, LenientWord {
     if group.state == .master, group.cover(for: node).isEmpty {
       self = group.hasUnknownStandbys ? .unknownStandby : .noStandby
     } else {
-      guard group.master != nil, group.votes?.hasMajority(without: node) == false else { return nil }
+      guard group.needsVote(of: node) else { return nil }
       self = .noMajority
     }
   }

@@ -89,6 +89,12 @@ extension GroupReport {
     return backups.first { $0.eligible == true || $0.draining != nil }
   }
 
+  /// Whether the master, or the successor of a master that stops, would have no majority without a node.
+  package func needsVote(of node: String) -> Bool {
+    guard let master else { return false }
+    return votes?.hasMajority(for: master == node ? nextMaster?.node : master, without: node) == false
+  }
+
   /// The forecast, if the failure of one serving node would take VIPs down.
   var failoverProblem: String? {
     if isAnycast {
@@ -104,7 +110,7 @@ extension GroupReport {
       return
         "\(start) the VIPs go down\(hasUnknownStandbys ? " unless another VRRP router takes over" : ": there is no standby")"
     }
-    if votes?.hasMajority(without: master) == false { return "\(start) the VIPs go down: quorum would be lost" }
+    if needsVote(of: master) { return "\(start) the VIPs go down: quorum would be lost" }
     if next.unrouted ?? 0 > 0 { return "\(start) VIPs go down: \(next.node) has no BGP session for them" }
     if let missing = next.missingAddresses {
       return "\(start) VIPs go down: the configuration of \(next.node) lacks \(missing)"

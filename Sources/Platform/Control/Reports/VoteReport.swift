@@ -22,6 +22,10 @@ package struct VoteReport: Codable, Hashable, Sendable {
     package var answer: Answer
     /// For how long a promise counts from now on, unless it is renewed; nil where there is none.
     @Nullable package var remainingMilliseconds: Double?
+    /// The voters with which it has no contact, by its own report; nil if there are none, or it does not say.
+    @Nullable package var unreached: [String]? = nil
+    /// Whether it does not reach the arbiter; nil if it does not say.
+    @Nullable package var lacksArbiter: Bool? = nil
 
     package init(node: String, answer: Answer, remainingMilliseconds: Double? = nil) {
       self.node = node
@@ -93,12 +97,33 @@ package struct VoteReport: Codable, Hashable, Sendable {
 
   /// How many votes could be had now, the reporting node's included. An arbiter has one less than are needed.
   package var heard: Int {
-    others.count(where: \.isThere) + 1 + (arbiter.map { $0.problem == nil ? majority - 1 : 0 } ?? 0)
+    others.count(where: \.isThere) + 1 + arbiterVotes
   }
 
-  /// Whether a majority would be left without a node.
-  func hasMajority(without node: String) -> Bool {
-    !inForce || heard - (others.contains { $0.node == node && !$0.isThere } ? 0 : 1) >= majority
+  private var arbiterVotes: Int { arbiter.map { $0.problem == nil ? majority - 1 : 0 } ?? 0 }
+
+  /// Whether a node would have a majority without another one, among the voters that both it and the reporting node
+  /// reach.
+  func hasMajority(for candidate: String?, without node: String) -> Bool {
+    let voter: Voter? = others.first { $0.node == candidate }
+    var votes: Int = heard - (others.contains { $0.node == node && !$0.isThere } ? 0 : 1)
+    votes -= heardOnlyHere(not: voter).count { $0 != node }
+    if voter?.lacksArbiter == true { votes -= arbiterVotes }
+    return !inForce || votes >= majority
+  }
+
+  /// A sentence for each node that lacks voters which the reporting node has.
+  var gaps: [String] {
+    others.compactMap { (voter: Voter) -> String? in
+      let etcd: [String] = voter.lacksArbiter == true && arbiterVotes > 0 ? ["the arbiter"] : []
+      let names: [String] = heardOnlyHere(not: voter) + etcd
+      guard !names.isEmpty else { return nil }
+      return "\(voter.node) has no contact with \(names.joined(separator: " and ")): run `baton diagnose` there"
+    }
+  }
+
+  private func heardOnlyHere(not voter: Voter?) -> [String] {
+    others.filter { $0.isThere && voter?.unreached?.contains($0.node) == true }.map(\.node)
   }
 }
 
