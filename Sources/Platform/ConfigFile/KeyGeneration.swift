@@ -36,7 +36,7 @@ extension KeyFile {
   ///
   /// - Parameter id: The key's number; a key that is to replace another needs one of its own.
   package static func generate(path: String, id: UInt8 = 1) throws(KeyGenerationError) -> SharedKey {
-    var generator = SystemRandomNumberGenerator()
+    var generator = KernelRandomness()
     let key = SharedKey(id: id, using: &generator)
     let text: String = heading + line(for: key) + "\n"
     do throws(SystemError) {

@@ -63,6 +63,8 @@ import Testing
 
   /// A replay draws the same where no numbers were recorded.
   private struct Ones: RandomNumberGenerator {
-    func next() -> UInt64 { 1 }
+    let number: UInt64 = 1
+
+    func next() -> UInt64 { number }
   }
 }

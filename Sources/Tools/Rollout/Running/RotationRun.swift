@@ -1,5 +1,7 @@
 // `baton rotate-key` from its start to its end.
 
+import System
+
 /// Replaces the key on all nodes of a cluster. None can be skipped: it would not hear the others when it returns, and
 /// could serve beside them.
 package struct RotationRun {
@@ -17,7 +19,7 @@ package struct RotationRun {
   package func run() throws(RolloutError) {
     let cluster: ClusterState = try fleet.survey(for: file)
     try fleet.checkNames(in: file)
-    var generator = SystemRandomNumberGenerator()
+    var generator = KernelRandomness()
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
     var runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster, keyAccess: .rotatedKey)
