@@ -185,7 +185,7 @@ SANITIZERS = address thread
 
 sanitize:
 	etc/install-dependencies test
-	for sanitizer in $(SANITIZERS); do etc/sanitize $$sanitizer $(FILTER) || exit 1; done
+	for sanitizer in $(SANITIZERS); do etc/sanitize $$sanitizer '$(FILTER)' || exit 1; done
 
 # Installs what etc/packaging/files lists, as the packages do.
 install: programs

@@ -242,12 +242,14 @@ struct AnswerCase: CustomTestStringConvertible, Sendable {
     AnswerCase(
       name: "endless reason phrase",
       steps: [.send("HTTP/1.1 200 "), .sendForever("OK")],
-      outcome: .malformed("more than 1408 KiB, mostly outside the body")
+      maximumBody: 64 << 10,
+      outcome: .malformed("more than 208 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless informational answers",
       steps: [.sendForever("HTTP/1.1 100 Continue\r\n\r\n")],
-      outcome: .malformed("more than 1408 KiB, mostly outside the body")
+      maximumBody: 64 << 10,
+      outcome: .malformed("more than 208 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless body",
@@ -258,7 +260,8 @@ struct AnswerCase: CustomTestStringConvertible, Sendable {
     AnswerCase(
       name: "endless chunks",
       steps: [.send("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"), .sendForever("1\r\nx\r\n")],
-      outcome: .malformed("more than 1408 KiB, mostly outside the body")
+      maximumBody: 64 << 10,
+      outcome: .malformed("more than 208 KiB, mostly outside the body")
     ),
     AnswerCase(
       name: "endless trailer",
@@ -295,7 +298,7 @@ extension ProbeTests {
         expectedHeaders: row.expectedHeaders,
         expectedBody: row.expectedBody,
         maximumBody: row.maximumBody,
-        timeout: mayTimeOut ? .milliseconds(500) : .seconds(240)
+        timeout: mayTimeOut ? .milliseconds(500) : .seconds(30)
       )
       try await withProbes([probe]) { _, results in
         let result = try await results.next()
