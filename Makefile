@@ -162,7 +162,7 @@ else
 endif
 
 soak:
-	$(MAKE) sim SIM_SECONDS=$$(( $(HOURS) * 3600 )) OPTIONS="--keep-going $(OPTIONS)"
+	$(MAKE) sim SIM_SECONDS=$$(awk 'BEGIN { printf "%d", $(HOURS) * 3600 }') OPTIONS="--keep-going $(OPTIONS)"
 
 # Keeps what all scenarios lead to, for the tests to compare with: look at what has changed before you commit it.
 golden:
