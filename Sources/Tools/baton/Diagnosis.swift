@@ -58,7 +58,8 @@ struct Diagnosis {
     case configuration.fingerprint?: add(.good, "\(path) is valid and loaded")
     case nil: add(.good, "\(path) is valid")
     case _?:
-      add(.warning, "\(path) is valid, but differs from the running configuration", "run `baton reload`")
+      let remedy: String = "run `baton reload` on each node, or `baton apply`"
+      add(.warning, "\(path) is valid, but differs from the running configuration", remedy)
     }
     // The daemon reports some of them too.
     let said: [String] = items.map(\.text)

@@ -29,7 +29,8 @@ package struct UnappliedFile: Codable, Hashable, Sendable {
 
   /// A file that only lacks a reload.
   package init(changed path: String) {
-    self.init(path: path, cause: .notReloaded, reason: "it has changed since it was loaded; run `baton reload`")
+    let reason: String = "it has changed since it was loaded; run `baton reload` on each node"
+    self.init(path: path, cause: .notReloaded, reason: reason)
   }
 
   /// Whether a reload has refused it, or would.
