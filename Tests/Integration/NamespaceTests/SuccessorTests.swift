@@ -29,7 +29,7 @@ extension BatonTests {
           }
           #expect(try pair.diagnose(on: host).output.contains("if alpha fails now, gamma takes over"))
         }
-        #expect(try packageWarnings(on: pair.alpha, pair) == "")
+        #expect(try packageWarnings("stop", pair.alpha, pair) == "")
 
         let before = try pair.lastEvent(of: pair.beta)
         try pair.end(pair.alpha, by: SIGKILL)
@@ -40,7 +40,9 @@ extension BatonTests {
         #expect(pair.group(on: pair.beta)?.stopObstacle == .noMajority)
         #expect(pair.group(on: gamma)?.stopObstacle == (lacksInterface ? .noStandby : .noMajority))
         let warning = lacksInterface ? "group web has no standby" : "group web has no voter to spare"
-        #expect(try packageWarnings(on: gamma, pair).contains(warning))
+        let (stop, restart) = (try packageWarnings("stop", gamma, pair), try packageWarnings("restart", gamma, pair))
+        #expect(stop.contains("\(warning), so its VIPs go down when batond stops"))
+        #expect(restart.contains("\(warning), so its VIPs are down while batond restarts"))
       }
     }
 
@@ -54,23 +56,21 @@ extension BatonTests {
         try pair.waitUntilSettled(master: pair.alpha)
         try pair.wait(for: "a voter to spare") { pair.status(of: pair.alpha)?.safeToStop == true }
 
-        try pair.nft(gamma, "add table inet wall")
-        try pair.nft(gamma, "add chain inet wall in { type filter hook input priority -300; }")
-        try pair.nft(gamma, "add rule inet wall in ip saddr \(pair.beta.addresses[0]) drop")
+        try pair.lab.inject(.oneWay(from: pair.beta, to: gamma))
         try pair.wait(for: "alpha to know") { pair.group(on: pair.alpha)?.stopObstacle == .noMajority }
         #expect(pair.group(on: pair.alpha)?.votes?.others.first { $0.node == "beta" }?.unreached == ["gamma"])
         #expect(try pair.diagnose(on: pair.alpha).status == 1)
         #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 1)
 
-        try pair.nft(gamma, "delete table inet wall")
+        try pair.lab.heal()
         try pair.wait(for: "the voter to be back") { pair.status(of: pair.alpha)?.safeToStop == true }
         #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 0)
       }
     }
 
-    private func packageWarnings(on host: Host, _ pair: DaemonPair) throws -> String {
-      let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce stop batond "$3" 2>&1"#
-      return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host)])
+    private func packageWarnings(_ action: String, _ host: Host, _ pair: DaemonPair) throws -> String {
+      let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce "$4" batond "$3" 2>&1"#
+      return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host), action])
     }
   }
 }
