@@ -10,11 +10,6 @@ extension ByteWriter {
     write(nodes: record.list.nodes)
     write(nodes: record.file)
   }
-
-  mutating func write(nodes: [WireID]) {
-    write(UInt8(clamping: nodes.count))
-    for node in nodes { write(node.rawValue) }
-  }
 }
 
 extension ByteReader {
@@ -25,10 +20,5 @@ extension ByteReader {
     else { return false }
     record.manual = ManualRecord(list: ManualList(term: term, revision: revision, nodes: nodes), file: file)
     return true
-  }
-
-  mutating func readNodes() -> [WireID]? {
-    guard let count = read(UInt8.self), count <= ManualRecord.mostNodes, remaining >= 4 * Int(count) else { return nil }
-    return (0..<count).compactMap { _ in read(UInt32.self).map(WireID.init(rawValue:)) }
   }
 }

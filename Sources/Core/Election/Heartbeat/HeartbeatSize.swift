@@ -13,12 +13,14 @@ extension Heartbeat {
   /// The bytes of a heartbeat without records: the header and the MAC.
   package static let emptySize = 100 + 32
   /// The bytes of the block that names the arbiter.
-  static let arbiterSize: Int = 3 + 16
+  private static let arbiterSize: Int = 3 + 16
+
+  /// The bytes that the blocks on the arbiter and on the sender's host take from its records.
+  var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) }
 
   /// The bytes of its datagram.
   package var encodedSize: Int {
-    let own: Int = (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0)
-    return groups.reduce(Self.emptySize + own) { $0 + $1.encodedSize }
+    groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
       + outages.reduce(0) { $0 + $1.encodedSize }
   }
 

@@ -104,12 +104,13 @@ extension Node {
       guard sessions[index].isAlive else { return }
       let fitting = groups.indices.prefix(Heartbeat.longest / GroupRecord.leastSize)
       let records = records(on: fitting, to: index, at: turn.now)
-      let limit: Int = Heartbeat.longest - reservedSize(at: turn.now)
+      var heartbeat: Heartbeat = heartbeat(to: index, flags: [], at: turn.now)
+      let limit: Int = Heartbeat.longest - heartbeat.reservedSize
       guard let part = Heartbeat.parts(of: records, upTo: limit).first else { return }
-      let nonce = generator.nonce()
+      heartbeat.challenge = generator.nonce()
       let failure = sessions[index].paths[path].challengeFailure
-      sessions[index].paths[path].size.ask(nonce, failure: failure, at: turn.now)
-      append(part, to: index, path: path, challenge: nonce, response: 0, flags: [], &turn)
+      sessions[index].paths[path].size.ask(heartbeat.challenge, failure: failure, at: turn.now)
+      append(heartbeat, with: part, to: index, path: path, &turn)
     }
   }
 
@@ -123,39 +124,40 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard !schedule.isMute else { return }
-    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - reservedSize(at: turn.now))
+    var heartbeat: Heartbeat = heartbeat(to: index, flags: flags, at: turn.now)
+    (heartbeat.challenge, heartbeat.response) = (challenge, response)
+    let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - heartbeat.reservedSize)
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
+      append(heartbeat, with: part, to: index, path: path, &turn)
       // One answer will do for all parts.
-      let challenge = part.startIndex == 0 ? challenge : 0
-      append(part, to: index, path: path, challenge: challenge, response: response, flags: flags, &turn)
+      heartbeat.challenge = 0
     }
   }
 
   private mutating func append(
-    _ records: ArraySlice<GroupRecord>,
+    _ heartbeat: Heartbeat,
+    with records: ArraySlice<GroupRecord>,
     to index: Int,
     path: Int,
-    challenge: UInt64,
-    response: UInt64,
-    flags: Heartbeat.Flags,
     _ turn: inout Turn
   ) {
-    var heartbeat = blankHeartbeat
-    (heartbeat.challenge, heartbeat.response, heartbeat.flags) = (challenge, response, flags)
-    if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
-    if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
+    var heartbeat: Heartbeat = heartbeat
     heartbeat.groups = Array(records)
-    heartbeat.arbiter = quorumState.arbiter.store?.identity
-    heartbeat.host = hostRecord(at: turn.now)
     if !records.isEmpty { schedule.report(at: turn.now) }
     sessions[index].stamp(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
-  /// The bytes that the blocks on the arbiter and on this host take from each heartbeat.
-  private func reservedSize(at now: Instant) -> Int {
-    (quorumState.arbiter.store == nil ? 0 : Heartbeat.arbiterSize) + (hostRecord(at: now)?.encodedSize ?? 0)
+  /// What all parts of a report to a peer have in common.
+  private func heartbeat(to index: Int, flags: Heartbeat.Flags, at now: Instant) -> Heartbeat {
+    var heartbeat: Heartbeat = blankHeartbeat
+    heartbeat.flags = flags
+    if maintenance.isOn { heartbeat.flags.insert(.maintenance) }
+    if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
+    heartbeat.arbiter = quorumState.arbiter.store?.identity
+    heartbeat.host = hostRecord(at: now)
+    return heartbeat
   }
 
   private func hostRecord(at now: Instant) -> HostRecord? {

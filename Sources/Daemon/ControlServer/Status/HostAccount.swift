@@ -50,7 +50,9 @@ struct HostAccount {
     // Heartbeats to and from a witness are seconds apart, so they would show gaps that have long closed.
     guard let host, !settings.node.isWitness, !settings.nodes[index].isWitness else { return report }
     var report: VoteReport.Voter = report
-    let names: [String] = settings.nodes.map(\.name).filter { host.unreachedVoters.contains(WireID(name: $0)) }
+    let names: [String] = host.unreachedVoters.compactMap { id in
+      settings.nodes.first { WireID(name: $0.name) == id }?.name
+    }
     report.unreached = names.isEmpty ? nil : names
     report.lacksArbiter = host.lacksArbiter
     return report
