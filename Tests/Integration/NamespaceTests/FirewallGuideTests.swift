@@ -5,6 +5,7 @@
 
 import Base
 import Drill
+import Glibc
 import Testbed
 import Testing
 
@@ -36,6 +37,8 @@ struct FirewallGuideTests {
   @Test("Without before-promote, the new master resets them")
   func commitsTooLate() throws {
     try Firewall.inLab(commitsEarly: false) { firewall in
+      // If a client's packet comes first, the new master translates it as the old one did, and the connection goes on.
+      firewall.stopClients()
       try firewall.handOver(to: firewall.pair.beta)
       try firewall.pair.wait(for: "a reset") { firewall.logs.contains { $0.contains("Error") } }
     }
@@ -55,7 +58,7 @@ struct FirewallGuideTests {
 private struct Firewall {
   let pair: DaemonPair
   private(set) var conntrackds: [ChildProcess] = []
-  /// Both ends of both connections.
+  /// Both ends of both connections, the servers first.
   private var ends: [ChildProcess] = []
 
   private static let root: String = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
@@ -100,6 +103,8 @@ private struct Firewall {
     try #require(result.status == 0, "\(result.output)")
     try pair.waitUntilSettled(master: host)
   }
+
+  func stopClients() { for client in ends.suffix(2) { client.signal(SIGSTOP) } }
 
   /// Waits until every end has received more than can have been on its way.
   func expectTraffic() throws {
