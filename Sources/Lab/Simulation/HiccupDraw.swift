@@ -15,9 +15,9 @@ enum HiccupDraw {
     guard dice.chance(0.4), plan.preempt, plan.hasGate, !plan.hasHooks, !plan.isAnycast,
       plan.interval <= .milliseconds(200)
     else { return }
-    // After an operator's handover the best node may be a standby. While it is away, the second best preempts a third.
-    guard plan.nodes == 2 || !scenario.commands.contains(where: { if case .handover = $0 { true } else { false } })
-    else { return }
+    // After an operator's handover the best node may be a standby. While it is away, the second best preempts a third,
+    // and if its agent restarts, it preempts.
+    guard !scenario.commands.contains(where: { if case .handover = $0 { true } else { false } }) else { return }
     let host: Int = plan.best
     let others: [Int] = (0..<plan.nodes).filter { $0 != host }
     let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded

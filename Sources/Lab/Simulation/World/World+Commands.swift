@@ -28,8 +28,13 @@ extension World {
     default: break
     }
     remark("\(command)")
-    // A host that sleeps can lose its power, and otherwise nothing happens to it.
-    if let host = command.host, hosts[host].isAsleep, command != .powerOff(host) { return }
+    if let host = command.host, hosts[host].isAsleep {
+      switch command {
+      // A reload edits the file of all hosts, which `Scenario.lastPlan` relies on.
+      case .powerOff, .reload: break
+      default: return
+      }
+    }
     checks.willApply(command, self)
     if case .connect(let group, let span) = command { return connect(to: group, for: span) }
     if command != .calm { isCalm = false }
