@@ -2,6 +2,7 @@
 
 import Base
 import CLinux
+import ConfigFile
 import Election
 import Glibc
 import Recording
@@ -32,6 +33,24 @@ struct FlightRecorderTests {
       for case .journal(.transition(_, _, let state, _, _)) in effects { states.append(state) }
     }
     #expect(isSame == true && states == [.backup, .master], "\(states)")
+  }
+
+  @Test(arguments: [(100, true), (200, false)])
+  func `real servers count towards what is too large to record`(services: Int, isRecorded: Bool) throws {
+    let servers = (1...10).map { "10.0.1.\($0)" }.joined(separator: ", ")
+    let entries = (1...services).map { "s\($0): { port: \($0), probe: off, servers: [\(servers)] }" }
+    let text = """
+      cluster: lab
+      key-file: key
+      nodes: { alpha: { address: 10.0.0.1 }, beta: { address: 10.0.0.2 } }
+      groups:
+        web:
+          virtual-addresses: [10.0.0.10/24 on eth0]
+          priority: { alpha: 200, beta: 100 }
+          services: { \(entries.joined(separator: ", ")) }
+      """
+    let settings = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "alpha").settings
+    #expect(FlightRecorder.supports(settings) == isRecorded)
   }
 
   @Test func `the next agent finds it, unless this one has left in order`() throws {

@@ -21,10 +21,16 @@ package final class FlightRecorder {
   package typealias Background = (@escaping @Sendable () -> Void) -> Bool
 
   /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for
-  /// seconds, which they need themselves, and to write down a reload of thousands of addresses takes the time of the
+  /// seconds, which they need themselves, and to write down a reload with thousands of entries takes the time of the
   /// lease.
   package static func supports(_ settings: ClusterSettings) -> Bool {
-    settings.groups.count <= 200 && settings.addressCount <= 2000
+    settings.groups.count <= 200 && settings.groups.map(entries).reduce(0, +) <= 2000
+  }
+
+  private static func entries(of group: GroupSettings) -> Int {
+    let servers: Int = group.services.reduce(0) { $0 + $1.servers.count }
+    let routing: Int = group.routes.count + group.rules.count
+    return group.virtualAddresses.count + routing + group.services.count + servers + group.allProbes.count
   }
 
   /// How often a checkpoint may be made.
