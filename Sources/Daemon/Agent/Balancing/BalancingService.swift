@@ -44,7 +44,7 @@ final class BalancingService: BalancerAccess {
   private let note: @Sendable (ServiceEvent) -> Void
   private let keep: @Sendable ([QuiescedServer]) -> Void
 
-  /// How often the kernel's services are reconciled. An entry removed externally is back within a second.
+  /// How often the kernel's services are reconciled. `ReviewPace` leaves some turns out if the table is large.
   private static let interval: TimeAmount = .milliseconds(500)
 
   /// - Parameters:

@@ -33,8 +33,7 @@ final class Kernel: Sendable {
 
   private struct KnownServices: Sendable {
     var groups: [GroupServices] = []
-    /// When they were looked at last.
-    var looked: Instant?
+    var pace = ReviewPace()
     /// Whether the agent is about to end, so that none may come any more.
     var isOver = false
   }
@@ -284,16 +283,13 @@ final class Kernel: Sendable {
         services.groups = groups
         table.balance(groups)
         let now = BootClock.now
-        guard services.looked.map({ now - $0 >= Self.lookInterval }) ?? true else { return }
-        services.looked = now
+        guard services.pace.isDue(at: now) else { return }
         table.reviewServices()
+        services.pace.reviewed(from: now, to: BootClock.now)
       }
       reportRouting()
     }
   }
-
-  /// Somewhat less than the time between two calls.
-  private static let lookInterval: Duration = .milliseconds(450)
 
   /// Has the kernel's sync daemon tell other directors of connections, and hear of theirs; nil for no longer.
   func synchronize(_ sync: ServiceSync?) {
