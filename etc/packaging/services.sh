@@ -13,6 +13,10 @@ invoke() {
 
 configuration=/etc/baton/baton.yaml
 stopped=/run/batond.stopped
+# The optional units that a removal has stopped. Those that are still enabled start again with the next installation.
+removed=/run/baton.removed
+
+should_run() { systemctl --quiet is-active "$1" || grep -qsxF "$1" "$removed"; }
 
 # The configurations in which this host is a witness, one a line.
 witness_files() { find /etc/baton/witness -maxdepth 2 -name '*.yaml' ! -name '.*' 2>/dev/null || true; }
@@ -103,8 +107,9 @@ after_installation() {
   elif [ -e "$configuration" ]; then
     restart_node
   fi
-  if systemctl --quiet is-active baton-witness.service; then restart_witness; fi
-  if systemctl --quiet is-active baton-web.service; then invoke restart baton-web.service; fi
+  if should_run baton-witness.service; then restart_witness; fi
+  if should_run baton-web.service; then invoke restart baton-web.service; fi
+  rm -f "$removed"
 }
 
 # Stops batond while its program is there; it hands its addresses over first.
@@ -112,6 +117,9 @@ before_removal() {
   [ -d /run/systemd/system ] || return 0
   announce stop batond /run/baton
   for directory in /run/baton-witness/*; do announce stop baton-witness "$directory"; done
+  for unit in baton-witness.service baton-web.service; do
+    if systemctl --quiet is-active "$unit"; then echo "$unit" >>"$removed"; fi
+  done
   invoke stop baton-web.service baton-witness.service batond.service baton-scripts.socket baton-scripts.service baton-helper.socket \
     baton-helper.service baton-witness-helper.socket baton-witness-helper.service baton-shutdown.service
 }

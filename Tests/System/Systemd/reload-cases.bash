@@ -85,6 +85,11 @@ is_only_witness() {
   cp -p "$LAB/alpha/root/etc/baton/key" "$directory"
   chmod 700 "$directory"
   lab_on voter systemctl start baton-witness
+  # Unlike rpm, dpkg leaves the units of a removed package enabled.
+  if [[ $1 == *.deb ]]; then
+    lab_on voter sh -c 'systemctl enable baton-web baton-witness && dpkg --remove baton'
+    install_package "$1" voter
+  fi
   process=$(lab_on voter systemctl show --property MainPID --value baton-witness)
   within 10 witness_shows 'baton_group_voters{cluster="lab",group="web"} 3'
   fails witness_shows "baton_guardian_present{"
