@@ -17,7 +17,7 @@ enum HiccupDraw {
     else { return }
     // After an operator's handover the best node may be a standby. While it is away, the second best preempts a third,
     // and if its agent restarts, it preempts.
-    guard !scenario.commands.contains(where: { if case .handover = $0 { true } else { false } }) else { return }
+    guard !scenario.commands.contains(where: isHandover) else { return }
     let host: Int = plan.best
     let others: [Int] = (0..<plan.nodes).filter { $0 != host }
     let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
@@ -32,6 +32,14 @@ enum HiccupDraw {
       }
     scenario.commands += [.advance(GroupSettings.defaultRideThrough + (plan.drain ?? .zero)), .mark]
     scenario.commands += hiccup + [.advance(.seconds(2))] + (0..<plan.groups).map { .expect(.kept(group: $0)) }
+  }
+
+  private static func isHandover(_ command: Command) -> Bool {
+    switch command {
+    case .handover, .force: true
+    case .trap(_, _, _, let deed): isHandover(deed)
+    default: false
+    }
   }
 
   /// Overlapping stalls of the master and its successor, as on a shared hypervisor.
