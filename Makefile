@@ -18,14 +18,9 @@ build-tests:
 	etc/install-dependencies test
 	swift build --build-tests
 
-# All tests but the slow ones of Tests/lanes.txt. To run some: etc/run-tests PATTERN.
+# All tests but the slow ones of Tests/lanes.txt, and those of Tests/scripts.txt. To run some: etc/run-tests PATTERN.
 test: build-tests
-	etc/run-tests $(TESTS)
-	Tests/key-pairs .build/debug/baton
-	etc/hooks-test
-	etc/manual-test .build/debug/baton
-	Tests/System/Clouds/run .build/debug "contract: moves, (floating|alias)"
-	promtool test rules etc/prometheus/baton.test.yml
+	etc/run-tests --scripts Tests/scripts.txt $(TESTS)
 
 # The slow tests. Some need MySQL and release 0.1.0: MYSQLD=PATH and PREVIOUS=DIRECTORY name them if they are there already.
 test-slow: build-tests
@@ -37,6 +32,11 @@ test-slow: build-tests
 test-seeds:
 	etc/install-dependencies
 	Tests/seeds
+
+# Runs each `failover-drill measure` briefly. CASES=PATTERN runs those whose names contain it.
+test-measurements: programs
+	etc/install-dependencies test
+	Tests/measurements .build/release/failover-drill "$(CASES)"
 
 # Tries the service under the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a package,
 # PROGRAMS=DIRECTORY programs that are built already; CASES=PATTERN runs the cases whose names contain it.
@@ -122,7 +122,7 @@ test-upgrade: programs
 
 # Everything that there is to try on one machine, in the parts of Tests/parts.txt. It takes some hours, and resumes where it was stopped.
 # PARTS="page kernel-.*" runs some, and KEEP=1 does not repeat what has passed with other sources.
-.PHONY: test-summary list-parts test-slow test-seeds mutate
+.PHONY: test-summary list-parts test-slow test-seeds test-measurements mutate
 test-all:
 	etc/install-dependencies check
 	etc/test-all $(if $(KEEP),--keep) --settings "$(filter-out PARTS=% KEEP=%,$(subst \ ,_,$(MAKEOVERRIDES)))" $(PARTS:%='%')
