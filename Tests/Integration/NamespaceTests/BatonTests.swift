@@ -27,13 +27,11 @@ struct BatonTests {
     return String(bundle[..<(bundle.lastIndex(of: "/") ?? bundle.startIndex)])
   }
 
-  /// Scenarios that last for seconds, or that vary another one.
-  static let further: [Scenario] = [.quiet, .hangAgent, .failedProbe, .cable, .loss30, .loss50, .attack]
+  /// One scenario for each way in which an address moves: by the agent's word, by the guardian's, and by silence.
+  static let basic: [Scenario] = [.stop, .killAgent, .powerOff]
+  static let further: [Scenario] = Scenario.allCases.filter { $0 != .stress && !basic.contains($0) }
 
-  @Test(
-    "A pair of daemons comes through",
-    arguments: Scenario.allCases.filter { $0 != .stress && !further.contains($0) }
-  )
+  @Test("A pair of daemons comes through", arguments: basic)
   func comesThrough(scenario: Scenario) throws { try expectWithinBudget(scenario) }
 
   @Test("It comes through the further scenarios", arguments: further)
