@@ -68,6 +68,11 @@ struct KeptConfigurationTests {
     #expect(try !release.configuration("every-key.yaml").settings.pingsVIP)
   }
 
+  @Test(arguments: Release.since("0.3.0")) func `each node's own keys of 0.3.0 are read`(release: Release) throws {
+    #expect(try release.configuration("hiccups.yaml").settings.timeout == .seconds(2))
+    #expect(try release.configuration("bgp.yaml").settings.bgp?.outbid == .asPath)
+  }
+
   /// An unknown key is a mistake, so a key in a file that is read is one that the code has.
   @Test(arguments: Release.all) func `each key is in a file that is read`(release: Release) throws {
     var used: Set<[String]> = []

@@ -33,7 +33,8 @@ struct KeptNameTests {
     let filter = EventFilter(group: "web", kind: "peer", node: "beta", from: .now, until: .now)
     let earlier = EventFilter(before: EventPosition(time: .now, sequence: 1))
     let commands: [Command] = [
-      .status(group: "web", watch: true), .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
+      .status(group: "web", watch: true), .handover(group: "web", to: "beta", force: true),
+      .maintenance(on: true, forSeconds: 60),
       .events(since: 1, limit: 1, follow: true, matching: filter), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),

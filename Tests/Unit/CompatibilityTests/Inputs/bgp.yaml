@@ -38,3 +38,5 @@ groups:
     mode: anycast
     bgp: true
     virtual-addresses: [203.0.113.53/32 on lo]
+    when-all-fail: keep
+    probes: { dns: { tcp: 127.0.0.1:53 } }

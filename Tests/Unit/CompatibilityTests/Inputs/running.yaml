@@ -24,3 +24,12 @@ groups:
     priority: { alpha: 100, beta: 200 }
     services:
       http: { port: 80, servers: [192.0.2.31, 192.0.2.32] }
+  cache:
+    virtual-addresses: [192.0.2.40/24 on eth0]
+    priority: { alpha: 200, beta: 100 }
+    probes:
+      redis: { redis: 127.0.0.1:6379, role: primary }
+  site:
+    virtual-addresses: [192.0.2.50/24 on eth0]
+    priority: { alpha: 100, beta: 200 }
+    handover-only: alpha
