@@ -19,7 +19,8 @@ struct UpgradeCommand: ParsableCommand {
       again after the upgrade.
 
       After each step the best host must hold the address again, all others must stand ready, and `baton status` must name \
-      the release of each host.
+      the release of each host. A restart may keep the client out for 2 ms longer than the baseline, which is the older \
+      release restarted into itself just before. A killed process has the budget of the scenario kill-agent.
 
       Exit status: 0 everything within its budget, 1 something was not, 2 something was not judged or could not run, or the \
       command line was wrong.

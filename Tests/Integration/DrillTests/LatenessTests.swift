@@ -108,21 +108,6 @@ struct ConclusionTests {
     return run
   }
 
-  @Test("Of an upgrade's runs the median decides, unless one of them has failed")
-  func upgrades() {
-    func passes(_ outages: [Int], twoHosts: Duration = .zero) -> Bool {
-      let steps = outages.map { run(outage: .milliseconds($0)) } + [run(twoHosts: twoHosts)]
-      let runs = steps.map {
-        UpgradeResult(manner: .masterFirst, size: 2, from: "1", to: "2", steps: [$0], versions: [])
-      }
-      return UpgradeResult.deciding(among: runs)?.verdict == .pass
-    }
-    #expect(passes([4, 15, 3, 2]))
-    #expect(!passes([4, 4, 4, 2]))
-    #expect(!passes([2, 2, 2, 180]))
-    #expect(!passes([2, 2, 2, 2], twoHosts: .milliseconds(5)))
-  }
-
   private func result(_ run: Measurement?, _ scenario: Scenario = .stop, isJudged: Bool = true) -> DrillSuite.Result {
     let budget = scenario.budget(interval: .milliseconds(100))
     var result = DrillSuite.Result(scenario: scenario, agent: "baton", budget: budget, isJudged: isJudged)

@@ -25,21 +25,22 @@ package struct Upgrade: Sendable {
     /// Whether it concerns each host, so that it is another thing with more of them.
     package var isForAll: Bool { self == .standbyFirst || self == .masterFirst }
 
-    /// What clients may notice of it.
-    var budget: Budget {
+    /// How the older release is restarted into itself for comparison; nil where a process is killed, which has its own budget.
+    var baseline: Manner? {
       switch self {
-      case .standbyFirst, .masterFirst, .newKey: Budget(worst: .milliseconds(3))
-      case .guardianKilled, .agentKilled: Scenario.killAgent.budget(interval: ClusterSettings.defaultInterval)
+      case .standbyFirst, .newKey: .standbyFirst
+      case .masterFirst: .masterFirst
+      case .guardianKilled, .agentKilled: nil
       }
     }
   }
 
   /// The way.
-  package let manner: Manner
+  package private(set) var manner: Manner
   /// The older release.
   package let old: Release
   /// The later release.
-  package let new: Release
+  package private(set) var new: Release
   /// How many hosts there are, 2 or 3.
   package var size = 2
   /// A line of the configuration that only the later release understands; for `newKey`.
@@ -73,18 +74,29 @@ package struct Upgrade: Sendable {
 
   /// One run, or another in its place where this machine was too busy to judge.
   private func judgedRun(_ workspace: Workspace) throws(DrillError) -> [UpgradeResult] {
-    var passages = try runOnce(workspace)
+    let baseline: Duration? = try measureBaseline(workspace)
+    var passages = try runOnce(workspace, baseline: baseline)
     for _ in 0..<Self.furtherRuns {
       guard passages.contains(where: { if case .notJudged = $0.verdict { true } else { false } }) else { break }
       narrate("not judged yet, because this machine was busy; once more")
-      passages = try runOnce(workspace)
+      passages = try runOnce(workspace, baseline: baseline)
     }
     return passages
   }
 
   private static let furtherRuns = 3
 
-  private func runOnce(_ workspace: Workspace) throws(DrillError) -> [UpgradeResult] {
+  /// The outage when the older release is restarted into itself, which is what this machine takes for a planned move just now.
+  /// Of the two ways the faster one counts, so that one slow move does not widen the budget.
+  private func measureBaseline(_ workspace: Workspace) throws(DrillError) -> Duration? {
+    guard let manner = manner.baseline else { return nil }
+    var restart = self
+    (restart.manner, restart.new) = (manner, old)
+    restart.narrate = { [narrate] in narrate("baseline: \($0)") }
+    return try restart.runOnce(workspace, baseline: nil).map(\.outage).min()
+  }
+
+  private func runOnce(_ workspace: Workspace, baseline: Duration?) throws(DrillError) -> [UpgradeResult] {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let bench = try Bench(
@@ -120,7 +132,8 @@ package struct Upgrade: Sendable {
         from: from.version,
         to: to.version,
         steps: measurements,
-        versions: steps.reduce(into: []) { $0.formUnion($1.versions) }
+        versions: steps.reduce(into: []) { $0.formUnion($1.versions) },
+        baseline: baseline
       )
     }
   }
