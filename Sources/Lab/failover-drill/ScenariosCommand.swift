@@ -39,7 +39,9 @@ struct ScenariosCommand: ParsableCommand {
 
       With --surroundings there are no budgets for outages. Baton and keepalived run at their defaults, and Baton misses \
       a row if it breaks a connection that keepalived keeps, keeps a client out for over 20 ms longer, has two masters \
-      where keepalived has one, or does not serve a client that reconnects from its old port within 200 ms.
+      where keepalived has one, or does not serve a client that reconnects from its old port within 200 ms. \
+      Connections and waits do not count where keepalived alone has two masters or breaks a connection. A known miss \
+      is accepted up to its ceiling, and the report gives the reason.
 
       Exit status: 0 everything was judged and within its budget, 1 a budget was missed, 2 something was not judged, \
       the drill could not run, or the command line was wrong.

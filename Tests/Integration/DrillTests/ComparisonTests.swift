@@ -8,6 +8,7 @@ import Testing
 @Suite("The verdict in surroundings")
 struct ComparisonTests {
   private func client(
+    _ kind: RunOutcome.Client.Kind = .busy,
     kept: Bool? = true,
     served: Bool = true,
     wait: Int = 0,
@@ -18,6 +19,7 @@ struct ComparisonTests {
   ) -> RunOutcome {
     let client = RunOutcome.Client(
       name: "the client",
+      kind: kind,
       isKept: kept,
       isServed: served,
       wait: Reading(measured: .milliseconds(wait), certain: .milliseconds(wait - late)),
@@ -94,6 +96,76 @@ struct ComparisonTests {
     #expect(row((slow, theirs), in: .serviceCrash).verdict == .pass)
   }
 
+  @Test("Waits and connections do not count where keepalived alone has two masters or breaks a connection")
+  func trades() {
+    var (split, slow) = (client(), client(kept: false, wait: 3_000))
+    split.twoMasters = .seconds(5)
+    #expect(row((slow, split)).word == "pass")
+    #expect(row((client(wait: 200), client(kept: false))).word == "pass")
+    #expect(row((slow, client(kept: false))).word == "MISSED")
+    #expect(row((slow, split), (slow, client())).word == "MISSED")
+    slow.twoMasters = .seconds(1)
+    #expect(row((slow, split)).word == "MISSED")
+  }
+
+  @Test("Keepalived's harm excuses no lockout, no slow reconnect and no second master")
+  func noTrades() {
+    var split = client()
+    split.twoMasters = .seconds(5)
+    #expect(row((client(kept: false, served: false), split)).word == "MISSED")
+    #expect(row((client(kept: false, reconnect: 201), split)).word == "MISSED")
+    #expect(row((split, client(kept: false))).word == "MISSED")
+  }
+
+  private func accepting(_ ceilings: [Miss.Harm: Duration], _ ours: RunOutcome) -> Comparison {
+    var known = row((ours, client(ours.clients[0].kind)))
+    known.accepted = [AcceptedMiss(incident: .stop, ceilings: ceilings, reason: "It is known.")]
+    return known
+  }
+
+  @Test("An accepted miss passes up to its ceiling, and a worse one fails")
+  func ceilings() throws {
+    let ceilings: [Miss.Harm: Duration] = [.wait(.busy): .milliseconds(500), .twoMasters: .milliseconds(100)]
+    let (known, worse) = (accepting(ceilings, client(wait: 500)), accepting(ceilings, client(wait: 501)))
+    #expect(known.word == "accepted" && MatrixReport([known]).status == 0)
+    #expect(try MatrixReport([known]).json().contains("the client was kept out for 500 ms"))
+    #expect(worse.word == "MISSED" && MatrixReport([known, worse]).status == 1)
+    #expect(worse.verdict.reasons.first?.hasSuffix("501 ms is over the ceiling of 500 ms") == true)
+    #expect(accepting(ceilings, client(wait: 510, late: 30)).word == "not judged")
+    #expect(accepting(ceilings, client()).word == "pass")
+
+    var split = client()
+    split.twoMasters = .milliseconds(100)
+    #expect(accepting(ceilings, split).word == "accepted")
+    split.twoMasters = .milliseconds(101)
+    #expect(accepting(ceilings, split).word == "MISSED")
+  }
+
+  @Test("A new miss fails beside an accepted one: another harm, another client, or a run that failed")
+  func newMisses() {
+    let ceilings: [Miss.Harm: Duration] = [.wait(.busy): .milliseconds(500)]
+    #expect(accepting(ceilings, client(kept: false, wait: 400)).verdict == .missed(["the client lost its connection"]))
+    #expect(accepting(ceilings, client(.idle, wait: 400)).word == "MISSED")
+    var failed = accepting(ceilings, client(wait: 400))
+    failed.failures = ["alpha does not become master"]
+    #expect(failed.word == "MISSED")
+  }
+
+  @Test("A miss is accepted only in its own scenario and surroundings", arguments: AcceptedMiss.all)
+  func scope(entry: AcceptedMiss) {
+    for place in Surroundings.allCases {
+      let incidents: [Incident] = Incident.allCases.filter { Comparison(place, $0).accepted.contains(entry) }
+      #expect(incidents == (entry.surroundings.contains(place) ? [entry.incident] : []))
+    }
+  }
+
+  @Test("Only a row that is missed for waits alone gets further runs")
+  func onlySlow() {
+    #expect(row((client(wait: 200), client())).isOnlySlow)
+    #expect(!row((client(kept: false, wait: 200), client())).isOnlySlow)
+    #expect(!row((client(), client())).isOnlySlow)
+  }
+
   @Test("A late machine leaves a row unjudged, but never excuses two masters")
   func lateness() {
     #expect(row((client(wait: 40, late: 30), client())).verdict.word == "not judged")
@@ -118,7 +190,7 @@ struct ComparisonTests {
     #expect(MatrixReport([row()]).status == 2)
     let report = MatrixReport([passed, impossible, failed])
     #expect(report.status == 1)
-    #expect(report.text.hasSuffix("1 of 3 rows passed, 1 missed, 1 not judged."))
+    #expect(report.text.hasSuffix("1 of 3 rows passed, 0 of them with accepted misses; 1 missed, 1 not judged."))
     #expect(try report.json().contains("\"passed\" : false"))
   }
 
@@ -132,7 +204,7 @@ struct ComparisonTests {
     ]
     let logs = ObserverLogs(
       newConnections: [],
-      lasting: [("busy", exchanges)],
+      lasting: [("busy", .busy, exchanges)],
       answers: AnswerLog(questions: [], period: .milliseconds(5)),
       window: at(950)..<at(2_000)
     )

@@ -78,7 +78,7 @@ struct IncidentRun: Sendable {
     MonotonicClock.sleep(until: begin + incident.observation)
     if incident.forcesTakeover { try awaitTakeover(in: pair, since: begin, watch) }
     for client in clients { client.askLast(until: MonotonicClock.now + Self.patience) }
-    let lasting = clients.map { (name: $0.name, exchanges: $0.finish()) }
+    let lasting = clients.map { (name: $0.name, kind: $0.kind, exchanges: $0.finish()) }
     Precedence.take(0)
     var opened: [(name: String, log: ClientLog)] = []
     for (address, prober) in zip(site.destinations, probers) {

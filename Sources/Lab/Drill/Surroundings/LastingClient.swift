@@ -24,6 +24,7 @@ final class LastingClient: Sendable {
   }
 
   let name: String
+  let kind: RunOutcome.Client.Kind
   private let exchanges = Mutex<[Exchange]>([])
   private let deadline = Mutex<Instant?>(nil)
   private let worker = Mutex<Worker?>(nil)
@@ -33,7 +34,8 @@ final class LastingClient: Sendable {
   /// - Parameter pause: The time between an answer and the next request; nil for an idle client, which asks only on a new
   ///   connection and at the end.
   init(to address: String, from port: UInt16, pause: Duration?, in namespace: String) throws(DrillError) {
-    name = "the \(pause == nil ? "idle" : "busy") client of \(address)"
+    kind = pause == nil ? .idle : .busy
+    name = "the \(kind) client of \(address)"
     guard let server = IPAddress(address) else { throw DrillError("connect to", address, "not an IP address") }
     let worker = try Worker(in: namespace, realtimePriority: Precedence.client) { [self] in
       var connection = Connection(server: server, port: port) { self.isOverdue }

@@ -22,6 +22,8 @@ package struct Matrix {
 
   /// How many further runs a row gets while the machine's own lateness prevents a verdict.
   private static let retries = 2
+  /// How many runs a row gets that is missed for a wait. One late packet costs TCP 200 ms, so a single run says little.
+  private static let runsForMedian = 3
   private static let processors: Int = ProcessorWatch.processors.count
   /// How many rows run at a time, each in two labs.
   private static let width: Int = min(3 * processors, 12)
@@ -45,6 +47,11 @@ package struct Matrix {
     }
     let possible: [Int] = rows.indices.filter { rows[$0].obstacles.isEmpty }
     for _ in 0..<repeats { try run(possible, of: &rows, workspace, narrate) }
+    let slow: [Int] = repeats < Self.runsForMedian ? possible.filter { rows[$0].isOnlySlow } : []
+    for index in slow {
+      narrate("\(rows[index].name): again, for the median: \(rows[index].verdict.reasons.joined(separator: "; "))")
+    }
+    for _ in repeats..<max(repeats, Self.runsForMedian) { try run(slow, of: &rows, workspace, narrate) }
     for _ in 0..<Self.retries {
       let open: [Int] = possible.filter { if case .notJudged = rows[$0].verdict { true } else { false } }
       for index in open {
@@ -74,7 +81,7 @@ package struct Matrix {
         let results = try observe(batch.flatMap { runs(of: rows[$0]) }, underLoad: isBusy, workspace)
         for (place, index) in batch.enumerated() {
           rows[index].add(baton: results[2 * place], keepalived: results[2 * place + 1])
-          narrate("\(rows[index].name): \(rows[index].verdict.word)")
+          narrate("\(rows[index].name): \(rows[index].word)")
         }
       }
     }

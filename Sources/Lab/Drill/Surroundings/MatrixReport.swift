@@ -24,7 +24,7 @@ package struct MatrixReport {
     )
     var remarks: [String] = []
     for (row, verdict) in zip(rows, verdicts) {
-      table.add([row.surroundings.rawValue, row.incident.rawValue] + Self.cells(of: row) + [verdict.word])
+      table.add([row.surroundings.rawValue, row.incident.rawValue] + Self.cells(of: row) + [row.word])
       remarks += verdict.reasons.map { "\(verdict.word) \(row.name): \($0)" }
     }
     let legend: [String] = [
@@ -33,8 +33,9 @@ package struct MatrixReport {
       "Reconnect: from a reset to the answer on a new connection from the same port.",
     ]
     let conclusion =
-      "\(passed) of \(rows.count) rows passed, \(missed) missed, \(rows.count - passed - missed) not judged."
-    let parts: [[String]] = [table.lines, legend, summary.lines, remarks, [conclusion]]
+      "\(passed) of \(rows.count) rows passed, \(rows.count(where: \.isAccepted)) of them with accepted misses; "
+      + "\(missed) missed, \(rows.count - passed - missed) not judged."
+    let parts: [[String]] = [table.lines, legend, summary.lines, acceptances, remarks, [conclusion]]
     return parts.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") }.joined(separator: "\n\n")
   }
 
@@ -45,6 +46,7 @@ package struct MatrixReport {
         scenario: row.incident.rawValue,
         verdict: verdict.word.lowercased(),
         reasons: verdict.reasons,
+        accepted: row.isAccepted ? row.misses.map(\.text) : [],
         runs: row.runs.map { ["baton": Document.Run($0.baton), "keepalived": Document.Run($0.keepalived)] }
       )
     }
@@ -63,6 +65,16 @@ package struct MatrixReport {
   private var passed: Int { verdicts.count { $0 == .pass } }
 
   private var missed: Int { verdicts.count { if case .missed = $0 { true } else { false } } }
+
+  /// A line for each accepted miss, with the number of rows that needed it. One that none needs any more should be removed.
+  private var acceptances: [String] {
+    AcceptedMiss.all.compactMap { entry in
+      let concerned: [Comparison] = rows.filter { $0.accepted.contains(entry) }
+      let count: Int = concerned.count { $0.isAccepted && $0.misses.contains { entry.ceilings[$0.harm] != nil } }
+      let line = "accepted in \(count) of \(concerned.count) rows of \(entry.incident.rawValue): \(entry.reason)"
+      return concerned.isEmpty ? nil : line
+    }
+  }
 
   /// One line for each surroundings.
   private var summary: TextTable {
@@ -105,6 +117,7 @@ private struct Document: Encodable {
     let scenario: String
     let verdict: String
     let reasons: [String]
+    let accepted: [String]
     let runs: [[String: Run]]
   }
 

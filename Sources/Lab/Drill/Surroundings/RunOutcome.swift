@@ -7,7 +7,13 @@ import Testbed
 package struct RunOutcome: Sendable {
   /// What one client went through.
   package struct Client: Sendable {
+    /// How a client uses its connections.
+    package enum Kind: Sendable {
+      case new, idle, busy
+    }
+
     package let name: String
+    package let kind: Kind
     /// Whether its connection outlived the run; nil for the client that opens a new one for each request.
     package var isKept: Bool?
     /// Whether it was served at the end.
@@ -31,7 +37,7 @@ package struct RunOutcome: Sendable {
 struct ObserverLogs: Sendable {
   /// By the name of the client.
   let newConnections: [(name: String, log: ClientLog)]
-  let lasting: [(name: String, exchanges: [LastingClient.Exchange])]
+  let lasting: [(name: String, kind: RunOutcome.Client.Kind, exchanges: [LastingClient.Exchange])]
   let answers: AnswerLog
   /// From the fault to the end.
   let window: Range<Instant>
@@ -39,16 +45,16 @@ struct ObserverLogs: Sendable {
   /// - Parameter machine: When the drill's machine was late.
   func outcome(on machine: Lateness) -> RunOutcome {
     let opening: [RunOutcome.Client] = newConnections.map { name, log in
-      var client = RunOutcome.Client(name: name)
+      var client = RunOutcome.Client(name: name, kind: .new)
       client.isServed = log.attempts.suffix(20).contains(where: \.succeeded)
       client.wait = Reading(longestOf: log.outages.filter { $0.upperBound > window.lowerBound }, lateness: machine)
       return client
     }
-    let staying: [RunOutcome.Client] = lasting.map { name, all in
+    let staying: [RunOutcome.Client] = lasting.map { name, kind, all in
       let exchanges: [LastingClient.Exchange] = all.filter { $0.ended > window.lowerBound }
       let reconnects: [Range<Instant>] = exchanges.compactMap { exchange in exchange.reset.map { $0..<exchange.ended } }
       let slowest: [LastingClient.Exchange] = exchanges.sorted { $0.ended - $0.began > $1.ended - $1.began }
-      var client = RunOutcome.Client(name: name)
+      var client = RunOutcome.Client(name: name, kind: kind)
       client.isServed = exchanges.last?.isAnswered ?? false
       client.isKept = client.isServed && reconnects.isEmpty
       client.wait = Reading(longestOf: slowest.prefix(10).map { $0.began..<$0.ended }, lateness: machine)
