@@ -113,6 +113,7 @@ let package = Package(
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("BGP", ["Base"]),
     core.library("Cloud", ["Base", "Settings"]),
+    core.library("Outages", ["Base", "Election", "Health"]),  // who measures which outage
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.
@@ -147,7 +148,7 @@ let package = Package(
       "Journal",
       [
         "Balancing", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
-        "Health", "LinuxNetwork", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
+        "Health", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library(
@@ -161,8 +162,8 @@ let package = Package(
       "Agent",
       [
         "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
-        "Election", "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings",
-        "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
+        "Election", "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording",
+        "Settings", "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library("Speaker", ["Base", "BGP", "CLinux", "System"]),
@@ -208,7 +209,8 @@ let package = Package(
     ),
     lab.library(
       "Simulation",
-      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Settings", "Supervision", "Wire"]
+      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Outages", "Settings", "Supervision", "Wire"],
+      embedding: ["Judge/exceptions.txt"]
     ),
     lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),
     lab.library(
@@ -228,7 +230,7 @@ let package = Package(
       "CompatibilityTests",
       [
         "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "Election",
-        "Guardian", "Journal", "Probes", "StatusServer", "System", "Wire",
+        "Guardian", "Journal", "Outages", "Probes", "StatusServer", "System", "Wire",
       ],
       exclude: ["Inputs", "Releases", "keep-release"]
     ),
@@ -244,7 +246,7 @@ let package = Package(
       "DocumentTests",
       [
         "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
-        "Election", "Guardian", "Health", "Journal", "Probes", "Settings", "System", "Wire",
+        "Election", "Guardian", "Health", "Journal", "Outages", "Probes", "Settings", "System", "Wire",
       ]
     ),
     unit.tests(
@@ -259,6 +261,7 @@ let package = Package(
       ["Base", "ConfigFile", "KeepalivedImport"],
       exclude: ["Samples", "words-in-use.tsv"]
     ),
+    unit.tests("OutagesTests", ["Base", "Election", "Health", "Outages"]),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
     unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings"]),

@@ -4,6 +4,7 @@
 import Base
 import Control
 import Election
+import Health
 import NIOCore
 import Settings
 
@@ -171,12 +172,4 @@ package final class JournalService: Sendable {
 
   /// When the verdict of each probe here last changed.
   package var probeChanges: [ProbeName: Timestamp] { state.value.probeChanges }
-}
-
-/// A probe, by name.
-package struct ProbeName: Hashable, Sendable {
-  package let group: String
-  package let probe: String
-
-  package init(group: String, probe: String) { (self.group, self.probe) = (group, probe) }
 }

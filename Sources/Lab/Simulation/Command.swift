@@ -59,6 +59,8 @@ package enum Command: Hashable, Sendable {
   case cut([Int], [Int], path: Int?, bothWays: Bool)
   /// A cut of heartbeats alone, on all paths, as by a firewall: pings get through.
   case block([Int], [Int], bothWays: Bool)
+  /// The switch drops all of a host's frames, also those of clients, routers and the arbiter. Its carrier stays.
+  case isolate(Int, Bool)
   case heal
   /// Sets the weather, of all routes, of those from one host to another, or of one path's.
   case weather(from: Int?, to: Int?, path: Int?, Weather)
@@ -81,6 +83,11 @@ package enum Command: Hashable, Sendable {
 
   // An attacker on the wire, without the key.
   case attack(Attack, on: Int, count: Int)
+
+  /// Begins a fault that ends by itself. The first one begins the history that `judge` looks back on.
+  case inflict(Fault, on: Victim)
+  /// Waits for the faults to end and the cluster to settle, and then judges the history by the five properties.
+  case judge
 
   /// Ends everything that is wrong, and has every agent run.
   case calm
@@ -150,6 +157,8 @@ package enum Command: Hashable, Sendable {
     case refusing(Duration)
     /// No hook exits. `isTold` says whether the timeout is reported.
     case hanging(isTold: Bool)
+    /// `master` restarts the services, which takes this long.
+    case restarting(Duration)
   }
 
   /// How the local service is.
@@ -159,10 +168,16 @@ package enum Command: Hashable, Sendable {
     case erratic
     /// The service is unhealthy, but probes pass and fail in alternating streaks.
     case flapping
+    /// It accepts connections and never answers.
+    case hung
+    /// It answers with an error, as a proxy does whose backend is down.
+    case erring
   }
 
   /// A change of the configuration.
   package enum Change: Hashable, Sendable {
+    /// The file gets another comment.
+    case comment
     case priority(of: Int, Int)
     case interval(Duration)
     case preempt(Bool)
@@ -234,11 +249,13 @@ package enum Command: Hashable, Sendable {
       .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _), .session(let host, _, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
       .handover(let host, _, _), .force(let host, _, _), .database(let host, _, _),
-      .maintenance(let host, _, _),
+      .maintenance(let host, _, _), .isolate(let host, _),
       .upgrade(let host, _), .attack(_, let host, _):
       host
     case .reload(let host, _): host
-    case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .connect, .calm, .mark, .expect, .await: nil
+    case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .connect, .calm, .mark, .expect, .await, .inflict,
+      .judge:
+      nil
     }
   }
 }

@@ -96,6 +96,8 @@ extension Command {
     case "heal": .heal
     case "calm": .calm
     case "mark": .mark
+    case "judge": .judge
+    case "inflict": Fault(&words).flatMap { fault in Victim(&words).map { .inflict(fault, on: $0) } }
     case "connect": words.group().flatMap { group in words.span().map { .connect(group: group, $0) } }
     case "weather": weather(&words)
     case "cut": cut(&words)
@@ -131,6 +133,7 @@ extension Command {
       guard let interface = words.take(), let isUp = words.isOn() else { return nil }
       return .link(host, interface: String(interface), isUp: isUp)
     case "addresses": return words.isOn().map { .ownAddresses(host, areThere: $0) }
+    case "isolate": return words.isOn().map { .isolate(host, $0) }
     case "unknown-macs": return words.isOn().map { .unknownMACs(host, $0) }
     case "kernel": return KernelFault(&words).map { .kernel(host, $0) }
     case "drain-fault": return words.choice(DrainFault.self).map { .drainFault(host, $0) }
@@ -231,6 +234,7 @@ extension Command.Hooks {
     switch words.take() {
     case "quick": guard let span = words.span() else { return nil }; self = .quick(span)
     case "refuse": guard let span = words.span() else { return nil }; self = .refusing(span)
+    case "restart": guard let span = words.span() else { return nil }; self = .restarting(span)
     case "hang": self = .hanging(isTold: true)
     case "lost": self = .hanging(isTold: false)
     default: return nil
@@ -241,6 +245,7 @@ extension Command.Hooks {
 extension Command.Change {
   fileprivate init?(_ words: inout Words) {
     switch words.take() {
+    case "comment": self = .comment
     case "priority":
       guard let host = words.host(), let priority = words.number() else { return nil }
       self = .priority(of: host, priority)

@@ -31,6 +31,7 @@ extension Command: CustomStringConvertible {
     case .deleteAddress(let host, let group): "delete \(name(host)) \(Plan.groupName(group))"
     case .hooks(let host, .quick(let span)): "hooks \(name(host)) quick \(span.spelled)"
     case .hooks(let host, .refusing(let span)): "hooks \(name(host)) refuse \(span.spelled)"
+    case .hooks(let host, .restarting(let span)): "hooks \(name(host)) restart \(span.spelled)"
     case .hooks(let host, .hanging(let isTold)): "hooks \(name(host)) \(isTold ? "hang" : "lost")"
     case .probe(let host, let group, let probe, let service, let asker):
       "probe \(name(host)) \(Plan.groupName(group)) \(probe) \(service.rawValue)"
@@ -38,7 +39,10 @@ extension Command: CustomStringConvertible {
     case .cut(let some, let others, let path, let bothWays):
       "cut \(names(some)) \(bothWays ? "|" : ">") \(names(others))" + (path.map { " path \($0)" } ?? "")
     case .block(let some, let others, let bothWays): "block \(names(some)) \(bothWays ? "|" : ">") \(names(others))"
+    case .isolate(let host, let isOn): "isolate \(name(host)) \(isOn ? "on" : "off")"
     case .heal: "heal"
+    case .inflict(let fault, let victim): "inflict \(fault) on \(victim)"
+    case .judge: "judge"
     case .arbiter(.cut(let host)): "arbiter cut \(name(host))"
     case .arbiter(.heal): "arbiter heal"
     case .arbiter(.slow(let span)): "arbiter slow \(span.spelled)"
@@ -87,6 +91,7 @@ extension Command.KernelFault: CustomStringConvertible {
 extension Command.Change: CustomStringConvertible {
   package var description: String {
     switch self {
+    case .comment: "comment"
     case .priority(let host, let priority): "priority \(Plan.names[host]) \(priority)"
     case .interval(let interval): "interval \(interval.spelled)"
     case .preempt(let isOn): "preempt \(isOn ? "on" : "off")"

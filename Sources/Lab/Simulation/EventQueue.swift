@@ -21,6 +21,13 @@ enum Happening {
   indirect case input(Input, host: Int, incarnation: Int)
   /// The probes of an agent are due.
   case probes(host: Int, incarnation: Int)
+  /// A timer of a group's prober fires.
+  case prober(Prober.Timer, group: Int, host: Int, incarnation: Int)
+  /// A hook begins to restart the services of its host, and they are back.
+  case serviceRestarts(host: Int, incarnation: Int, Duration)
+  case serviceReturns(host: Int)
+  /// An inflicted fault begins or goes on.
+  indirect case fault(Injector.Step)
   /// A guardian is run, and reads what there is for it.
   case guardian(host: Int)
   /// A guardian's timer fires, if it is still the newest.

@@ -1,5 +1,6 @@
-// Hiccups: in some histories the file has a `heartbeat.timeout`, and some end with a host that is away for a moment, which must break no
-// connection. Drawn from dice of their own, so that the rest of a history is as it would be without.
+// In some histories the file has a `heartbeat.timeout`, and some end with a hiccup, which the judge looks at like a
+// history of the sweep. It may hit any host, in any situation. The dice are its own, so that the rest of a history is
+// as it would be without.
 
 import Base
 import Settings
@@ -11,44 +12,42 @@ enum HiccupDraw {
     var dice = Dice(seed: scenario.seed, for: "hiccups")
     let plan: Plan = scenario.lastPlan
     if dice.chance(0.1) { scenario.plan.beats = dice.pick([2, 4, 10], else: 2) }
-    // Ride-through is on by default, and a longer interval would leave the hiccup unnoticed.
-    guard dice.chance(0.4), plan.preempt, plan.hasGate, !plan.hasHooks, !plan.isAnycast,
-      plan.interval <= .milliseconds(200)
-    else { return }
-    // After an operator's handover the best node may be a standby. While it is away, the second best preempts a third,
-    // and if its agent restarts, it preempts.
-    guard !scenario.commands.contains(where: isHandover) else { return }
-    let host: Int = plan.best
-    let others: [Int] = (0..<plan.nodes).filter { $0 != host }
-    let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
-    let hiccup: [Command] =
-      switch dice.number(0...6) {
-      case 0: [.pause(host, span), .advance(span)]
-      case 1: [.suspend(host, span), .advance(span)]
-      case 2: [.freeze(host, span), .advance(span)]
-      case 3: [.crash(host), .advance(span / 2), .start(host)]
-      case 4, 5: storm(among: [host] + others.prefix(1), &dice)
-      default: [.cut([host], others, path: nil, bothWays: true), .advance(span), .heal]
-      }
-    scenario.commands += [.advance(GroupSettings.defaultRideThrough + (plan.drain ?? .zero)), .mark]
-    scenario.commands += hiccup + [.advance(.seconds(2))] + (0..<plan.groups).map { .expect(.kept(group: $0)) }
+    // A longer interval would leave the hiccup unnoticed, and an anycast group has no place to keep.
+    guard dice.chance(0.4), plan.hasGate, !plan.isAnycast, plan.interval <= .milliseconds(200) else { return }
+    let rest: Duration = GroupSettings.defaultRideThrough + (plan.drain ?? .zero)
+    scenario.commands.append(.advance(rest))
+    if plan.hasHooks, plan.hasProbes, dice.chance(0.3) {
+      scenario.commands += (0..<plan.nodes).map { .hooks($0, .restarting(.milliseconds(300))) }
+    }
+    if dice.chance(0.5) {
+      scenario.commands += dice.pick(Situation.allCases, else: .steady).change(in: plan, rest: rest) ?? []
+    }
+    scenario.commands += hiccup(in: plan, &dice) + [.judge]
   }
 
-  private static func isHandover(_ command: Command) -> Bool {
-    switch command {
-    case .handover, .force: true
-    case .trap(_, _, _, let deed): isHandover(deed)
-    default: false
+  private static func hiccup(in plan: Plan, _ dice: inout Dice) -> [Command] {
+    let span: Duration = dice.span(.zero...dice.pick([.milliseconds(400), .milliseconds(2500)], else: .zero)).rounded
+    let victim: Victim = dice.chance(0.6) ? .role(.master) : .host(dice.number(0...plan.nodes - 1))
+    switch dice.number(0...7) {
+    case 0: return [.inflict(Fault(.stall, span), on: victim)]
+    case 1: return [.inflict(Fault(.suspend, span), on: victim)]
+    case 2: return [.inflict(Fault(.pause, span), on: victim)]
+    case 3: return [.inflict(Fault(.kill), on: victim)]
+    case 4, 5: return storm(among: Array((0..<plan.nodes).shuffled(using: &dice).prefix(2)), &dice)
+    case 6 where plan.hasProbes:
+      let order: Victim.Role = dice.pick([.all, .allMasterFirst, .allMasterLast], else: .all)
+      return [.inflict(Fault(.errors, span), on: .role(order))]
+    default: return [.inflict(Fault(.cut, span), on: victim)]
     }
   }
 
-  /// Overlapping stalls of the master and its successor, as on a shared hypervisor.
+  /// Overlapping stalls of two hosts, as on a shared hypervisor.
   private static func storm(among hosts: [Int], _ dice: inout Dice) -> [Command] {
     var commands: [Command] = []
     for _ in 0..<dice.number(1...3) {
       let spans: [Duration] = hosts.map { _ in dice.span(.milliseconds(100)...(.milliseconds(500))).rounded }
       for (host, span) in zip(hosts, spans) {
-        commands += [.pause(host, span), .advance(dice.span(.zero...span).rounded)]
+        commands += [.inflict(Fault(.stall, span), on: .host(host)), .advance(dice.span(.zero...span).rounded)]
       }
       commands.append(.advance(spans.max() ?? .zero))
     }

@@ -3,6 +3,7 @@
 import Base
 import Election
 import Etcd
+import Outages
 import Supervision
 
 /// An agent's process: the real node in an event loop that can be held up at any point.
@@ -70,6 +71,10 @@ final class Agent {
   var claimant: Claimant
   var claimTimer = 0
 
+  /// One for each group, if the plan has a default probe.
+  var probers: [Prober] = []
+  var outages: OutageLedger
+
   /// Keeps an obituary in place of an earlier one.
   func keep(_ obituary: Guardian.Obituary) {
     if let index = obituaries.firstIndex(where: { $0.route == obituary.route }) {
@@ -84,6 +89,7 @@ final class Agent {
     self.node = node
     self.incarnation = incarnation
     self.born = born
+    outages = OutageLedger(node: node.settings.node.name, at: born)
     claimant = Claimant(node.settings.claimant(incarnation: node.bootID, after: predecessor, span: .seconds(2)))
   }
 
@@ -120,6 +126,8 @@ final class Host {
   var kernel = Kernel()
   var forwarder = ForwardingTables()
   var linksDown: [String] = []
+  /// Whether the switch drops all of its frames.
+  var isIsolated: Bool = false
   /// Whether it has its own addresses.
   var hasAddresses = true
   /// Whether it takes the others' answers for those of foreign owners.
@@ -149,6 +157,9 @@ final class Host {
   var hooks = Command.Hooks.quick(.milliseconds(5))
   /// How the local services are: by group and probe.
   var services: [[LocalService]] = []
+  /// Until when the hooks that were started so far run, and until when one of them keeps the services down.
+  var hooksEnd: Int64 = .min / 2
+  var restartEnds: Int64 = .min / 2
 
   /// What survives the agent, and what survives it until the host's next boot.
   var lastBootID: UInt64?
@@ -198,6 +209,11 @@ final class Host {
   /// Whether anything that has been done to the host may make the agent, or its lease, late.
   var isHeldUp: Bool {
     stall.perMille > 0 || lateness.upperBound > Self.usualLateness.upperBound || kernel.gateDelay > .zero
+  }
+
+  /// The state that a client or a probe finds a service in.
+  func service(_ probe: Int = 0, of group: Int, at now: Int64) -> Command.Service {
+    now < restartEnds ? .ill : services[group][probe].state
   }
 
   /// Whether nothing comes or goes on a path of this host.

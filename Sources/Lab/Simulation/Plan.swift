@@ -33,6 +33,10 @@ package struct Plan: Hashable, Sendable {
   package var preemptDelay: Duration = .zero
   /// Whether each group has two probes: `http`, whose failure forbids the group, and `load`, which costs 80 points.
   package var hasProbes = false
+  /// Makes `http` the only probe, with default settings and the real schedule. It needs `hasProbes`.
+  package var defaultProbe: DefaultProbe?
+  /// Whether that probe costs 80 points instead of the group.
+  package var hasWeight: Bool = false
   /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
   package var followsPrimary: Bool = false
   /// What its databases know of promotions.
@@ -68,6 +72,10 @@ package struct Plan: Hashable, Sendable {
   package var arbiterLoss: ArbiterLoss?
   /// Whether each group has all hooks.
   package var hasHooks = false
+  /// Whether each group has a `master` hook that may take long.
+  package var hasMasterHook: Bool = false
+  /// Counts edits that change no setting.
+  var comments: Int = 0
   /// Whether the groups have other names: new-web, new-web1, …
   package var hasNewNames = false
   /// Whether the last address of each group but the last is in the next one.
@@ -78,6 +86,9 @@ package struct Plan: Hashable, Sendable {
   package var strangers: Set<Int> = []
   /// How long a host that begins only listens while it has not heard everybody.
   package var startupDelay: Duration = .zero
+
+  /// An `http` probe holds a connection, and so bypasses `fall` when the service dies. A `tcp` probe only counts.
+  package enum DefaultProbe: String, Hashable, Sendable, CaseIterable { case http, tcp }
 
   package init() {}
 
@@ -179,31 +190,45 @@ package struct Plan: Hashable, Sendable {
       if let rideThrough { lines.append("    ride-through: \(rideThrough.spelled)") }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != (isAnycast ? .drop : .keep) { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
-      if hasHooks {
-        let hooks = Hook.allCases.map { "\($0.rawValue): /bin/hook" }.joined(separator: ", ")
-        lines.append("    hooks: { \(hooks), timeout: \(Self.hookTimeout.spelled) }")
-      }
-      guard hasProbes else { continue }
-      if followsPrimary {
-        lines.append(
-          "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled) } }"
-        )
-        continue
-      }
-      let rhythm =
-        "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")
-      lines += [
-        "    probes:",
-        "      http: { tcp: 127.0.0.1:80, \(rhythm) }",
-        "      load: { tcp: 127.0.0.1:81, \(rhythm)\(isAnycast ? "" : ", weight: -80") }",
-      ]
+      lines += hookLines + probeLines
     }
     return lines.joined(separator: "\n") + "\n"
+  }
+
+  private var hookLines: [String] {
+    let hooks: [String] = Hook.allCases.compactMap { hook in
+      if hook == .master, hasMasterHook { return "master: { command: /bin/hook, timeout: 30s }" }
+      return hasHooks ? "\(hook.rawValue): /bin/hook" : nil
+    }
+    return hooks.isEmpty
+      ? [] : ["    hooks: { \(hooks.joined(separator: ", ")), timeout: \(Self.hookTimeout.spelled) }"]
+  }
+
+  private var probeLines: [String] {
+    guard hasProbes else { return [] }
+    let weight: String = hasWeight ? ", weight: -80" : ""
+    if followsPrimary {
+      return [
+        "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(weight) } }"
+      ]
+    }
+    if let defaultProbe {
+      let target: String = defaultProbe == .http ? "http://127.0.0.1/" : "127.0.0.1:80"
+      return ["    probes: { http: { \(defaultProbe.rawValue): \"\(target)\"\(weight) } }"]
+    }
+    let rhythm: String =
+      "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")
+    return [
+      "    probes:",
+      "      http: { tcp: 127.0.0.1:80, \(rhythm) }",
+      "      load: { tcp: 127.0.0.1:81, \(rhythm)\(isAnycast ? "" : ", weight: -80") }",
+    ]
   }
 
   /// Edits the file.
   mutating func change(_ change: Command.Change) {
     switch change {
+    case .comment: comments += 1
     case .priority(let node, let priority): priorities[node] = priority
     case .interval(let interval): self.interval = interval
     case .preempt(let isOn): preempt = isOn
@@ -221,7 +246,7 @@ package struct Plan: Hashable, Sendable {
   }
 
   /// How often probes come to a result.
-  var probeInterval: Duration { max(.milliseconds(200), interval / 2) }
+  var probeInterval: Duration { defaultProbe == nil ? max(.milliseconds(200), interval / 2) : .seconds(1) }
 
   /// What each host makes of the configuration. Most plans come again and again, so what was read is kept.
   func settings() throws(ConfigurationErrors) -> [ClusterSettings] {

@@ -89,6 +89,9 @@ package struct Scenario: Hashable, Sendable {
     case "anycast": plan.isAnycast = words.isOn() ?? plan.isAnycast
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
+    case "default-probe": plan.defaultProbe = words.choice(Plan.DefaultProbe.self) ?? plan.defaultProbe
+    case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
+    case "master-hook": plan.hasMasterHook = words.isOn() ?? plan.hasMasterHook
     case "evidence": plan.evidence = words.choice(Databases.Evidence.self) ?? plan.evidence
     case "primary": plan.followsPrimary = words.isOn() ?? plan.followsPrimary
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
@@ -131,6 +134,8 @@ package struct Scenario: Hashable, Sendable {
     if plan.isAnycast { lines.append("anycast on") }
     if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }
+    if let probe = plan.defaultProbe { lines.append("default-probe \(probe.rawValue)") }
+    if plan.hasWeight { lines.append("weight on") }
     if plan.followsPrimary { lines.append("primary on") }
     if plan.evidence != .uptime { lines.append("evidence \(plan.evidence.rawValue)") }
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }
@@ -138,6 +143,7 @@ package struct Scenario: Hashable, Sendable {
     if !plan.hasGate { lines.append("gate off") }
     if plan.pingsVIP { lines.append("ping-vip on") }
     if plan.hasHooks { lines.append("hooks on") }
+    if plan.hasMasterHook { lines.append("master-hook on") }
     if plan.hasQuorum { lines.append("quorum on") }
     if plan.isMixed { lines.append("mixed on") }
     if plan.hasWitness { lines.append("witness on") }

@@ -6,6 +6,8 @@ import Base
 /// A run's result.
 package struct Outcome: Sendable {
   package let violation: Violation?
+  /// What the judge has found, excused or not.
+  package let findings: [Finding]
   package let fingerprint: UInt64
   /// The fingerprint of who changed to what and when.
   package let course: UInt64
@@ -21,14 +23,15 @@ package struct Outcome: Sendable {
 
 extension Scenario {
   /// Lives through the scenario.
-  package func run(keepsLines: Bool = false) -> Outcome {
+  package func run(keepsLines: Bool = false, exceptions: Exceptions = .standard) -> Outcome {
     let world: World
     do {
-      world = try World(self, keepsLines: keepsLines)
+      world = try World(self, keepsLines: keepsLines, exceptions: exceptions)
     } catch {
       let violation = Violation(time: 0, check: "Plan", text: "\(error)")
       return Outcome(
         violation: violation,
+        findings: [],
         fingerprint: 0,
         course: 0,
         transcript: [],
@@ -42,6 +45,7 @@ extension Scenario {
     world.run()
     return Outcome(
       violation: world.violation,
+      findings: world.judge.findings,
       fingerprint: world.transcript.fingerprint,
       course: world.transcript.course,
       transcript: world.transcript.lines,
@@ -168,7 +172,7 @@ extension Command {
   /// Whether it does something, other than to wait and to look.
   fileprivate var isAction: Bool {
     switch self {
-    case .advance, .skip, .mark, .expect, .await: false
+    case .advance, .skip, .mark, .expect, .await, .judge: false
     default: true
     }
   }

@@ -14,7 +14,7 @@ struct Simulate: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "simulate",
     abstract: "Lives through what can happen to a cluster, in virtual time.",
-    subcommands: [Seeds.self, Run.self, RunVariants.self, Replay.self, Year.self],
+    subcommands: [Seeds.self, Run.self, Sweep.self, RunVariants.self, Replay.self, Year.self],
     defaultSubcommand: Seeds.self
   )
 }
@@ -144,7 +144,7 @@ struct Run: ParsableCommand {
   }
 
   private func run(_ file: String) throws {
-    let text = try read(file)
+    let text = try Self.read(file)
     var scenario = try Scenario(parsing: text)
     if shrink { scenario = scenario.shrunk() }
     let outcome = scenario.run(keepsLines: true)
@@ -153,7 +153,7 @@ struct Run: ParsableCommand {
     if compare {
       let isSame =
         isStory
-        ? try read(transcript) == outcome.transcript.map { $0 + "\n" }.joined()
+        ? try Self.read(transcript) == outcome.transcript.map { $0 + "\n" }.joined()
         : Scenario.kept(in: text) == outcome.changes
       print("\(file): \(outcome.violation.map { "\($0)" } ?? (isSame ? "the same" : "another course"))")
       // Should the next one crash, this is known all the same.
@@ -176,7 +176,7 @@ struct Run: ParsableCommand {
     for line in lines { fputs(line + "\n", file) }
   }
 
-  private func read(_ path: String) throws -> String {
+  static func read(_ path: String) throws -> String {
     guard let file = fopen(path, "re") else { throw ValidationError("cannot read \(path)") }
     defer { fclose(file) }
     var bytes = [UInt8](repeating: 0, count: 1 << 20)

@@ -2,6 +2,7 @@
 
 import Control
 import Election
+import Health
 import Testing
 
 @testable import Agent

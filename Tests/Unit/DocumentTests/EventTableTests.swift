@@ -6,6 +6,7 @@ import Cloud
 import Connections
 import Control
 import Guardian
+import Outages
 import Probes
 import System
 import Testing

@@ -57,7 +57,7 @@ extension Scenario {
   /// Whether a debug build runs it in about a second: it takes a millisecond for each heartbeat.
   var isShort: Bool {
     let time: Duration = commands.reduce(.zero) { sum, command in
-      if case .advance(let span) = command { sum + span } else { sum }
+      if case .advance(let span) = command { sum + span } else { sum + (command == .judge ? .seconds(20) : .zero) }
     }
     let routes: Int = plan.nodes * (plan.nodes - 1) * plan.paths
     return time / plan.interval * Double(routes * (1 + plan.groups / 10)) <= 800
@@ -67,7 +67,7 @@ extension Scenario {
 extension Command {
   fileprivate var isExpecting: Bool {
     switch self {
-    case .expect, .await: true
+    case .expect, .await, .judge: true
     default: false
     }
   }

@@ -3,8 +3,10 @@
 
 import Base
 import Election
+import Health
 import Journal
 import NIOCore
+import Outages
 import Probes
 import Settings
 import System
@@ -54,7 +56,7 @@ final class OutageExchange {
     case .peerAlive(let peer), .peerRestarted(let peer):
       // The peer's journal has ended these outages at its restart, or at this node's silence.
       outboxes[peer]?.waiting.removeAll { $0.outage.length == nil }
-      enqueue(MeasuredOutage.digest(ledger.ongoing), for: peer)
+      enqueue(Self.published(ledger.ongoing), for: peer)
     default: break
     }
     ledger.note(
@@ -100,11 +102,15 @@ final class OutageExchange {
   /// Notes what was measured, and has it sent.
   func publish(for driver: NodeDriver) {
     let settings: ClusterSettings = driver.settings
-    let outages: [MeasuredOutage] = MeasuredOutage.digest(ledger.found.filter(isCurrent))
+    let outages: [MeasuredOutage] = Self.published(ledger.found.filter(isCurrent))
     ledger.found = []
     guard !outages.isEmpty else { return }
     for outage in outages { journal.note(.outage(outage, by: settings.node.name, at: BootClock.now)) }
     for peer in settings.peers { enqueue(outages, for: settings.nodes[peer].name) }
+  }
+
+  private static func published(_ outages: [MeasuredOutage]) -> [MeasuredOutage] {
+    MeasuredOutage.digest(outages, above: EventDigest.most).map { $0.published(as: .random(in: .min ... .max)) }
   }
 
   private func enqueue(_ outages: [MeasuredOutage], for peer: String) {

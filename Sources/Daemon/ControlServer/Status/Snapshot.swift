@@ -6,6 +6,7 @@ import Cloud
 import Control
 import Election
 import Glibc
+import Health
 import Journal
 import Probes
 import Settings

@@ -5,12 +5,12 @@ import Control
 import Election
 
 /// Events of one moment that say the same of their groups.
-struct EventDigest {
+package struct EventDigest {
   /// One at least.
   private var events: [Event]
 
   /// Up to so many groups are named one by one.
-  static let most = 8
+  package static let most = 8
 
   /// Sums up what came of one input, in the order of the first event of each cause.
   static func all(of events: [Event]) -> [EventDigest] {

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Outages
 
 extension Event {
   func record(sequence: UInt64, at time: Timestamp) -> EventRecord {

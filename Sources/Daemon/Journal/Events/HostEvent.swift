@@ -8,6 +8,7 @@ import Connections
 import Control
 import Guardian
 import LinuxNetwork
+import Outages
 import Probes
 
 /// Something that the node itself did not see.

@@ -18,11 +18,9 @@ final class HiccupCheck {
   /// By the group's position: the host that answered at the mark, and what has ended its connections since.
   private var owners: [Int: Int] = [:]
   private var harm: [Int: String] = [:]
-  /// The groups in which a node has had too many hiccups to be ridden through.
-  private var barred: Set<Int> = []
 
   func setMark(_ world: World) {
-    (owners, harm, barred) = ([:], [:], [])
+    (owners, harm) = ([:], [:])
     for group in 0..<world.plan.groups { owners[group] = world.answering(group: group).first }
   }
 
@@ -32,6 +30,7 @@ final class HiccupCheck {
     case .holdClients(let addresses, let time):
       look(world)
       for address in addresses { holds[Place(host: host, subject: address)] = time.map { world.now + $0.nanoseconds } }
+      world.judge.look(world)
     case .keepSockets(let group, true): kept[Place(host: host, subject: group)] = false
     case .keepSockets(let group, false):
       let isMaster: Bool = world.hosts[host].agent?.node.groups.first { $0.settings.name == group }?.isMaster ?? false
@@ -39,8 +38,6 @@ final class HiccupCheck {
     case .journal(.masterSeen(let group, let node, _)) where node != Plan.names[host]:
       let place = Place(host: host, subject: group)
       if kept[place] == nil { abort(group, host, world) } else { kept[place] = true }
-    case .journal(.rideThrough(let group, _, .final(.barred))):
-      if let position = world.plan.position(of: group) { barred.insert(position) }
     case .closeGate, .removeAddresses, .announce: look(world)
     default: break
     }
@@ -48,22 +45,29 @@ final class HiccupCheck {
 
   /// What has ended the connections of a group; nil when they go on.
   func complaint(of group: Int, _ world: World) -> String? {
-    guard !barred.contains(group) else { return nil }
     look(world)
     guard let owner = owners[group] else { return "nobody answered at the mark" }
     return harm[group] ?? (world.answering(group: group) == [owner] ? nil : "\(Plan.names[owner]) does not serve alone")
   }
 
+  /// Whether a host's kernel drops its resets from an address.
+  func holdsResets(_ host: Int, from address: VirtualAddress, _ world: World) -> Bool {
+    holds[Place(host: host, subject: address)] ?? .min >= world.now
+  }
+
   private func abort(_ name: String, _ host: Int, _ world: World) {
-    guard let group = world.plan.position(of: name), owners[group] == host, harm[group] == nil else { return }
+    guard let group = world.plan.position(of: name) else { return }
+    if !world.draining(group: group).contains(host) {
+      world.judge.history?.abortConnections(of: group, on: host, world)
+    }
+    guard owners[group] == host, harm[group] == nil else { return }
     harm[group] = "\(Plan.names[host]) has aborted its sockets"
   }
 
   private func look(_ world: World) {
     for (group, owner) in owners where harm[group] == nil && group < world.plan.groups {
       for address in world.addresses(of: group) {
-        for host in world.answering(address)
-        where host != owner && holds[Place(host: host, subject: address)] ?? .min < world.now {
+        for host in world.answering(address) where host != owner && !holdsResets(host, from: address, world) {
           harm[group] = "\(Plan.names[host]) has answered without holding its resets back"
         }
       }

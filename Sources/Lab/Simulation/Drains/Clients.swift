@@ -19,6 +19,8 @@ struct ClientConnection {
 /// All clients, behind one router.
 struct Clients {
   var connections: [ClientConnection] = []
+  /// The connections that the judge follows instead. Their sockets outlive the VIP, as in a ride-through.
+  var watched: [ClientConnection] = []
   /// The router's neighbour cache: the host that announced each VIP last.
   var neighbours: [VirtualAddress: Int] = [:]
   /// How many connections there were, and how many of each group were reset.
@@ -36,8 +38,8 @@ enum Delivery: Equatable {
 
 extension World {
   /// A client connects to a group's first VIP, if anybody takes its SYN.
-  func connect(to group: Int, for span: Duration) {
-    guard let address = addresses(of: group).first, let host = clients.neighbours[address],
+  func connect(to group: Int, on server: Int? = nil, for span: Duration) {
+    guard let address = addresses(of: group).first, let host = server ?? clients.neighbours[address],
       hosts[host].takesTCP(for: address, at: now)
     else { return }
     clients.count += 1
@@ -50,12 +52,14 @@ extension World {
 
   /// The connections that a host has to some addresses.
   func connections(of host: Int, to addresses: [VirtualAddress]) -> [ClientConnection] {
-    clients.connections.filter { $0.host == host && now < $0.ends && addresses.contains($0.address) }
+    (clients.connections + clients.watched).filter {
+      $0.host == host && now < $0.ends && addresses.contains($0.address)
+    }
   }
 
   /// Follows a packet of a connection, or without a number, of one that no host knows.
-  func deliver(_ connection: Int?, to address: VirtualAddress) -> Delivery {
-    guard var host = clients.neighbours[address] else { return .dropped }
+  func deliver(_ connection: Int?, to address: VirtualAddress, by first: Int? = nil) -> Delivery {
+    guard var host = first ?? clients.neighbours[address] else { return .dropped }
     var way: [Int] = []
     // Where a frame goes depends on its source, so only a longer way than this must repeat itself.
     while way.count <= hosts.count * hosts.count {

@@ -64,11 +64,11 @@ extension World {
 
   /// The router believes every announcement that reaches it.
   func announce(_ addresses: [VirtualAddress], _ host: Int) {
-    guard scenario.plan.drain != nil else { return }
-    for address in addresses where hosts[host].isOnLink(of: address) {
+    for address in addresses where hosts[host].isOnLink(of: address) && !hosts[host].isIsolated {
       checks.drains.announces(address, host, self)
       clients.neighbours[address] = host
     }
-    lookAtConnections()
+    if scenario.plan.drain != nil { lookAtConnections() }
+    judge.look(self)
   }
 }

@@ -49,7 +49,9 @@ extension World {
   }
 
   /// Whether packets pass between the routers and a host.
-  func isLinked(_ host: Int) -> Bool { hosts[host].isPowered && !hosts[host].isAsleep && !hosts[host].isDown(0) }
+  func isLinked(_ host: Int) -> Bool {
+    hosts[host].isPowered && !hosts[host].isAsleep && !hosts[host].isDown(0) && !hosts[host].isIsolated
+  }
 
   /// Opens and closes sessions, and lets the routers follow.
   func lookAtRoutes() {

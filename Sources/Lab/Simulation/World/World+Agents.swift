@@ -4,6 +4,7 @@
 
 import Base
 import Election
+import Health
 import Wire
 
 extension World {
@@ -47,7 +48,13 @@ extension World {
     reportHardwareAddresses(of: host)
     give(.input(.start), to: host)
     pursueClaims(host)
-    if plan.hasProbes { schedule(.probes(host: host, incarnation: incarnation), in: .milliseconds(5)) }
+    if plan.defaultProbe != nil {
+      agent.probers = settings.groups.enumerated().compactMap { group, settings in
+        settings.probes.first.map { Prober($0, of: group, on: host, incarnation, self) }
+      }
+    } else if plan.hasProbes {
+      schedule(.probes(host: host, incarnation: incarnation), in: .milliseconds(5))
+    }
   }
 
   // MARK: In
@@ -121,6 +128,9 @@ extension World {
     // However quick, no two inputs are handled at one instant of the host's clock.
     let time = max(hosts[host].clock.time(at: now), agent.lastTime + .nanoseconds(1))
     agent.lastTime = time
+    if case .probe(let group, let probe, nil, let result) = input {
+      agent.outages.note(result.outcome, of: ProbeName(group: name(of: group), probe: probe), at: time)
+    }
     agent.leaseEnds = agent.node.lease.isRunning ? agent.node.lease.ends : nil
     let effects = agent.node.handle(input, at: time, using: &hosts[host].nodeDice)
     checks.nodes.look(at: host, after: input, effects, self)
@@ -197,6 +207,7 @@ extension World {
     guard let agent = hosts[host].agent, agent.isStopped, !hosts[host].isAsleep else { return }
     hosts[host].agent?.isStopped = false
     hosts[host].lastUnattended = now
+    judge.look(self)
     if let operation = hosts[host].kernel.operations.first {
       schedule(.kernelDone(host: host, number: operation.number), in: hosts[host].luck.span(hosts[host].kernel.delay))
     }

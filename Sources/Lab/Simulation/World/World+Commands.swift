@@ -25,9 +25,11 @@ extension World {
       if let (check, text) = complaint(expectation) { violate(check, text) }
       return
     case .await(let expectation, let span): return wait(for: expectation, within: span)
+    case .judge: return judge.conclude(self)
     default: break
     }
     remark("\(command)")
+    if case .inflict(let fault, let victim) = command { return injector.inflict(fault, on: victim, self) }
     if let host = command.host, hosts[host].isAsleep {
       switch command {
       // A reload edits the file of all hosts, which `Scenario.lastPlan` relies on.
@@ -41,6 +43,7 @@ extension World {
     applyToAgent(command)
     applyToHost(command)
     applyToNetwork(command)
+    judge.didApply(command, self)
   }
 
   private func applyToAgent(_ command: Command) {
@@ -96,6 +99,7 @@ extension World {
         hosts[host].services[group][probe] = LocalService(state: service)
       }
       checks.allUnhealthy.serviceChanged(self)
+      for prober in hosts[host].agent?.probers ?? [] { prober.serviceChanged(self) }
     case .database(let host, let group, let step):
       databases.apply(step, at: Place(host: host, group: group))
       // The checks know only healthy and unhealthy services.
@@ -141,6 +145,7 @@ extension World {
           if bothWays { network.block(from: b, to: a) }
         }
       }
+    case .isolate(let host, let isOn): isolate(host, isOn)
     case .heal: heal()
     case .arbiter(let fault): apply(fault)
     case .weather(let from, let to, let path, let weather):
@@ -162,8 +167,20 @@ extension World {
     }
   }
 
+  private func isolate(_ host: Int, _ isOn: Bool) {
+    hosts[host].isIsolated = isOn
+    for other in hosts.indices where other != host && (isOn || !hosts[other].isIsolated) {
+      setCut(isOn, host, other, nil)
+      setCut(isOn, other, host, nil)
+    }
+    apply(Command.ArbiterFault.cut(host))
+    if !isOn { arbiter.cutFrom.remove(host) }
+    look()
+  }
+
   private func heal() {
     for a in hosts.indices {
+      if hosts[a].isIsolated { isolate(a, false) }
       for b in hosts.indices where a != b { setCut(false, a, b, nil) }
     }
   }
@@ -171,6 +188,7 @@ extension World {
   private func handover(_ host: Int, _ group: Int, _ target: Int?, isForced: Bool = false) {
     requests += 1
     checks.promises.asked(requests, host, self)
+    judge.operators.asked(requests, for: group)
     let first = WireID(name: Plan.groupName(group))
     let id = hosts[host].agent?.node.groups.map(\.id).first { Plan.id(of: $0) == first } ?? first
     let name: String? = target.map { Plan.names[$0] }

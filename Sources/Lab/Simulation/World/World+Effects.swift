@@ -107,15 +107,18 @@ extension World {
     case .probeAfresh(let group, let names): probeAfresh(names, of: group, host)
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
+      judge.history?.lastHook = now
       if change.hook == .master { runMasterHook(group, host) }
     case .cancelHook(let group, _): note("\(name(of: group)): cancels the hook that it runs", of: host)
     case .runHook(let group, let operation, let hook, _):
       note("\(name(of: group)): runs \(hook.rawValue)", of: host)
+      judge.history?.lastHook = now
       runHook(hook, group, operation, host)
     case .journal(let event): journal(event, host)
     case .answer(let request, let answer):
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
+      judge.operators.answered(request, answer)
     case .keepTerm(let group, let term): hosts[host].terms[group] = term
     case .keepInterval(let interval): hosts[host].longestInterval = interval
     case .keepVoters(let names): hosts[host].voters = Set(names)
@@ -140,19 +143,6 @@ extension World {
     case .done(let master): "done, \(master) is master"
     case .refused(let cause): "refused: \(cause)"
     }
-  }
-
-  private func journal(_ event: Event, _ host: Int) {
-    note(text(of: event), of: host)
-    if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
-    if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
-      !databases.wasEverPromoted(Place(host: host, group: group))
-    {
-      violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
-    }
-    guard case .transition(let group, let from, let to, let term, _) = event else { return }
-    transcript.noteTransition(of: group, from: from, to: to, term: term, on: host, now)
-    if to == .master { promotions += 1 }
   }
 
   // MARK: The network

@@ -113,8 +113,7 @@ extension World {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
     let first: Int = plan.best
-    let isBarred: Bool = self.group(group, on: hosts[master])?.barred == WireID(name: Plan.names[first])
-    guard first != master, !isPreemptionHeld(by: first, of: group), !isBarred else { return nil }
+    guard first != master, !isPreemptionHeld(by: first, of: group) else { return nil }
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"
   }
 
@@ -155,7 +154,7 @@ extension World {
 
   /// A node does not preempt after an operator has moved the group away from it.
   private func isPreemptionHeld(by host: Int, of group: Int) -> Bool {
-    self.group(group, on: hosts[host])?.isPreemptionHeld ?? false
+    judge.operators.hasAsked(for: group) && self.group(group, on: hosts[host])?.isPreemptionHeld == true
   }
 
   private func names(_ hosts: [Int]) -> String {

@@ -30,13 +30,14 @@ extension World {
     hosts[host].agent = nil
     hosts[host].forwarder.removeAll()
     endSpeaker(of: host)
-    hosts[host].end = end
+    (hosts[host].end, hosts[host].hooksEnd) = (end, now)
     hosts[host].lastUnattended = now
     if hosts[host].guardian != nil {
       hosts[host].guardian?.inbox.append(.input(.closed))
       schedule(.guardian(host: host), in: span)
     }
     checks.promises.agentGone(host, self)
+    judge.look(self)
   }
 
   // MARK: Power and sleep
@@ -45,7 +46,7 @@ extension World {
   func powerOff(_ host: Int) {
     guard hosts[host].isPowered else { return }
     (hosts[host].isPowered, hosts[host].lastBootID) = (false, nil)
-    hosts[host].isAsleep = false
+    (hosts[host].isAsleep, hosts[host].hooksEnd) = (false, now)
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil
     hosts[host].kernel.powerOff()
@@ -176,10 +177,11 @@ extension World {
         give(.input(.probe(group: id, name: probe.name, result: result)), to: host)
         guard probe.peers != nil else { continue }
         for other in hosts.indices where other != host {
-          let service = hosts[other].services[index][position]
+          let service: Command.Service =
+            hosts[other].services[index][position].seen[host] ?? hosts[other].service(position, of: index, at: now)
           let outcome =
             reaches(host, other)
-            ? ask(service.seen[host] ?? service.state, of: other, index, position, for: host) : .timeout(.connecting)
+            ? ask(service, of: other, index, position, for: host) : .timeout(.connecting)
           let found = ProbeResult(outcome: outcome)
           give(.input(.probe(group: id, name: probe.name, of: Plan.names[other], result: found)), to: host)
         }
@@ -192,6 +194,7 @@ extension World {
     guard let agent = hosts[host].agent, let index = agent.node.index(of: id) else { return }
     // Those come 25 times a second.
     if !plan.followsPrimary { note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host) }
+    guard agent.probers.isEmpty else { return agent.probers[index].askAfresh(self) }
     for (position, probe) in agent.node.settings.groups[index].probes.enumerated() where names.contains(probe.name) {
       let input: Input = .probe(group: id, name: probe.name, result: ownResult(of: host, index, position))
       // A scheduled result must not overtake it: a real probe makes one attempt at a time, and the order of roles matters.
@@ -207,7 +210,7 @@ extension World {
 
   private func ownResult(of host: Int, _ group: Int, _ probe: Int) -> ProbeResult {
     databases.result(at: Place(host: host, group: group), with: plan.evidence)
-      ?? ProbeResult(outcome: ask(hosts[host].services[group][probe].state, of: host, group, probe, for: host))
+      ?? ProbeResult(outcome: ask(hosts[host].service(probe, of: group, at: now), of: host, group, probe, for: host))
   }
 
   /// What a host finds when it asks a service that is so.
@@ -221,7 +224,7 @@ extension World {
     let isHealthy =
       switch state {
       case .well: true
-      case .ill: false
+      case .ill, .hung, .erring: false
       case .erratic: hosts[asker].luck.chance(0.5)
       case .flapping: flap(&hosts[host].services[group][probe].run, &hosts[asker].luck)
       }

@@ -57,6 +57,8 @@ package final class World {
   /// Used only if the plan has an arbiter.
   var arbiter = Arbiter()
   let checks: Checks
+  let injector = Injector()
+  let judge: Judge
   /// How often operators have asked for a handover.
   var requests: UInt64 = 0
   /// Whether everything that was wrong has been ended.
@@ -65,7 +67,12 @@ package final class World {
   private var planAddresses: [[VirtualAddress]] = []
 
   /// A world in which nothing has happened.
-  package init(_ scenario: Scenario, keepsLines: Bool = false) throws(ConfigurationErrors) {
+  package init(
+    _ scenario: Scenario,
+    keepsLines: Bool = false,
+    exceptions: Exceptions = .standard
+  ) throws(ConfigurationErrors) {
+    judge = Judge(exceptions)
     self.scenario = scenario
     plan = scenario.plan
     intervals = plan.interval...plan.interval
@@ -127,6 +134,11 @@ package final class World {
     case .input(let input, let host, let incarnation):
       if hosts[host].agent?.incarnation == incarnation { give(.input(input), to: host) }
     case .probes(let host, let incarnation): probe(host, incarnation)
+    case .prober(let timer, let group, let host, let incarnation):
+      if let agent = hosts[host].agent, agent.incarnation == incarnation { agent.probers[group].fire(timer, self) }
+    case .serviceRestarts(let host, let incarnation, let span): restartServices(of: host, incarnation, for: span)
+    case .serviceReturns(let host): hookChangedServices(of: host)
+    case .fault(let step): injector.take(step, self)
     case .guardian(let host): guardianLooks(host)
     case .guardianTimer(let host, let number): guardianTimerFires(host, number)
     case .guardianGoesOn(let host): guardianGoesOn(host)
@@ -153,6 +165,7 @@ package final class World {
     checks.answers.look(self)
     if scenario.plan.drain != nil { lookAtConnections() }
     if scenario.plan.isRouted { lookAtRoutes() }
+    judge.look(self)
   }
 
   /// The hosts that answer for an address now.

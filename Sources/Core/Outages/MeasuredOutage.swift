@@ -1,12 +1,12 @@
-// An outage as one node has measured it, in the forms that heartbeats and the journal have for it.
+// An outage as one node has measured it, and as heartbeats carry it.
 
 import Base
-import Control
 import Election
 
 /// A time in which the clients of some groups were not served. Times are of this node's clock.
 package struct MeasuredOutage: Hashable, Sendable {
-  package let id: UInt64
+  /// Zero until the outage is published.
+  package private(set) var id: UInt64
   package var groups: [String]
   package let from: Instant
   /// In whole microseconds; nil while it goes on.
@@ -18,7 +18,7 @@ package struct MeasuredOutage: Hashable, Sendable {
 
   /// An outage measured on this node.
   package init(groups: [String], from: Instant, until: Instant?, cause: OutageCause) {
-    (id, self.groups, self.from) = (.random(in: .min ... .max), groups, from)
+    (id, self.groups, self.from) = (0, groups, from)
     length = until.map { .microseconds(max(($0 - from).nanoseconds, 0) / 1_000) }
     self.cause = OutageCause(cause.origin, isPlanned: cause.isPlanned, OutageNotice.sendable(cause.text))
   }
@@ -44,14 +44,23 @@ package struct MeasuredOutage: Hashable, Sendable {
     )
   }
 
-  /// Makes few of many that have one cause, each as long as all that it stands for.
-  package static func digest(_ outages: [MeasuredOutage]) -> [MeasuredOutage] {
+  /// The same with the id by which all journals know it.
+  package func published(as id: UInt64) -> MeasuredOutage {
+    var copy: MeasuredOutage = self
+    copy.id = id
+    return copy
+  }
+
+  /// Merges the outages that have one cause, each result as long as all that it stands for.
+  ///
+  /// - Parameter most: Up to so many groups keep their own outages.
+  package static func digest(_ outages: [MeasuredOutage], above most: Int) -> [MeasuredOutage] {
     let sorts: [Sort: [MeasuredOutage]] = Dictionary(grouping: outages) {
       Sort(cause: $0.cause, isOver: $0.length != nil)
     }
     return sorts.values.flatMap { (all: [MeasuredOutage]) -> [MeasuredOutage] in
       let groups: Int = Set(all.flatMap(\.groups)).count
-      guard groups > EventDigest.most, groups == all.count else { return all }
+      guard groups > most, groups == all.count else { return all }
       return stride(from: 0, to: all.count, by: OutageNotice.mostGroups).map { start in
         let some: ArraySlice<MeasuredOutage> = all[start...].prefix(OutageNotice.mostGroups)
         return MeasuredOutage(
@@ -67,24 +76,5 @@ package struct MeasuredOutage: Hashable, Sendable {
   private struct Sort: Hashable {
     let cause: OutageCause
     let isOver: Bool
-  }
-
-  // MARK: The journal
-
-  var level: EventRecord.Level { cause.isPlanned ? .info : .warning }
-
-  var message: String {
-    let subject: String = groups.count == 1 ? groups[0] : "\(groups.count) groups"
-    return "\(subject): \(length.map { "outage of \($0.readable)" } ?? "outage began"): \(cause.text)"
-  }
-
-  /// - Parameter node: The node that measured it.
-  func fields(by node: String, at now: Instant) -> [String: String] {
-    var fields: [String: String] = [
-      "id": String(id, radix: 16), "node": node, "ageMicroseconds": "\((now - from).nanoseconds / 1_000)",
-      "origin": cause.origin.rawValue, "planned": "\(cause.isPlanned)", "cause": cause.text,
-    ]
-    fields["lengthMicroseconds"] = length.map { "\($0.nanoseconds / 1_000)" }
-    return fields
   }
 }

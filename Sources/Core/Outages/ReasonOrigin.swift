@@ -1,6 +1,6 @@
 // What a reason says about where a change came from, for those who add up outages.
 
-import Control
+import Base
 import Election
 
 extension Reason {

@@ -1,12 +1,10 @@
 // Which node measures an outage, and from when.
 
 import Base
-import Control
 import Election
 import Health
+import Outages
 import Testing
-
-@testable import Journal
 
 @Suite("Outage ledger")
 struct OutageLedgerTests {
@@ -135,7 +133,7 @@ struct OutageLedgerTests {
         cause: cause
       )
     }
-    let few: [MeasuredOutage] = MeasuredOutage.digest(all)
+    let few: [MeasuredOutage] = MeasuredOutage.digest(all, above: 8)
     #expect(few.count == 4 && few.flatMap(\.groups).count == 100)
     let (first, now) = (try #require(few.first), Instant(nanoseconds: 9_000_000))
     #expect(

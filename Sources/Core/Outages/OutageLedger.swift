@@ -7,7 +7,6 @@
 // No clock and no I/O. An anycast group has an outage only while no node serves it.
 
 import Base
-import Control
 import Election
 import Health
 
@@ -103,11 +102,13 @@ package struct OutageLedger {
       standings[group, default: Standing()].begin(at: now - span, cause)
     case .peerAlive(let peer): heardSince[peer] = now
     case .peerRestarted(let peer):
-      lose(peer, at: now, OutageCause(.software, event.message))
+      lose(peer, at: now, OutageCause(.software, "the agent on \(peer) restarted"))
       heardSince[peer] = now
     case .peerDead(let peer, let silence, _): lose(peer, at: now - silence, .silence(of: peer))
-    case .peerLeft(let peer): lose(peer, at: now, OutageCause(.people, isPlanned: true, event.message))
-    case .peerObituary(let peer): lose(peer, at: now, OutageCause(.software, event.message))
+    case .peerLeft(let peer): lose(peer, at: now, OutageCause(.people, isPlanned: true, "\(peer) shut down"))
+    case .peerObituary(let peer):
+      let text: String = "the guardian on \(peer) reports that its agent died or hung, and has released its VIPs"
+      lose(peer, at: now, OutageCause(.software, text))
     default: break
     }
   }

@@ -1,0 +1,24 @@
+// An outage as the journal has it.
+
+import Base
+import Control
+import Outages
+
+extension MeasuredOutage {
+  var level: EventRecord.Level { cause.isPlanned ? .info : .warning }
+
+  var message: String {
+    let subject: String = groups.count == 1 ? groups[0] : "\(groups.count) groups"
+    return "\(subject): \(length.map { "outage of \($0.readable)" } ?? "outage began"): \(cause.text)"
+  }
+
+  /// - Parameter node: The node that measured it.
+  func fields(by node: String, at now: Instant) -> [String: String] {
+    var fields: [String: String] = [
+      "id": String(id, radix: 16), "node": node, "ageMicroseconds": "\((now - from).nanoseconds / 1_000)",
+      "origin": cause.origin.rawValue, "planned": "\(cause.isPlanned)", "cause": cause.text,
+    ]
+    fields["lengthMicroseconds"] = length.map { "\($0.nanoseconds / 1_000)" }
+    return fields
+  }
+}

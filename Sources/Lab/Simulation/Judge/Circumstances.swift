@@ -1,0 +1,49 @@
+// The circumstances of a fault, read from the configuration files, the operator's commands and what clients see.
+
+import Settings
+
+extension Incident {
+  func circumstances(in group: GroupHistory, _ world: World) -> Set<Circumstance> {
+    let plan: Plan = world.plan
+    let members: [Int] = world.hosts.indices.filter { plan.priority(of: $0) > 0 }
+    let drainers: [Int] = world.draining(group: group.index)
+    let facts: [Circumstance.Fact: Bool] = [
+      .long: fault.span > GroupSettings.defaultRideThrough,
+      .repeated: fault.times > 1,
+      .master: host == group.lastServer,
+      .standby: host != group.lastServer && members.contains(host),
+      .witness: !members.contains(host),
+      .drainer: drainers.contains(host),
+      .shared: order != nil,
+      .masterLast: order == .allMasterLast,
+      .allUnhealthy: members.allSatisfy { world.hosts[$0].service(of: group.index, at: world.now) != .well },
+      .handedOver: group.isHandedOver,
+      .onSecond: group.lastServer != plan.best,
+      .maintenance: !world.judge.operators.inMaintenance.isEmpty,
+      .draining: !drainers.isEmpty,
+      .thirdNode: members.count > 2,
+      .quorum: plan.hasQuorum(group.index),
+      .etcd: plan.arbiterLoss != nil,
+      .drain: plan.drain != nil,
+      .weight: plan.hasWeight,
+      .drop: plan.whenAllFail == .drop,
+      .role: plan.followsPrimary,
+      .bgp: plan.isRouted,
+      .timeout: plan.beats > 1,
+      .noPreempt: !plan.preempt,
+      .preemptDelay: plan.preemptDelay > .zero,
+      .noRideThrough: group.printed.settings.rideThrough == .zero,
+      .hooks: plan.hasHooks || plan.hasMasterHook,
+      .restartingHook: world.restartTime > .zero,
+      .handoverOnly: !plan.manual.isEmpty,
+    ]
+    return Set([.kind(kind)] + facts.filter(\.value).keys.map(Circumstance.fact))
+  }
+}
+
+extension World {
+  /// The longest time that a hook takes to restart a service.
+  var restartTime: Duration {
+    hosts.map { if case .restarting(let span) = $0.hooks { span } else { .zero } }.max() ?? .zero
+  }
+}

@@ -1,0 +1,98 @@
+// Reads exceptions.txt, whose head describes the format.
+
+/// The findings that are expected, and why.
+package struct Exceptions: Sendable {
+  package struct Entry: Sendable, CustomStringConvertible {
+    package enum Kind: String, Sendable { case limit, fault }
+
+    package let kind: Kind
+    package let name: String
+    package fileprivate(set) var reason: String = ""
+    /// For a limit, the section of the manual that states it.
+    package fileprivate(set) var manual: String?
+    /// Whether single faults with single settings do not show it.
+    package fileprivate(set) var needsPairs: Bool = false
+    fileprivate var symptoms: Set<Finding.Symptom> = []
+    /// One of these must hold, and each of its clauses for some fault.
+    fileprivate var conditions: [[Clause]] = []
+
+    package var description: String { "\(kind == .limit ? "limit" : "known fault") \(name)" }
+
+    func excuses(_ finding: Finding) -> Bool {
+      symptoms.contains(finding.symptom)
+        && conditions.contains { clauses in clauses.allSatisfy { finding.faults.contains(where: $0.holds) } }
+    }
+
+    /// Takes a line of the entry, and returns what is wrong with it.
+    fileprivate mutating func read(_ key: Substring, _ value: Substring) -> String? {
+      switch key {
+      case "why": reason += (reason.isEmpty ? "" : " ") + value
+      case "manual": manual = String(value)
+      case "needs" where value == "pairs": needsPairs = true
+      case "finds":
+        for word in value.split(separator: " ") {
+          guard let symptom = Finding.Symptom(rawValue: String(word)) else { return "`\(word)` is no symptom" }
+          symptoms.insert(symptom)
+        }
+      case "when":
+        let clauses: [Clause?] = value.split(separator: ";").map(Clause.init)
+        guard !clauses.isEmpty, clauses.allSatisfy({ $0 != nil }) else { return "a word here is no circumstance" }
+        conditions.append(clauses.compactMap(\.self))
+      default: return "expected `why`, `manual`, `finds`, `when` or `needs pairs`"
+      }
+      return nil
+    }
+
+    fileprivate var isComplete: Bool {
+      !name.isEmpty && !reason.isEmpty && !symptoms.isEmpty && !conditions.isEmpty
+        && (kind == .limit) == (manual != nil)
+    }
+  }
+
+  /// A condition on the circumstances of one fault.
+  fileprivate struct Clause {
+    private var terms: [(any: Set<Circumstance>, isWanted: Bool)] = []
+
+    init?(_ text: Substring) {
+      for term in text.split(separator: " ") {
+        let words: [Circumstance?] = term.trimmingPrefix("!").split(separator: "|").map { Circumstance(String($0)) }
+        guard !words.isEmpty, !words.contains(nil) else { return nil }
+        terms.append((Set(words.compactMap(\.self)), !term.hasPrefix("!")))
+      }
+      if terms.isEmpty { return nil }
+    }
+
+    func holds(for fault: Set<Circumstance>) -> Bool {
+      terms.allSatisfy { $0.any.isDisjoint(with: fault) != $0.isWanted }
+    }
+  }
+
+  package private(set) var entries: [Entry] = []
+
+  /// The project's exceptions. If the file cannot be read, nothing is excused, and a test says why.
+  package static let standard: Exceptions = (try? Exceptions(parsing: standardText)) ?? Exceptions()
+  package static let standardText = String(decoding: PackageResources.exceptions_txt, as: UTF8.self)
+
+  package init() {}
+
+  package init(parsing text: String) throws(ScenarioError) {
+    var heads: [Int] = []
+    for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+      let words: [Substring] = line.split(separator: " ", maxSplits: 1)
+      guard let key = words.first, !key.hasPrefix("#") else { continue }
+      let value: Substring = words.dropFirst().first?.drop { $0 == " " } ?? ""
+      if let kind = Entry.Kind(rawValue: String(key)) {
+        entries.append(Entry(kind: kind, name: String(value)))
+        heads.append(index + 1)
+      } else if let problem = entries.isEmpty
+        ? "expected `limit` or `fault`" : entries[entries.count - 1].read(key, value)
+      {
+        throw ScenarioError(line: index + 1, text: String(line), problem: problem)
+      }
+    }
+    for (entry, line) in zip(entries, heads) where !entry.isComplete {
+      let problem: String = "an entry needs a name, `why`, `finds` and `when`, and only a limit needs `manual`"
+      throw ScenarioError(line: line, text: "\(entry)", problem: problem)
+    }
+  }
+}

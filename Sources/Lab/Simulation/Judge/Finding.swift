@@ -1,0 +1,90 @@
+// What the judge can find wrong, and the words in which an exception says when that is expected.
+
+/// A property or guarantee that a history breaks.
+package struct Finding: Hashable, Sendable, CustomStringConvertible {
+  package enum Symptom: String, Hashable, Sendable, CaseIterable {
+    case unserved
+    case deadService = "dead-service"
+    case needlessMove = "needless-move"
+    case needlessReset = "needless-reset"
+    case placeLost = "place-lost"
+    case connectionLost = "connection-lost"
+    case drainLost = "drain-lost"
+    case handoverUndone = "handover-undone"
+    case extraMoves = "extra-moves"
+    case restless
+    case wrongCause = "wrong-cause"
+    case falseOutage = "false-outage"
+    case falseSplitBrain = "false-split-brain"
+    case twoDespiteQuorum = "two-despite-quorum"
+    case twoWithoutPartition = "two-without-partition"
+    case notOne = "not-one"
+    case notBest = "not-best"
+
+    package var property: String {
+      switch self {
+      case .unserved, .deadService: "Served"
+      case .needlessMove, .needlessReset: "No needless move"
+      case .placeLost, .connectionLost, .drainLost, .handoverUndone: "Place kept"
+      case .extraMoves, .restless: "Settles"
+      case .wrongCause, .falseOutage, .falseSplitBrain: "Truthful"
+      case .twoDespiteQuorum: "I1"
+      case .twoWithoutPartition: "I2"
+      case .notOne, .notBest: "I3"
+      }
+    }
+  }
+
+  package let symptom: Symptom
+  package let text: String
+  /// The circumstances of each of the history's faults.
+  package internal(set) var faults: [Set<Circumstance>] = []
+  /// The positions of the exceptions that excuse it.
+  package internal(set) var excuses: [Int] = []
+
+  init(_ symptom: Symptom, _ text: String) { (self.symptom, self.text) = (symptom, text) }
+
+  package var description: String { "\(symptom.rawValue): \(text)" }
+}
+
+/// A fact about a fault, the cluster that it hits, or the state that the cluster is in then.
+package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
+  package enum Fact: String, Hashable, Sendable, CaseIterable {
+    // The fault. A long one outlasts the default ride-through.
+    case long, repeated
+    // Its victim. With `shared`, all hosts have the fault.
+    case master, standby, witness, drainer, shared
+    case masterLast = "master-last"
+    // The situation.
+    case allUnhealthy = "all-unhealthy"
+    case handedOver = "handed-over"
+    case onSecond = "on-second"
+    case maintenance, draining
+    // The settings.
+    case thirdNode = "third-node"
+    case quorum, etcd, drain, weight, drop, role, bgp, timeout
+    case noPreempt = "no-preempt"
+    case preemptDelay = "preempt-delay"
+    case noRideThrough = "no-ride-through"
+    case hooks
+    case restartingHook = "restarting-hook"
+    case handoverOnly = "handover-only"
+  }
+
+  case kind(Fault.Kind)
+  case fact(Fact)
+
+  init?(_ word: String) {
+    guard let known = Fault.Kind(rawValue: word).map(Self.kind) ?? Fact(rawValue: word).map(Self.fact) else {
+      return nil
+    }
+    self = known
+  }
+
+  package var description: String {
+    switch self {
+    case .kind(let kind): kind.rawValue
+    case .fact(let fact): fact.rawValue
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// Judges a history from outside: from the inflicted faults, the operator's commands and what clients see. What an agent
+// says of itself excuses nothing. Docs/Design/Testing.md, "The sweep", states the properties.
+
+import Base
+import Election
+
+/// Records a history, and finds what it breaks.
+final class Judge {
+  var operators = Operators()
+  /// Nil until a fault is inflicted, and again after the verdict.
+  private(set) var history: History?
+  private(set) var findings: [Finding] = []
+  private let exceptions: Exceptions
+  /// Whether groups had moved so often before the history that a failback may be damped.
+  private var hasPast: Bool = false
+
+  /// Longer than the 10 s for which a node that has refused an offer is not asked again.
+  private static let settling: Duration = .seconds(12)
+  /// A cluster in which nothing has happened for so long is at rest. That is longer than a ride-through.
+  private static let quiet: Duration = .seconds(5)
+
+  init(_ exceptions: Exceptions) { self.exceptions = exceptions }
+
+  func beginHistory(_ world: World) -> History {
+    if let history { return history }
+    let new = History(world)
+    (history, hasPast) = (new, world.promotions > 2)
+    return new
+  }
+
+  func look(_ world: World) { history?.look(world) }
+
+  func didApply(_ command: Command, _ world: World) {
+    operators.note(command)
+    look(world)
+  }
+
+  func conclude(_ world: World) {
+    guard let history else { return world.violate("Judge", "no fault was inflicted") }
+    run(world, upTo: .seconds(600)) { world.injector.pending == 0 }
+    guard world.injector.pending == 0 else { return world.violate("Judge", "a fault does not end") }
+    let delays: Duration = world.plan.preemptDelay + (world.plan.drain ?? .zero)
+    let settled: Int64 = world.now + (Self.settling + delays + world.restartTime * 2).nanoseconds
+    let deadline: Int64 = settled + damping(in: history).nanoseconds
+    let quiet: Duration = Self.quiet + world.restartTime
+    world.run(for: max(delays + .seconds(1), quiet))
+    run(world, upTo: .nanoseconds(deadline - world.now) + quiet) {
+      history.groups.allSatisfy { Rest(of: $0, world).hasLasted(quiet, history) }
+    }
+    guard world.violation == nil else { return }
+    for group in history.groups {
+      let found: [Finding?] =
+        Availability(of: group, history, world).findings
+        + Placement(of: group, history, until: min(settled, world.now), world).findings
+        + Rest(of: group, world).findings(quietSince: deadline, history)
+        + Truthfulness(of: group, history, world).findings
+      for finding in found.compactMap(\.self) { report(finding, of: history.incidents.map(\.circumstances), world) }
+    }
+    (self.history, world.clients.watched) = (nil, [])
+    if let finding = findings.first(where: \.excuses.isEmpty) { world.violate(finding.symptom.property, "\(finding)") }
+  }
+
+  /// The longest time for which the manual lets a failback be damped, if each fault has cost its victim the group.
+  private func damping(in history: History) -> Duration {
+    let ridesThrough: Bool = history.groups.allSatisfy { $0.printed.settings.rideThrough > .zero }
+    let losses: [Incident] = history.incidents.filter { !ridesThrough || $0.fault.times == 1 }
+    let faults: Int = Dictionary(grouping: losses, by: \.host).values.map(\.count).max() ?? 0
+    return hasPast ? Damping.longest : faults < 2 ? .zero : Damping.first.doubled(faults - 2, atMost: Damping.longest)
+  }
+
+  private func report(_ found: Finding, of faults: [Set<Circumstance>], _ world: World) {
+    var finding: Finding = found
+    finding.faults = faults
+    finding.excuses = exceptions.entries.indices.filter { exceptions.entries[$0].excuses(finding) }
+    findings.append(finding)
+    let excuse: String = finding.excuses.first.map { " (\(exceptions.entries[$0]))" } ?? ""
+    world.transcript.note("\(finding)\(excuse)", at: "??", world.now)
+  }
+
+  private func run(_ world: World, upTo span: Duration, until isDone: () -> Bool) {
+    let end: Int64 = world.now + span.nanoseconds
+    while world.violation == nil, world.now < end, !isDone() { world.run(for: .milliseconds(500)) }
+  }
+}

@@ -1,0 +1,52 @@
+// A group as it looks from outside. No agent is asked for its opinion.
+
+import Base
+
+/// What clients see of a group, and what the hosts could do for them.
+struct Moment: Equatable {
+  /// The host that clients reach.
+  let server: Int?
+  /// The hosts that answer, whether or not clients reach them.
+  let answering: [Int]
+  /// The hosts whose agents run, are connected and were not told to stop.
+  let up: [Int]
+  /// Those of them that neither the operator, a quorum, `drop` nor a role forbids to serve.
+  let candidates: [Int]
+  /// Each host's service, and the hosts on which a hook restarts it.
+  let services: [Command.Service]
+  let restarting: [Int]
+
+  init(of group: Int, lastServer: Int?, _ world: World) {
+    let (plan, all): (Plan, Range<Int>) = (world.plan, world.hosts.indices)
+    answering = world.answering(group: group)
+    server = world.nextHop(of: group).flatMap { [answering] in answering.contains($0) ? $0 : nil }
+    services = world.hosts.map { $0.services[group][0].state }
+    restarting = all.filter { world.now < world.hosts[$0].restartEnds }
+    up = all.filter { index in
+      let host: Host = world.hosts[index]
+      return host.agent?.isStopped == false && !host.isIsolated && world.checks.wire.stoppedAt[index] < host.startedAt
+    }
+    // Each node forms a majority with etcd.
+    let hasMajority: Bool = !plan.hasQuorum(group) || plan.arbiterLoss != nil || up.count > all.count / 2
+    candidates = up.filter { index in
+      let isHealthy: Bool = world.hosts[index].service(of: group, at: world.now) == .well
+      return hasMajority && plan.priority(of: index) > 0 && !world.judge.operators.inMaintenance.contains(index)
+        && (index == lastServer || !plan.manual.contains(index))
+        && (isHealthy || plan.whenAllFail == .keep || plan.hasWeight)
+    }
+  }
+
+  func isHealthy(_ host: Int) -> Bool { services[host] == .well && !restarting.contains(host) }
+
+  /// Whether clients get answers from the service.
+  var isServed: Bool { server.map(isHealthy) ?? false }
+}
+
+extension World {
+  /// The host to which the router sends the packets for a group's first VIP; nil if they get nowhere.
+  func nextHop(of group: Int) -> Int? {
+    guard let address = addresses(of: group).first else { return nil }
+    let host: Int? = plan.isRouted ? routers.paths(to: address).first : clients.neighbours[address]
+    return host.flatMap { isLinked($0) ? $0 : nil }
+  }
+}

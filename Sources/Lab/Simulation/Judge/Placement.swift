@@ -1,0 +1,92 @@
+// No needless move: trouble on another host, a failure that all services share, and Baton's own hook move nothing and
+// break no connection. Place kept: after a hiccup the group is where it was, with its connections.
+
+import Base
+import Settings
+
+/// Judges whether a group stayed where it was.
+struct Placement {
+  private let group: GroupHistory
+  private let history: History
+  private let world: World
+  /// The end of the time in which the group has no other reason to move.
+  private let horizon: Int64
+
+  init(of group: GroupHistory, _ history: History, until end: Int64, _ world: World) {
+    (self.group, self.history, self.world) = (group, history, world)
+    let failback: Int64? = group.failbackAtBeginning(world).map { $0 + world.plan.preemptDelay.nanoseconds }
+    horizon = min(end, failback ?? .max)
+  }
+
+  var findings: [Finding?] {
+    guard let home = group.home else { return [] }
+    let own: [Incident] = troubles(of: home)
+    let hasEnded: Bool = history.incidents.allSatisfy { ($0.ended ?? .max) < horizon - Self.returnTime.nanoseconds }
+    if own.isEmpty { return [needlessMove ?? reset(.needlessReset, on: home), drainLoss(besides: home)] }
+    guard areHiccups(own, of: home), hasEnded else { return [] }
+    return [displacement(from: home) ?? reset(.connectionLost, on: home), drainLoss(besides: home)]
+  }
+
+  /// Enough for a group to return after a hiccup.
+  private static let returnTime: Duration = .seconds(4)
+
+  /// The faults that give a host a reason to lose the group.
+  private func troubles(of host: Int) -> [Incident] {
+    history.incidents.filter { incident in
+      guard incident.host == host, !incident.kind.isHarmless else { return false }
+      guard incident.kind.service != nil else { return true }
+      // Faults of the service hit the first group's.
+      return group.index == 0 && (incident.order == nil || world.plan.whenAllFail == .drop)
+    }
+  }
+
+  private func areHiccups(_ incidents: [Incident], of host: Int) -> Bool {
+    let absences: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.up.contains(host) }
+    return incidents.allSatisfy(\.kind.isHiccup)
+      && absences.allSatisfy { $0.upperBound - $0.lowerBound < GroupSettings.defaultRideThrough.nanoseconds }
+  }
+
+  private var needlessMove: Finding? {
+    guard let move = group.moves.first, move.time < horizon else { return nil }
+    let text: String = "\(group.name) moves to \(Plan.names[move.to]) at \(move.time.inSeconds)"
+    return Finding(group.isHandedOver ? .handoverUndone : .needlessMove, text)
+  }
+
+  private func displacement(from home: Int) -> Finding? {
+    guard let server = group.moments.last(where: { $0.time < horizon })?.moment.server else {
+      return Finding(.placeLost, "\(group.name) does not return to \(Plan.names[home])")
+    }
+    guard server != home else { return nil }
+    let text: String = "\(group.name) was on \(Plan.names[home]), and ends on \(Plan.names[server])"
+    return Finding(group.isHandedOver ? .handoverUndone : .placeLost, text)
+  }
+
+  private func reset(_ symptom: Finding.Symptom, on host: Int) -> Finding? {
+    group.resets.first { $0.host == host && $0.time < horizon }.map {
+      Finding(symptom, "a connection to \(group.name) on \(Plan.names[host]) is reset at \($0.time.inSeconds)")
+    }
+  }
+
+  /// A draining host keeps its connections as a master does.
+  private func drainLoss(besides home: Int) -> Finding? {
+    guard let drainer = group.resets.first(where: { $0.host != home })?.host,
+      areHiccups(troubles(of: drainer), of: drainer)
+    else { return nil }
+    return reset(.drainLost, on: drainer)
+  }
+}
+
+extension GroupHistory {
+  /// The host that should serve at a moment by the priorities; nil where they do not decide.
+  func preferred(at moment: Moment, _ plan: Plan) -> Int? {
+    guard plan.preempt else { return nil }
+    return moment.candidates.filter(moment.isHealthy).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) }
+  }
+
+  /// When the agent started that had a failback coming at the beginning; nil if none had.
+  func failbackAtBeginning(_ world: World) -> Int64? {
+    guard !isHandedOver, let first = moments.first?.moment, let best = preferred(at: first, world.plan), best != home
+    else { return nil }
+    return starts[best]
+  }
+}

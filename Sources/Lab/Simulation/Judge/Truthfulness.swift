@@ -1,0 +1,100 @@
+// Truthful: the recorded cause of a move names the host that had the fault, and its kind. No outage or split brain is
+// reported that no client could have seen.
+
+import Base
+import Election
+import Health
+import Outages
+
+/// Compares what the agents reported of a group with what happened.
+struct Truthfulness {
+  private let group: GroupHistory
+  private let history: History
+  private let world: World
+
+  init(of group: GroupHistory, _ history: History, _ world: World) {
+    (self.group, self.history, self.world) = (group, history, world)
+  }
+
+  var findings: [Finding?] { [wrongCause, falseOutage, falseSplitBrain] }
+
+  private var wrongCause: Finding? {
+    for move in group.moves {
+      // Clients may also return to a host that has been master all along.
+      let left: Int64 = group.moves.last { $0.from == move.to && $0.time <= move.time }?.time ?? history.began
+      let promotion = group.promotions.last { $0.host == move.to && $0.time <= move.time }
+      guard let promotion, promotion.time >= left, !isTrue(promotion.reason, of: move.to, at: promotion.time) else {
+        continue
+      }
+      return Finding(.wrongCause, "at \(promotion.time.inSeconds), \(Plan.names[move.to]) says: \(promotion.reason)")
+    }
+    return nil
+  }
+
+  private func isTrue(_ reason: Reason, of host: Int, at time: Int64) -> Bool {
+    func had(_ name: String, _ isMeant: (Fault.Kind) -> Bool) -> Bool {
+      history.incidents.contains { Plan.names[$0.host] == name && $0.began <= time && isMeant($0.kind) }
+    }
+    func wasAway(_ name: String) -> Bool { had(name) { $0.service == nil && !$0.isHarmless } }
+    func wasUnhealthy(_ name: String) -> Bool {
+      guard let other = Plan.names.firstIndex(of: name) else { return false }
+      return world.hosts[other].restartEnds > 0
+        || group.moments.contains { $0.time <= time && !$0.moment.isHealthy(other) }
+    }
+    switch reason {
+    case .masterDead(let node, _, _), .handedOverBy(let node, .unrouted), .handedOverBy(let node, .coverage):
+      return wasAway(node)
+    case .masterDied(let node), .masterRestarted(let node):
+      return had(node) { $0.service == nil && $0 != .cut && !$0.isHarmless }
+    case .masterReleased(let node):
+      // A master also lets go when the voters are away.
+      return wasAway(node) || wasUnhealthy(node) || world.plan.hasQuorum && Plan.names.contains(where: wasAway)
+    case .handedOverBy(let node, .probe), .handedOverBy(let node, .degraded), .handedOverBy(let node, .superseded):
+      return wasUnhealthy(node)
+    case .handedOverBy(let node, .shutdown): return had(node) { $0 == .restart || $0 == .reboot }
+    case .handedOverBy(let node, .maintenance):
+      return world.judge.operators.inMaintenance.contains { Plan.names[$0] == node }
+    case .handedOverBy(_, .operator): return world.judge.operators.hasAsked(for: group.index)
+    case .handedOverBy(_, .hiccup): return wasAway(Plan.names[host])
+    case .handedOverBy(let node, .preempted):
+      guard let giver = Plan.names.firstIndex(of: node) else { return false }
+      return (world.plan.priority(of: host), host) > (world.plan.priority(of: giver), giver)
+    // These blame nobody.
+    default: return true
+    }
+  }
+
+  private var falseOutage: Finding? {
+    let downtimes: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.isServed }
+    // An agent sees a fault begin and end only with a heartbeat, or with an attempt of its probe.
+    let attempt: Duration = world.plan.hasProbes ? world.plan.probeInterval.scaled(by: 1 + ProbeSchedule.jitter) : .zero
+    for (began, host, outage) in group.outages {
+      let (start, end): (Int64, Int64) = (max(began, history.began), began + (outage.length ?? .zero).nanoseconds)
+      guard end >= history.began else { continue }
+      let isOfService: Bool = outage.cause.text.hasPrefix("probe ")
+      let slack: Int64 = (world.timing.detectionTime() + (isOfService ? attempt : .zero)).nanoseconds
+      let seen: Int64 = downtimes.map { max(min($0.upperBound, end) - max($0.lowerBound, start), 0) }.reduce(0, +)
+      // A handover through routers leaves clients no gap, and is reported with its few milliseconds all the same.
+      let isUnseen: Bool =
+        end - start > world.plan.interval.nanoseconds / 2
+        && !downtimes.contains { $0.overlaps(start - slack...end + slack) }
+      guard end - start - seen > slack || isUnseen else { continue }
+      let figures: String =
+        "\(Duration.nanoseconds(end - start).readable), and clients saw \(Duration.nanoseconds(seen).readable)"
+      return Finding(
+        .falseOutage,
+        "\(Plan.names[host]) reports an outage from \(start.inSeconds) (\(outage.cause.text)) of \(figures)"
+      )
+    }
+    return nil
+  }
+
+  private var falseSplitBrain: Finding? {
+    let overlaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.answering.count > 1 }
+    let memory: Int64 = world.checks.answers.settling(world)
+    return group.splitBrains.first { report in
+      !overlaps.contains { $0.overlaps(report.time - memory...report.time + memory) }
+    }
+    .map { Finding(.falseSplitBrain, "\(Plan.names[$0.host]) reports two masters at \($0.time.inSeconds)") }
+  }
+}

@@ -1,0 +1,33 @@
+// Where an agent's events go: to the transcript, to its real ledger of outages, and to the judge.
+
+import Base
+import Election
+import Outages
+
+extension World {
+  func journal(_ event: Event, _ host: Int) {
+    note(text(of: event), of: host)
+    judge.history?.record(event, of: host, self)
+    measureOutages(after: event, host)
+    if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
+    if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
+      !databases.wasEverPromoted(Place(host: host, group: group))
+    {
+      violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
+    }
+    guard case .transition(let group, let from, let to, let term, _) = event else { return }
+    transcript.noteTransition(of: group, from: from, to: to, term: term, on: host, now)
+    if to == .master { promotions += 1 }
+  }
+
+  private func measureOutages(after event: Event, _ host: Int) {
+    guard let agent = hosts[host].agent else { return }
+    let time: Instant = hosts[host].clock.time(at: now)
+    agent.outages.note(event, at: time) { name in
+      agent.node.index(of: WireID(name: name)).map { agent.node.groups[$0].health }
+    }
+    for outage in exchange(&agent.outages.found, with: []) {
+      judge.history?.record(outage, began: now - (time - outage.from).nanoseconds, of: host, self)
+    }
+  }
+}

@@ -1,0 +1,92 @@
+// `simulate sweep`: every fault in every situation, with every setting.
+
+import ArgumentParser
+import Base
+import Dispatch
+import Simulation
+import Synchronization
+
+struct Sweep: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    abstract: "Runs every combination of setting, situation, fault and victim, and judges each history.",
+    discussion: """
+      It fails if a history breaks a property and no exception excuses that, or if an exception excuses nothing. The \
+      first failure of each kind is printed as a scenario, which `simulate run` shows in detail.
+      """
+  )
+
+  @Flag(help: "Also run every pair of settings, and every pair of faults.") var pairs: Bool = false
+  @Option(help: "Run only the combinations whose names contain this. Several must all be contained.")
+  var only: [String] = []
+  @Option(help: "Use the exceptions of this file. With /dev/null, nothing is excused.") var exceptions: String?
+  @Option(help: "Draw other timings, and give pairs other situations.") var round: Int = 0
+  @Flag(help: "Print a line for each failure, in place of scenarios.") var list: Bool = false
+  @Option(help: "Print the first history that the exception of this name excuses, as a scenario.") var show: String?
+
+  func validate() throws {
+    guard (0...1_000_000).contains(round) else { throw ValidationError("--round takes a number from 0 to 1000000") }
+  }
+
+  func run() throws {
+    let start: ContinuousClock.Instant = .now
+    let excuses: Exceptions = try exceptions.map(Exceptions.init(file:)) ?? Exceptions(parsing: Exceptions.standardText)
+    if let show, !excuses.entries.contains(where: { $0.name == show }) {
+      throw ValidationError(
+        "no exception is called \(show); there are: \(excuses.entries.map(\.name).joined(separator: ", "))"
+      )
+    }
+    let all: [Combination] =
+      Combination.singles
+      + (pairs ? Combination.pairsOfSettings(round: round) + Combination.pairsOfFaults(round: round) : [])
+    let chosen: [Combination] = all.filter { combination in only.allSatisfy { "\(combination)".contains($0) } }
+    guard !chosen.isEmpty else { throw ValidationError("no combination matches; a name is like: \(all[0])") }
+    let report: SweepReport = sweep(chosen, excuses)
+    if let show { return try printExample(of: show, report) }
+    printFailures(report)
+    for (entry, excused) in zip(excuses.entries, report.excused) {
+      print(String(repeating: " ", count: max(7 - "\(excused.count)".count, 0)) + "\(excused.count)  \(entry)")
+    }
+    let unused: [Exceptions.Entry] = only.isEmpty ? report.unused(withPairs: pairs) : []
+    for entry in unused { print("the \(entry) excuses nothing: delete it") }
+    let failed: Int = Set(report.failures.map { "\($0.combination)" }).count
+    print("\(report.histories) histories in \(start.duration(to: .now).readable), \(failed) failed")
+    if failed > 0 || !unused.isEmpty { throw ExitCode.failure }
+  }
+
+  private func sweep(_ combinations: [Combination], _ excuses: Exceptions) -> SweepReport {
+    let results = Mutex<[(findings: [Finding], violation: Violation?)]>(combinations.map { _ in ([], nil) })
+    DispatchQueue.concurrentPerform(iterations: combinations.count) { [round] index in
+      let outcome: Outcome = combinations[index].scenario(round: round).run(exceptions: excuses)
+      results.withLock { $0[index] = (outcome.findings, outcome.violation) }
+    }
+    var report = SweepReport(excuses)
+    for (combination, result) in zip(combinations, results.withLock { $0 }) {
+      report.add(result.findings, result.violation, of: combination)
+    }
+    return report
+  }
+
+  private func printFailures(_ report: SweepReport) {
+    guard !list else { return report.failures.forEach { print("\($0.combination): \($0.kind): \($0.text)") } }
+    for (kind, failures) in Dictionary(grouping: report.failures, by: \.kind).sorted(by: { $0.key < $1.key }) {
+      print(
+        "# \(kind): \(failures[0].text)\n# The first of \(failures.count) such failures: \(failures[0].combination)"
+      )
+      print(failures[0].combination.scenario(round: round).text + Scenario.end)
+    }
+  }
+
+  private func printExample(of name: String, _ report: SweepReport) throws {
+    guard let (entry, excused) = zip(report.exceptions.entries, report.excused).first(where: { $0.0.name == name }),
+      let combination = excused.first
+    else { throw ValidationError("\(name) excuses none of these histories; try --pairs") }
+    print("# \(entry.reason)\n# \(combination)\n\(combination.scenario(round: round).text)", terminator: "")
+  }
+}
+
+extension Exceptions {
+  fileprivate init(file: String) throws {
+    let text: String = try Run.read(file)
+    do { try self.init(parsing: text) } catch { throw ValidationError("\(file): \(error)") }
+  }
+}

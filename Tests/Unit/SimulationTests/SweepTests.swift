@@ -1,0 +1,95 @@
+// The judge finds what it should, and the exceptions excuse no more than they say. The sweep itself needs an optimised
+// build: `make test-sweep`.
+
+import Foundation
+import Simulation
+import Testing
+
+@Suite("Sweep")
+struct SweepTests {
+  private static func outcome(_ header: String, _ commands: String, _ exceptions: String = "") throws -> Outcome {
+    let lines = [header, "start a; start b; advance 2s", commands, "judge"].joined(separator: ";")
+    return try Scenario(parsing: lines.replacing(";", with: "\n")).run(exceptions: Exceptions(parsing: exceptions))
+  }
+
+  private static let withoutRideThrough = "interval 300ms; ride-through 0s"
+
+  @Test(arguments: ["stall 1s on master", "power 5s on master", "restart 1s on standby", "forgery on all"])
+  func `a fault that is handled well breaks no property`(fault: String) throws {
+    let outcome = try Self.outcome("interval 300ms", "inflict \(fault)")
+    #expect(outcome.findings.isEmpty && outcome.violation == nil)
+  }
+
+  // A plain command is no inflicted fault, so the judge takes its consequences for Baton's own doing.
+  @Test(arguments: [
+    ("", "kernel b refuse-add 100; inflict power 5s on master", [.unserved]),
+    ("", "inflict reload on standby; poweroff a; advance 1s; start a", [.needlessMove, .extraMoves, .wrongCause]),
+    ("", "inflict reload on standby; cut a | b; advance 1s; heal", [.twoWithoutPartition]),
+    ("", "handover a web to b; advance 1s; inflict reload on standby; stop b", [.handoverUndone]),
+    ("probes on", "inflict reload on standby; probe a web http flapping; probe b web http flapping", [.restless]),
+    ("ride-through 0s", "inflict stall 1s on master", [.connectionLost]),
+    ("preempt off", "inflict stall 1s on master", [.placeLost]),
+    ("drain 9s", "connect web 8s; handover a web; advance 1s; inflict reload on master; poweroff a", [.drainLost]),
+    ("hooks on", "inflict power 1s on master; hooks a refuse 1ms", [.notBest]),
+  ] as [(String, String, [Finding.Symptom])])
+  func `the judge finds each symptom`(header: String, commands: String, symptoms: [Finding.Symptom]) throws {
+    let outcome = try Self.outcome("interval 300ms; \(header)", commands)
+    #expect(Set(outcome.findings.map(\.symptom)).isSuperset(of: symptoms), "\(outcome.findings)")
+    #expect(outcome.violation != nil)
+  }
+
+  @Test(arguments: [
+    ("connection-lost", "stall|cut master no-ride-through !long", true),
+    ("connection-lost", "stall; master", true),
+    ("place-lost", "stall master", false),
+    ("connection-lost", "stall standby", false),
+    ("connection-lost", "stall !master", false),
+    ("connection-lost", "stall; cut", false),
+  ])
+  func `an exception excuses its symptoms in its circumstances`(finds: String, when: String, isExcused: Bool) throws {
+    let entry = "fault some\n why It is so.\n finds \(finds)\n when \(when)"
+    let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", entry)
+    #expect(outcome.findings.map(\.symptom) == [.connectionLost])
+    #expect((outcome.violation == nil) == isExcused)
+  }
+
+  @Test(arguments: [
+    ("why No entry has begun.", 1), ("fault x\n why y\n finds nonsense", 3), ("fault x\n when stall|stal", 2),
+    ("\nlimit x\n why No manual states it.\n finds unserved\n when stall", 2), ("fault x\n finds unserved\n when cut", 1),
+  ])
+  func `a mistake in the exceptions is named with its line`(text: String, line: Int) {
+    #expect { try Exceptions(parsing: text) } throws: { ($0 as? ScenarioError)?.line == line }
+  }
+
+  @Test func `an exception that excuses nothing is found, also where an earlier one covers it`() throws {
+    let entry = "\n why It is so.\n finds connection-lost\n when stall\n"
+    let text = "fault first\(entry)fault covered\(entry)fault rare\(entry) needs pairs"
+    let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", text)
+    var report = SweepReport(try Exceptions(parsing: text))
+    report.add(outcome.findings, outcome.violation, of: try #require(Combination.singles.first))
+    #expect(report.excused.map(\.count) == [1, 0, 0] && report.failures.isEmpty)
+    #expect(report.unused(withPairs: false).map(\.name) == ["covered"])
+    #expect(report.unused(withPairs: true).map(\.name) == ["covered", "rare"])
+  }
+
+  @Test func `each limit names a section of the manual`() throws {
+    let root = URL(filePath: #filePath).appending(path: "../../../..").standardized
+    let limits = try Exceptions(parsing: Exceptions.standardText).entries.compactMap(\.manual)
+    #expect(!limits.isEmpty)
+    for parts in limits.map({ $0.split(separator: "#") }) {
+      let page = try String(contentsOf: root.appending(path: String(parts[0])), encoding: .utf8)
+      let anchors = page.split(separator: "\n").filter { $0.hasPrefix("#") }
+        .map { $0.drop { $0 == "#" || $0 == " " }.lowercased().replacing(" ", with: "-") }
+      #expect(parts.count == 2 && anchors.contains(String(parts[1])), "\(parts)")
+    }
+  }
+
+  @Test func `every setting is tried, and each combination reads the same as a scenario file`() throws {
+    let all = Combination.singles
+    for setting in Setting.allCases { #expect(all.contains { "\($0)".hasPrefix("\(setting.rawValue),") }) }
+    for situation in Situation.allCases { #expect(all.contains { "\($0)".contains(", \(situation.rawValue),") }) }
+    for scenario in stride(from: 0, to: all.count, by: 37).map({ all[$0].scenario() }) {
+      #expect(try Scenario(parsing: scenario.text) == scenario)
+    }
+  }
+}
