@@ -113,7 +113,8 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     _ result: ProbeResult,
     at index: Int,
     of node: String? = nil,
-    now: Duration
+    now: Duration,
+    isExcused: Bool = false
   ) -> RiseFall.Change? {
     guard probes.indices.contains(index) else { return nil }
     if let node {
@@ -121,7 +122,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       return probes[index].peers[peer].judgement.record(result, at: now)
     }
     if result.outcome.isSuccess { probes[index].weight = result.weight }
-    return probes[index].judgement.record(result, at: now)
+    return probes[index].judgement.record(result, at: now, isExcused: isExcused)
   }
 
   /// Applies a changed list. A probe of the same name keeps its verdict, whatever else about it changed; a new one
@@ -178,6 +179,9 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     return min(max(base + gained, 1), 254)
   }
 
+  /// The same if no probe were failing.
+  package func priorityIfPassing(base: Int) -> Int { min(max(probes.reduce(base) { $0 + $1.gain }, 1), 254) }
+
   /// The probes that are not passing, in the order of the configuration.
   package var faults: [ProbeFault] { probes.compactMap(\.fault) }
 
@@ -200,13 +204,22 @@ package struct GroupHealth: Hashable, Codable, Sendable {
 
   /// Takes another node's report on the service here, packed likewise, in place of its last one; 0 when it has none any
   /// more. Returns the verdicts that are new, and whether that changes what is believed of any probe.
-  package mutating func hear(_ word: UInt64, from node: String) -> (news: [News], changesBelief: Bool) {
+  ///
+  /// - Parameter isExcused: Whether a failure that would make a passing probe fail is left for later.
+  package mutating func hear(
+    _ word: UInt64,
+    from node: String,
+    isExcused: (ProbeSpecification) -> Bool = { _ in false }
+  ) -> (news: [News], changesBelief: Bool) {
     var (news, changesBelief) = ([News](), false)
     for (index, verdict) in Self.unpackVerdicts(word, count: probes.count).enumerated() {
       guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }),
         probes[index].peers[peer].word != verdict
       else { continue }
       let former = probes[index].state
+      if former == .passing, verdict != .passed, verdict != .unknown, isExcused(probes[index].specification) {
+        continue
+      }
       probes[index].peers[peer].word = verdict
       if probes[index].state != former { changesBelief = true }
       if verdict != .unknown { news.append(News(probe: probes[index].specification.name, verdict: verdict)) }

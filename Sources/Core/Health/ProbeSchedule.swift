@@ -90,8 +90,8 @@ package struct DetectionBound: Hashable, Sendable {
     let jittered = probe.interval.scaled(by: 1 + ProbeSchedule.jitter(of: probe))
     let pace = probe.fastInterval ?? (wait > .zero ? jittered : probe.interval)
     let further = probe.fall - 1
-    error = jittered + wait + (pace + wait) * further + probe.kind.debounce
-    hang = jittered + wait + (max(pace, probe.timeout) + wait) * further + probe.timeout + probe.kind.debounce
+    error = jittered + wait + (pace + wait) * further + probe.debounce
+    hang = jittered + wait + (max(pace, probe.timeout) + wait) * further + probe.timeout + probe.debounce
   }
 }
 

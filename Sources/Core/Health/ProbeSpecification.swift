@@ -67,6 +67,20 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       }
     }
 
+    /// Whether some of its failures count without waiting for `fall`.
+    package var canBypassFall: Bool {
+      if case .watch(.file(let watch)) = self { watch.rule != .weight } else { noticesEnd || asksRole }
+    }
+
+    /// Whether it tests a service that a hook may restart. A database's role is no such matter.
+    package var testsService: Bool {
+      switch self {
+      case .watch(.process), .watch(.listener): true
+      case .watch: false
+      case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .exec, .grpc: !asksRole
+      }
+    }
+
     /// Whether the end of what it watches between two attempts, such as a standing connection, is noticed at once.
     package var noticesEnd: Bool {
       switch self {
@@ -111,12 +125,17 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   package var formerRise: Int?
   /// How many failures in a row turn a passing probe into a failing one; at least 1.
   package var fall: Int
+  /// The `debounce` of a kind that does not apply it by itself, before it reports.
+  package var verdictDebounce: Duration = .zero
   /// How much longer a service that flaps must be well before it is believed; nil for no longer.
   package var holdDown: HoldDown.Limits?
   package var consequence: Consequence
   /// Whether the other nodes ask this node's service as well, and when it is unhealthy then; nil when they do not. Only
   /// a kind with an `endpoint` has it.
   package var peers: PeerRule?
+
+  /// How long a failure that bypasses `fall` must last.
+  package var debounce: Duration { kind.debounce + verdictDebounce }
 
   package init(
     name: String,

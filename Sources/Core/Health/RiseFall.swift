@@ -5,7 +5,7 @@
 //
 // - Decisive evidence: a connection that stood healthy broke and the service then would not take a new one; or it was
 //   given up after silence, and a new one got no answer either. No lost packet or slow moment looks like this, so it
-//   is a verdict at once.
+//   is a verdict at once, or as soon as it has outlasted `debounce`.
 // - A database denies the role that it is asked for (ProbeRole).
 // - Start-up: before the first verdict there is nothing to confirm, so the first result is the verdict. In
 //   particular one plain failure is enough: a service never seen healthy must not attract the virtual addresses. Not so
@@ -62,9 +62,15 @@ package struct RiseFall: Hashable, Codable, Sendable {
   /// How many failures in a row turn passing into failing; at least 1.
   package private(set) var fall: Int
   package private(set) var state: State
-  /// How many results in a row spoke against the verdict: up to `fall` less one, or up to any number while it is held
-  /// down.
+  /// How many results in a row spoke against the verdict. It can exceed `rise` or `fall` while a change is put off.
   package private(set) var streak = 0
+  /// When a decisive failure came that is no verdict yet, and how long it must last to be one.
+  private var crashedAt: Duration?
+  private var debounce: Duration = .zero
+  /// Whether decisive evidence made the probe fail.
+  package private(set) var hasBypassedFall: Bool = false
+  /// How many failures came in a row, up to `fall`. A failing probe that has reached `fall` stays there.
+  private var failures: Int = 0
   /// Whether failures must be counted to from the start, too: for one whose first verdict may take something away.
   package let isPatient: Bool
   /// Whether the question is about a database's role.
@@ -103,8 +109,10 @@ package struct RiseFall: Hashable, Codable, Sendable {
   /// Takes one result into account; returns the change of verdict if this was the one that made it. A result that is no
   /// evidence is only remembered: it neither adds to a streak nor ends it.
   ///
-  /// - Parameter now: The time since any moment that is fixed.
-  package mutating func record(_ result: ProbeResult, at now: Duration) -> Change? {
+  /// - Parameters:
+  ///   - now: The time since any moment that is fixed.
+  ///   - isExcused: Whether a failure is counted without becoming a verdict yet.
+  package mutating func record(_ result: ProbeResult, at now: Duration, isExcused: Bool = false) -> Change? {
     lastOutcome = result.outcome
     guard result.outcome.isEvidence else { return nil }
     let succeeded = result.outcome.isSuccess
@@ -113,24 +121,35 @@ package struct RiseFall: Hashable, Codable, Sendable {
     holdDown.note(isSuccess: succeeded, at: now)
 
     let isDecisive: Bool = result.isDecisive || asksRole && result.outcome.deniesRole
+    if state != .failing || failures < fall { failures = succeeded ? 0 : failures + 1 }
+    crashedAt = succeeded || state != .passing ? nil : crashedAt ?? (isDecisive ? now : nil)
     let needed: Int
     switch state {
     case .unknown: needed = isPatient && !succeeded && !isDecisive ? fall : 1
     case .passing where succeeded, .failing where !succeeded:
       streak = 0
       return nil
-    case .passing: needed = isDecisive ? 1 : fall
+    // A database that states another role is not restarting.
+    case .passing where isExcused || result.evidence == nil && debounceEnds.map({ now < $0 }) == true: needed = .max
+    case .passing: needed = crashedAt == nil ? fall : 1
     case .failing: needed = rise
     }
     streak += 1
     guard streak >= needed, !succeeded || holdDown.remaining(holdDownLimits, at: now) == .zero else { return nil }
     let old = state
     state = succeeded ? .passing : .failing
-    streak = 0
+    (streak, hasBypassedFall) = (0, crashedAt.take() != nil)
+    if succeeded { failures = 0 }
     // A service that fails before its first verdict is starting, not flapping.
     if old != .unknown || succeeded { holdDown.changed(to: succeeded, holdDownLimits, at: now) }
     return Change(from: old, to: state, result: result)
   }
+
+  /// When a decisive failure will have outlasted `debounce`; nil unless one is being waited out.
+  package var debounceEnds: Duration? { crashedAt.map { $0 + debounce } }
+
+  /// Whether the probe fails on decisive evidence, and would still pass by counting alone.
+  package var awaitsFall: Bool { hasBypassedFall && failures < fall }
 
   /// Applies new counts without forgetting the verdict; a count that was under way starts anew.
   package mutating func reconfigure(rise: Int, fall: Int, holdDown limits: HoldDown.Limits? = nil) {
@@ -150,13 +169,13 @@ package struct RiseFall: Hashable, Codable, Sendable {
       presumed: presumed,
       isPatient: isPatient
     )
-    asksRole = specification.kind.asksRole
+    (asksRole, debounce) = (specification.kind.asksRole, specification.verdictDebounce)
   }
 
   /// Applies a specification's counts without forgetting the verdict.
   package mutating func reconfigure(_ specification: ProbeSpecification) {
     reconfigure(rise: specification.rise, fall: specification.fall, holdDown: specification.holdDown)
-    asksRole = specification.kind.asksRole
+    (asksRole, debounce) = (specification.kind.asksRole, specification.verdictDebounce)
   }
 
   /// How much longer a service that has been well often enough must stay so to be believed; nil when nothing holds

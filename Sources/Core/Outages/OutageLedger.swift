@@ -23,6 +23,8 @@ package struct OutageLedger {
   private struct Standing {
     var holder: Holder = .unknown
     var outage: (since: Instant, cause: OutageCause)?
+    /// The probe that keeps this master's outage going.
+    var probe: String?
     /// Whether this master has reported that the outage goes on.
     var isAnnounced: Bool = false
     /// The outage that the present master ended, if it was not heard when that began.
@@ -38,6 +40,8 @@ package struct OutageLedger {
   private var heardSince: [String: Instant] = [:]
   /// The first of the attempts that have failed in a row.
   private var firstFailures: [ProbeName: (time: Instant, isTimeout: Bool)] = [:]
+  /// The first of the successes that have followed a failure. Clients are served from then on, whatever `rise` is.
+  private var recoveries: [ProbeName: Instant] = [:]
   /// What was found, and has not been taken yet.
   package var found: [MeasuredOutage] = []
   /// The groups for which this node has no BGP session at all.
@@ -53,10 +57,10 @@ package struct OutageLedger {
   /// Takes an attempt of a probe of the service here.
   package mutating func note(_ outcome: ProbeOutcome, of probe: ProbeName, at now: Instant) {
     if outcome.isSuccess {
-      if !firstFailures.isEmpty { firstFailures[probe] = nil }
+      if !firstFailures.isEmpty, firstFailures.removeValue(forKey: probe) != nil { recoveries[probe] = now }
     } else if outcome.isEvidence, firstFailures[probe] == nil {
       let isTimeout: Bool = if case .timeout = outcome { true } else { false }
-      firstFailures[probe] = (now, isTimeout)
+      (firstFailures[probe], recoveries[probe]) = ((now, isTimeout), nil)
     }
   }
 
@@ -131,6 +135,7 @@ package struct OutageLedger {
   package mutating func keep(groups: Set<String>, probes: (ProbeName) -> Bool) {
     standings = standings.filter { groups.contains($0.key) }
     firstFailures = firstFailures.filter { probes($0.key) }
+    recoveries = recoveries.filter { probes($0.key) }
   }
 
   /// Whether this node holds a group whose service fails here, or that has no route.
@@ -166,7 +171,9 @@ package struct OutageLedger {
   }
 
   private mutating func release(_ group: String, because reason: Reason, at now: Instant) {
+    if recovery(of: group) != nil { end(group, at: now) }
     var standing: Standing = standings[group] ?? Standing()
+    standing.probe = nil
     standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
     switch reason {
     case .handedOverTo, .givenUp, .ineligible: standing.holder = .released(at: now)
@@ -183,6 +190,11 @@ package struct OutageLedger {
     guard let health = health(group), let failure = failure(of: group, health, at: now) else {
       return end(group, at: now)
     }
+    // The attempts here say nothing of a failure that only the peers see.
+    let culprit: Int? = health.fault.flatMap { health.index(of: $0.name) }
+    standings[group]?.probe = culprit.flatMap { health.probes[$0].judgement.state == .failing ? health.fault?.name : nil }
+    // A service that has answered again serves, though its probe has not reached `rise`.
+    if recovery(of: group) != nil { return end(group, at: now) }
     standings[group]?.begin(at: max(failure.since, since), failure.cause)
     guard let outage = standings[group]?.outage, standings[group]?.isAnnounced == false else { return }
     standings[group]?.isAnnounced = true
@@ -203,11 +215,20 @@ package struct OutageLedger {
     return (start, OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)"))
   }
 
+  /// When the service of a group that is held here began to answer again; nil while it does not.
+  private func recovery(of group: String) -> Instant? {
+    standings[group]?.probe.flatMap { recoveries[ProbeName(group: group, probe: $0)] }
+  }
+
   private mutating func end(_ group: String, at now: Instant) {
+    defer { standings[group]?.probe = nil }
     guard let outage = standings[group]?.outage else { return }
+    // An outage that a promotion has just ended began before this node held the group.
+    let held: Instant = if case .here(let since)? = standings[group]?.holder { since } else { now }
+    let until: Instant = max(recovery(of: group) ?? now, held, outage.since)
     standings[group]?.outage = nil
     standings[group]?.isAnnounced = false
-    found.append(MeasuredOutage(groups: [group], from: outage.since, until: now, cause: outage.cause))
+    found.append(MeasuredOutage(groups: [group], from: outage.since, until: until, cause: outage.cause))
   }
 
   private mutating func lose(_ peer: String, at time: Instant, _ cause: OutageCause) {

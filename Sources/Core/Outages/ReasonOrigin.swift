@@ -7,7 +7,7 @@ extension Reason {
   /// Where it came from.
   package var origin: OutageCause.Origin {
     switch self {
-    case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.origin
+    case .handedOverTo(_, let cause, _), .handedOverBy(_, let cause, _), .givenUp(let cause): cause.origin
     case .ineligible(let ineligibility), .keptThough(let ineligibility), .recovered(let ineligibility):
       ineligibility.origin
     case .masterDied, .masterRestarted, .leaseExpired, .late: .software
@@ -24,7 +24,7 @@ extension Reason {
   /// Whether an operator requested or configured it.
   package var isPlanned: Bool {
     switch self {
-    case .handedOverTo(_, let cause), .handedOverBy(_, let cause), .givenUp(let cause): cause.isPlanned
+    case .handedOverTo(_, let cause, _), .handedOverBy(_, let cause, _), .givenUp(let cause): cause.isPlanned
     case .ineligible(let ineligibility): ineligibility.origin == .people
     case .tookPrecedence: true
     default: false

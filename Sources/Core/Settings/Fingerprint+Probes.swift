@@ -9,6 +9,7 @@ extension ProbeSpecification: Canonical {
   func write(to bytes: inout CanonicalBytes) {
     let rise: Int = formerRise ?? rise
     bytes.write(name, kind, interval, fastInterval, timeout, rise, fall, holdDown, consequence, peers?.rawValue)
+    OptionalField("debounce", verdictDebounce, isUsed: verdictDebounce > .zero).write(to: &bytes)
   }
 }
 

@@ -60,10 +60,16 @@ enum BlockType: UInt8, CaseIterable {
   case awaitsCloud = 43
   /// The master asks its backups to probe afresh.
   case recheck = 45
-  /// The sender has done so, and its weighted probes pass.
+  /// The sender has done so, and its probes pass.
   case rechecked = 46
   /// The role and the past of the sender's database.
   case role = 47
+  /// A failure of the sender's service does not count yet.
+  case restarting = 48
+  /// The sender would hold the group although it is unhealthy.
+  case keeping = 49
+  /// How much longer the sender's failback is damped.
+  case damped = 50
   /// The `handover-only` lists of the latest master and of the sender's file.
   case manualLists = 53
   /// Replaces `addresses` in a group without VIPs. In that block, 0.2.0 would take them for VIPs that it lacks.
@@ -135,7 +141,19 @@ extension ByteWriter {
       if let manual = record.manual { writer.writeBlock(BlockType.manualLists.rawValue) { $0.write(manual) } }
       if let sessions = record.sessions { writer.writeBlock(BlockType.sessions.rawValue) { $0.write(sessions) } }
       if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
+      writer.writeHealth(of: record)
     }
+  }
+
+  private mutating func writeHealth(of record: GroupRecord) {
+    if record.isRestarting { writeBlock(BlockType.restarting.rawValue) { _ in } }
+    if let keeping = record.keeping {
+      writeBlock(BlockType.keeping.rawValue) { writer in
+        writer.write(keeping.lastTerm)
+        writer.write(UInt8(keeping.isEntitled ? 1 : 0))
+      }
+    }
+    if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
   }
 
   private mutating func write(_ drain: DrainRecord) {
@@ -279,7 +297,21 @@ extension ByteReader {
       return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
     case .awaitsCloud: record.awaitsCloud = true
-    case .recheck, .rechecked:
+    case .recheck, .rechecked, .restarting, .keeping, .damped: return readHealth(type, into: &record)
+    }
+    return true
+  }
+
+  private mutating func readHealth(_ type: BlockType, into record: inout GroupRecord) -> Bool {
+    switch type {
+    case .restarting: record.isRestarting = true
+    case .keeping:
+      guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }
+      record.keeping = KeepingRecord(lastTerm: term, isEntitled: flags & 1 != 0)
+    case .damped:
+      guard let seconds = read(UInt16.self) else { return false }
+      record.dampedSeconds = seconds
+    default:
       guard let round = read(UInt32.self) else { return false }
       if type == .recheck { record.recheck = round } else { record.rechecked = round }
     }

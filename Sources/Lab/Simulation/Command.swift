@@ -157,7 +157,7 @@ package enum Command: Hashable, Sendable {
     case refusing(Duration)
     /// No hook exits. `isTold` says whether the timeout is reported.
     case hanging(isTold: Bool)
-    /// `master` restarts the services, which takes this long.
+    /// Each state hook restarts the services, which takes this long.
     case restarting(Duration)
   }
 

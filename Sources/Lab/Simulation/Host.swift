@@ -164,6 +164,7 @@ final class Host {
   /// What survives the agent, and what survives it until the host's next boot.
   var lastBootID: UInt64?
   var terms: [WireID: UInt64] = [:]
+  var masterTerms: [WireID: UInt64] = [:]
   var maintenance = Maintenance(isOn: false)
   var longestInterval: Duration?
   var voters: Set<String>?

@@ -37,6 +37,7 @@ package struct Plan: Hashable, Sendable {
   package var defaultProbe: DefaultProbe?
   /// Whether that probe costs 80 points instead of the group.
   package var hasWeight: Bool = false
+  package var debounce: Duration = .zero
   /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
   package var followsPrimary: Bool = false
   /// What its databases know of promotions.
@@ -197,7 +198,9 @@ package struct Plan: Hashable, Sendable {
 
   private var hookLines: [String] {
     let hooks: [String] = Hook.allCases.compactMap { hook in
-      if hook == .master, hasMasterHook { return "master: { command: /bin/hook, timeout: 30s }" }
+      if hasMasterHook, hook == .master || hasHooks && [.backup, .fault].contains(hook) {
+        return "\(hook.rawValue): { command: /bin/hook, timeout: 30s }"
+      }
       return hasHooks ? "\(hook.rawValue): /bin/hook" : nil
     }
     return hooks.isEmpty
@@ -206,15 +209,16 @@ package struct Plan: Hashable, Sendable {
 
   private var probeLines: [String] {
     guard hasProbes else { return [] }
-    let weight: String = hasWeight ? ", weight: -80" : ""
+    let options: String =
+      (hasWeight ? ", weight: -80" : "") + (debounce > .zero ? ", debounce: \(debounce.spelled)" : "")
     if followsPrimary {
       return [
-        "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(weight) } }"
+        "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(options) } }"
       ]
     }
     if let defaultProbe {
       let target: String = defaultProbe == .http ? "http://127.0.0.1/" : "127.0.0.1:80"
-      return ["    probes: { http: { \(defaultProbe.rawValue): \"\(target)\"\(weight) } }"]
+      return ["    probes: { http: { \(defaultProbe.rawValue): \"\(target)\"\(options) } }"]
     }
     let rhythm: String =
       "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")

@@ -91,6 +91,7 @@ package struct Scenario: Hashable, Sendable {
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "default-probe": plan.defaultProbe = words.choice(Plan.DefaultProbe.self) ?? plan.defaultProbe
     case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
+    case "debounce": plan.debounce = words.span() ?? plan.debounce
     case "master-hook": plan.hasMasterHook = words.isOn() ?? plan.hasMasterHook
     case "evidence": plan.evidence = words.choice(Databases.Evidence.self) ?? plan.evidence
     case "primary": plan.followsPrimary = words.isOn() ?? plan.followsPrimary
@@ -135,6 +136,7 @@ package struct Scenario: Hashable, Sendable {
     if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }
     if let probe = plan.defaultProbe { lines.append("default-probe \(probe.rawValue)") }
+    if plan.debounce > .zero { lines.append("debounce \(plan.debounce.spelled)") }
     if plan.hasWeight { lines.append("weight on") }
     if plan.followsPrimary { lines.append("primary on") }
     if plan.evidence != .uptime { lines.append("evidence \(plan.evidence.rawValue)") }

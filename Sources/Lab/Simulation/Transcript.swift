@@ -142,7 +142,7 @@ package func text(of event: Event) -> String {
   case .maintenance(let on): "maintenance \(on ? "begins" : "ends")"
   case .late(let span): "was \(span.readable) late"
   case .stoodStill(let span, let node): "stood still for \(span.readable), as \(node)'s clock shows"
-  case .damped(let times, let time): "has lost its lease \(times) times, and asks for nothing for \(time.spelled)"
+  case .damped(let group, let times, let time): "\(group): lost \(times) times, so failback waits for \(time.spelled)"
   case .reconfigured: "the configuration changed"
   case .configurationsDisagree(let disagreement, let node):
     "\(disagreement.group): \(node) has \(disagreement.addresses) in another group"

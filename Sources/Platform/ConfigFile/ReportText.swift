@@ -268,13 +268,14 @@ extension ConfigurationReport.Probe {
     var lines = [
       "  probe     \(specification.name): \(specification.kind.readable), every \(specification.interval.readable)\(pace)"
     ]
-    let death = specification.kind.suddenEnd.map { "\($0), " } ?? ""
+    let death = specification.kind.suddenEnd(after: specification.debounce).map { "\($0), " } ?? ""
     lines.append(
       "            fails \(death)within \(errorVerdict.readable) on errors, "
         + "within \(hangVerdict.readable) on timeouts"
     )
     if specification.kind.asksRole {
-      lines.append("            a wrong role or a refused connection counts at once")
+      let refusal: String = specification.debounce == .zero ? " or a refused connection" : ""
+      lines.append("            a wrong role\(refusal) counts at once")
     }
     if let askers { lines += askers.lines(specification.peers, errorVerdict, hangVerdict) }
     if let effect { lines.append("            then \(effect.readable)") }
@@ -347,16 +348,15 @@ extension ProbeSpecification.Kind {
   }
 
   /// When the end of what is held or watched counts without another attempt.
-  fileprivate var suddenEnd: String? {
-    switch self {
-    case .watch(.process(let watch)):
-      (watch.debounce == .zero ? "at once when" : "\(watch.debounce.readable) after") + " the process ends"
-    case .watch(.interface(let watch)):
-      (watch.debounce == .zero ? "at once" : "\(watch.debounce.readable)") + " after the carrier is lost"
-    case .watch(.file(let watch)): watch.rule == .weight ? nil : "at once when the file appears or disappears"
+  fileprivate func suddenEnd(after debounce: Duration) -> String? {
+    let when: String = debounce == .zero ? "at once when" : "\(debounce.readable) after"
+    return switch self {
+    case .watch(.process): "\(when) the process ends"
+    case .watch(.interface): (debounce == .zero ? "at once" : debounce.readable) + " after the carrier is lost"
+    case .watch(.file(let watch)): watch.rule == .weight ? nil : "\(when) the file appears or disappears"
     case .watch(.gateway), .watch(.disk), .watch(.listener), .exec: nil
     case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc:
-      noticesEnd ? "at once when its persistent connection breaks" : nil
+      noticesEnd ? "\(when) its persistent connection breaks" : nil
     }
   }
 }

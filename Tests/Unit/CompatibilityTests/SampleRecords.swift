@@ -50,7 +50,7 @@ private let events: [Event] = [
   .maintenance(on: true),
   .stoodStill(.seconds(1), seenBy: "beta"),
   .leaseLost(.expired),
-  .damped(losses: 2, for: .seconds(1)),
+  .damped(group: "web", losses: 2, for: .seconds(1)),
   .configurationsDisagree(Disagreement(group: "web", node: 1, address: address), node: "beta"),
   .addressesDropped(group: "web", MissingAddresses(named: AddressSpans(of: [address])), node: "beta"),
   .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1))),

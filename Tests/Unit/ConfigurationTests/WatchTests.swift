@@ -116,8 +116,8 @@ private let badWatches: [(probe: String, expected: String)] = [
   ("listener: 0", "18:25: error: `listener`: expected a port from 1 to 65535, found `0`"),
   (
     "disk: /var, debounce: 1s",
-    "18:27: error: `debounce` in probe `port`: only a probe with `process` or `interface` has it; remove it, "
-      + "or use `process: nginx`"
+    "18:37: error: `debounce` has no effect in probe `port`, whose failures never bypass `fall`; remove it, "
+      + "and raise `fall` to outlast a restart"
   ),
 ]
 
@@ -126,4 +126,15 @@ func `what is said about a wrong one`(probe: String, expected: String) {
   let file = goodFile(replacing: "tcp: 127.0.0.1:5432", by: probe)
   let said = complaints(about: file).map { $0.replacing("baton.yaml:", with: "", maxReplacements: 1) }
   #expect(said.joined(separator: "\n") == expected)
+}
+
+@Test(arguments: [
+  ("http: \"http://127.0.0.1/\"", true), ("tcp: 127.0.0.1:80, hold: true", true), ("grpc: 127.0.0.1:50051", true),
+  ("redis: 127.0.0.1:6379", true), ("mysql: 127.0.0.1:3306", true), ("process: nginx", true),
+  ("file: { path: /run/up, must: exist }", true), ("tcp: 127.0.0.1:80", false), ("file: /run/weight", false),
+  ("listener: 80", false),
+])
+func `exactly the probes that can bypass fall take a debounce`(probe: String, isTaken: Bool) {
+  let file = goodFile(replacing: "tcp: 127.0.0.1:5432", by: probe + ", debounce: 2s")
+  #expect((try? parse(file))?.settings.groups.first?.probes.last?.debounce == (isTaken ? .seconds(2) : nil))
 }

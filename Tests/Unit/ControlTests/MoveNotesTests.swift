@@ -56,4 +56,10 @@ import Testing
     }
     #expect(status.groups[0].findings(on: "alpha") == Samples.web.findings(on: "alpha"))
   }
+
+  @Test func `a damped failback is named with its time and its way out`() {
+    for text in texts(status { $0.nodes[1].failbackDampedSeconds = 17 }) {
+      #expect(text.contains("failback to beta waits 17 s more, since it has lost web repeatedly"))
+    }
+  }
 }

@@ -92,7 +92,7 @@ private func event(after event: Event) -> Event? {
   case .maintenance: .late(.seconds(1))
   case .late: .stoodStill(.seconds(1), seenBy: "beta")
   case .stoodStill: .leaseLost(.expired)
-  case .leaseLost: .damped(losses: 2, for: .seconds(1))
+  case .leaseLost: .damped(group: "web", losses: 2, for: .seconds(1))
   case .damped: .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1)))
   case .arbiterDisputed: .reconfigured
   case .reconfigured:

@@ -68,6 +68,15 @@ extension SmallCluster {
     #expect([0, 1].map { cluster[$0].did("probeAfresh").count } == [1, 1])
   }
 
+  @Test(arguments: [false, true])
+  func `both nodes name the probe whose weight has moved the group`(preempt: Bool) throws {
+    var cluster = try SmallCluster.weighted(preempt: preempt)
+    cluster.serve(.refused, on: 0)
+    cluster.find(.refused, on: 0, times: 2)
+    #expect(cluster[0].group.reason == .handedOverTo(node: "b", cause: .degraded, probes: ["load"]))
+    #expect("\(cluster[1].group.reason)" == "handed over by a: failing probes lowered the priority (load)")
+  }
+
   @Test func `a successor's stray failure delays the move until its next success`() throws {
     var cluster = try SmallCluster.weighted()
     cluster.serve(.refused, on: 0, 1)

@@ -65,6 +65,17 @@ private func `a line of shell gets the arguments of notify`(line: String) throws
   #expect(try !ImportedPair().says("killed"))
 }
 
+@Test(arguments: [
+  ("/usr/bin/curl -sf http://127.0.0.1/", "interval 2§fall 3", 4),
+  ("/usr/bin/curl -sf http://127.0.0.1/", "interval 2", 1),
+  ("/usr/bin/test -f /run/up", "interval 2§fall 2", 2), ("/usr/bin/test -f /run/up", "interval 2", 0),
+  ("/usr/bin/nc -z 127.0.0.1 80", "interval 2§fall 3", 0),
+])
+func `a probe that bypasses fall waits as long as keepalived did`(script: String, rhythm: String, seconds: Int) throws {
+  let probe = try ImportedPair(script: script, rhythm).configuration.settings.groups[0].probes[0]
+  #expect(probe.debounce == .seconds(seconds))
+}
+
 @Test func `a delay that is cut is reported`() throws {
   #expect(try ImportedPair(script: "pidof up", "interval 60§fall 3").says("`debounce`"))
   #expect(try ImportedPair(outside: ["interface_up_down_delays {§eth0 90§}"]).says("`carrier-delay`"))

@@ -58,6 +58,25 @@ struct OutageLedgerTests {
     mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
   }
 
+  @Test(arguments: [false, true])
+  func `an outage ends when the service answers, not at rise or with a later move`(moves: Bool) {
+    var stage = Stage()
+    var probe = stage.health.probes[0].specification
+    probe.rise = 3
+    stage.health.reconfigure([probe])
+    stage.take(at: 10)
+    for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
+    stage.attempt(.passed(.zero), at: 4_000)
+    stage.attempt(.refused, at: 5_000)
+    for time: Int64 in [6_000, 7_000] { stage.attempt(.passed(.zero), at: time) }
+    if moves {
+      stage.release(.handedOverTo(node: "beta", cause: .probe), at: 7_500)
+    } else {
+      stage.attempt(.passed(.zero), at: 8_000)
+    }
+    #expect(stage.found == [[1_000, -1], [1_000, 5_000]])
+  }
+
   @Test func `an anycast group has an outage only while no node serves it`() {
     var stage = Stage()
     stage.isShared = true

@@ -150,6 +150,17 @@ func `the count of sessions is a block of its own`(isRanked: Bool) throws {
   #expect(record.encodedSize == bytes.count)
 }
 
+@Test func `a restart, a claim to keep and a damped failback are blocks of their own`() throws {
+  var record = plainRecord()
+  (record.isRestarting, record.keeping, record.dampedSeconds) = (
+    true, KeepingRecord(lastTerm: 7, isEntitled: true), 258
+  )
+  let bytes: [UInt8] = block(1, plain + block(48, []) + block(49, [0, 0, 0, 0, 0, 0, 0, 7, 1]) + block(50, [1, 2]))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+  #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(49, [7]))) }
+}
+
 @Test func `stand-ins are not sent in the block that earlier releases read as VIPs`() throws {
   var record = plainRecord()
   (record.addresses, record.hasStandIns) = (AddressSpans(of: [IPAddress(v4: 0x0101_0101)]), true)

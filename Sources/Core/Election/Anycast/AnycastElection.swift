@@ -66,6 +66,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
   /// - Parameter start: Since when it has been a backup.
   static func reasonToJoin(
     since start: Instant,
+    dampedUntil: Instant?,
     _ settings: GroupSettings,
     _ peers: PeerTable,
     _ context: Context,
@@ -76,8 +77,8 @@ struct AnycastElection: Hashable, Codable, Sendable {
     // A master whose file still says `failover` counts on being the only one.
     if peers.incumbent(context) != nil, !masters.contains(where: { peers[$0].record?.isAnycast == true }) { return nil }
     guard masters.contains(where: { isServing(peers[$0].record) }) else { return .noMaster }
-    // Each lost lease has made the routers rehash twice.
-    if alarms.wait(for: .damping, until: start + context.dampingTime, context) { return nil }
+    // Each loss has made the routers rehash twice.
+    if let dampedUntil, alarms.wait(for: .damping, until: dampedUntil, context) { return nil }
     // With a dead server in its table, this balancer would hash connections differently from the others.
     if settings.probesServers, !context.probedGroups.contains(WireID(name: settings.name)),
       alarms.wait(for: .servers, until: start + longestWarmUp, context)

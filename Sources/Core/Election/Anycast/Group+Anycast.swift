@@ -33,7 +33,16 @@ extension Group {
     // From a master whose file still says `failover`.
     if acceptRelease(context, &outbox) { return true }
     answerOffers(context, &outbox)
-    guard let reason = AnycastElection.reasonToJoin(since: since, settings, peers, context, &alarms) else {
+    guard
+      let reason = AnycastElection.reasonToJoin(
+        since: since,
+        dampedUntil: dampedUntil(context),
+        settings,
+        peers,
+        context,
+        &alarms
+      )
+    else {
       if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
       return false
     }

@@ -118,7 +118,7 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    if case .handedOverBy(_, .hiccup) = reason {
+    if case .handedOverBy(_, .hiccup, _) = reason {
       outbox.journal(.rideThrough(group: settings.name, node: context.names[context.here], .returned(after: nil)))
     }
     setAwaiting(false, settings, &outbox)

@@ -25,15 +25,13 @@ struct SessionWatch: Hashable, Codable, Sendable {
   private var behindSince: Instant?
   private var last = Reachability()
   private var recoveredAt: Instant?
-  /// The recent handovers for a missing session.
-  private var moves: [Instant] = []
 
   /// Longer than the speaker's longest pause between two attempts.
   private static let partialGrace: Duration = .seconds(6)
   /// A reload resets the sessions one by one, and some routers refuse each for 8 s.
   private static let renewalGrace: Duration = .seconds(60)
-  private static let failbackDelays: ClosedRange<Duration> = .seconds(10) ... .seconds(300)
-  private static let memory: Duration = .seconds(1800)
+  /// The least time for which the sessions must be back after the group has left for want of them.
+  private static let failbackDelay: Duration = .seconds(10)
 
   // MARK: This node's sessions
 
@@ -140,16 +138,11 @@ struct SessionWatch: Hashable, Codable, Sendable {
     return !alarms.wait(for: .session, until: behindSince + time, context)
   }
 
-  mutating func noteMove(at now: Instant) { moves = moves.suffix(5).filter { now - $0 < Self.memory } + [now] }
-
   /// When the sessions have been back for long enough to preempt; nil if none has ever been missing.
   ///
   /// - Parameter reason: Why this node is a backup.
   func provenAt(after reason: Reason, _ settings: GroupSettings) -> Instant? {
-    var delay: Duration = .zero
-    if case .handedOverTo(_, .unrouted) = reason {
-      delay = Self.failbackDelays.lowerBound.doubled(max(moves.count - 1, 0), atMost: Self.failbackDelays.upperBound)
-    }
+    let delay: Duration = if case .handedOverTo(_, .unrouted, _) = reason { Self.failbackDelay } else { .zero }
     return recoveredAt.map { $0 + max(delay, settings.preemptDelay) }
   }
 }

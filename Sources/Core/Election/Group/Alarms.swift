@@ -17,6 +17,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   case announcement, repair, removalRetry, kernel, oneWayRival, successorPause, masterHook, session, recheck
   // Before the AS path is prepended.
   case plainPath
+  // While a failure does not count yet.
+  case reprieve
   // In a fault.
   case addressPause, foreignOwner
   // In a handover.

@@ -35,8 +35,6 @@ package struct Context: Sendable {
   package var isGated: Bool
   /// How long the kernel may take to change addresses before another node serves.
   package var kernelTimeout: Duration
-  /// How long this node has to have been in time before it asks for a group.
-  package var dampingTime: Duration
   package var isLeaving: Bool
   package var isInMaintenance: Bool
   /// The end of the hold-down after the agent was late.
@@ -65,6 +63,7 @@ package struct Context: Sendable {
   /// The anycast groups whose real servers all have a verdict.
   package var probedGroups: Set<WireID> = []
   var host = HostFacts()
+  var hooks = HookWindow()
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

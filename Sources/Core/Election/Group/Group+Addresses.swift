@@ -177,7 +177,6 @@ extension Group {
   /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
   mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
-    if cause == .unrouted { delivery.sessions.noteMove(at: context.now) }
     let rules = DrainRules(ifConfigured: self, context)
     guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &operations, &outbox) else {
       return release(next: next, &outbox)
@@ -250,7 +249,7 @@ extension Group {
     handovers.begin(Handover(.release, with: successor, cause: cause, context), context, &alarms, &outbox)
     let fault: Ineligibility? = isDraining || ineligibility?.isFault != true ? nil : ineligibility
     let next: State = fault.map(State.fault) ?? .backup(Backup(successor: name))
-    become(next, because: .handedOverTo(node: name, cause: cause), context, &outbox)
+    become(next, because: reason(ofHandoverTo: successor, cause, context), context, &outbox)
   }
 
   /// How long until the kernel is asked again to remove addresses.

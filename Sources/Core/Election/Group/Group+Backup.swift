@@ -185,7 +185,7 @@ extension Group {
     return better.filter { one in known.contains { $0.node == one.node && $0.rank != nil } }
   }
 
-  private func takeoverReason(_ context: Context) -> Reason {
+  func takeoverReason(_ context: Context) -> Reason {
     guard let former = handovers.lastMaster else { return .noMaster }
     let name = context.names[former]
     guard context.peers[former].isAlive else {
@@ -199,10 +199,12 @@ extension Group {
   /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is
   /// not able.
   func provenAt(_ context: Context) -> Instant? {
-    promotion.candidacy.map { max($0.since, since) + max(settings.preemptDelay, context.dampingTime) }
+    guard let candidacy = promotion.candidacy else { return nil }
+    let delayed: Instant = max(candidacy.since, since) + settings.preemptDelay
+    return max(delayed, dampedUntil(context) ?? delayed)
   }
 
-  private mutating func considerPreemption(
+  mutating func considerPreemption(
     of master: Int,
     _ ineligibility: Ineligibility?,
     _ context: Context,

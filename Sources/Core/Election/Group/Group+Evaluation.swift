@@ -37,8 +37,9 @@ extension Group {
   /// Runs once, after the last pass, so that no route, ping, hook or event is made for a state that lasted no time.
   private mutating func settle(_ context: Context, _ outbox: inout Outbox) {
     promotion.settleSlot(context, &alarms)
-    probes.recheck.settle(&outbox)
-    probes.recheck.answerMaster(of: id, isBackup: publicState == .backup, health, peers, context, &outbox)
+    probes.settle(of: id, isBackup: publicState == .backup, peers, context, &alarms, &outbox)
+    settleKeeping(context, &outbox)
+    settleDamping(context, &outbox)
     settlePrimary(context, &outbox)
     var served: DeliveryState.Served?
     if settings.delivery.bgp != nil, let holding = state.holding { served = (servable, holding.repairs.missing) }
@@ -135,7 +136,7 @@ extension Group {
     _ outbox: inout Outbox
   ) -> Bool {
     if reviewPromotionHook(context, &outbox) { return true }
-    refuseOffers(context, &outbox)
+    if !acceptsUnhealthy(context) { refuseOffers(context, &outbox) }
     if addresses.pause.refusal != nil {
       addresses.reviewPause(isAlone: isAlone(context), settings, peers, context, &alarms, &outbox)
     }
@@ -152,7 +153,7 @@ extension Group {
       }
       return true
     }
-    if reclaimWhileUnhealthy(current, context, &outbox) { return true }
+    if reclaimWhileUnhealthy(current, context, &outbox) ?? considerKeeping(context, &outbox) { return true }
     if current != former {
       state = .fault(current)
       reason = .ineligible(current)
@@ -169,6 +170,7 @@ extension Group {
     _ outbox: inout Outbox
   ) {
     let former = publicState
+    damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, context))
     state = new
     self.reason = reason
     since = context.now
@@ -205,7 +207,7 @@ extension Group {
     delivery.rideThrough.review(
       isMaster: isMaster,
       keepsAddresses: delivery.keepsAddresses,
-      delivery.rideThrough.awaitsReturn ? ineligibility(context) : nil,
+      delivery.rideThrough.awaitsReturn ? obstacleToReturn(context) : nil,
       &handovers,
       settings,
       peers,
@@ -218,7 +220,7 @@ extension Group {
   /// Begins or ends the pings of the VIPs as the facts call for.
   private mutating func reviewPing(_ context: Context, _ outbox: inout Outbox) {
     guard case .native(var native) = election, context.pingsVIP || native.ping != nil else { return }
-    let isCandidate: Bool = promotion.candidacy != nil || isDraining
+    let isCandidate: Bool = promotion.candidacy != nil || isDraining || keeping.isEntitled
     if context.pingsVIP, !isMaster, !context.isLeaving || isDraining, handover?.phase != .release, settings.isPingable,
       settings.priorities[context.here] != nil,
       native.needsPing(after: isCandidate ? handovers.lastMaster : nil, settings, peers, context)

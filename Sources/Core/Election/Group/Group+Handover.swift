@@ -31,18 +31,23 @@ extension Group {
         return true
       }
       if answer == .ready {
-        let reason: Reason = .handedOverTo(node: context.names[handover.peer], cause: handover.cause)
+        let reason: Reason = reason(ofHandoverTo: handover.peer, handover.cause, context)
         guard prepareRelease(because: reason, context, &outbox) else { break }
         release(to: handover.peer, cause: handover.cause, context, &outbox)
         return true
       }
-      if answer == .refuse || !peers.canSucceed(handover.peer, byOperator: handover.cause == .operator, context) {
+      let isAble: Bool =
+        peers.canSucceed(handover.peer, byOperator: handover.cause == .operator, context)
+        || handover.cause.movesUnhealthyGroup && peers.canKeep(handover.peer, context)
+      if answer == .refuse || !isAble {
         let name = context.names[handover.peer]
         failOffer(to: handover.peer, because: "\(name) is not ready to take over", context, &outbox)
         return true
       }
     case .ready:
-      guard peers.offerer(context) == handover.peer, case .backup = state else { return endHandover(&outbox) }
+      guard peers.offerer(context) == handover.peer, publicState == .backup || acceptsUnhealthy(context) else {
+        return endHandover(&outbox)
+      }
     case .refuse:
       if peers.offerer(context) != handover.peer { return endHandover(&outbox) }
     case .release:
@@ -93,17 +98,32 @@ extension Group {
     return true
   }
 
+  private func reason(ofHandoverBy node: Int, _ record: GroupRecord, _ context: Context) -> Reason {
+    let isReadable: Bool = record.cause == .degraded && (record.probeList ?? settings.probeList) == settings.probeList
+    return .handedOverBy(
+      node: context.names[node],
+      cause: record.cause,
+      probes: isReadable ? probes.weights(in: record.verdicts) : []
+    )
+  }
+
+  func reason(ofHandoverTo node: Int, _ cause: HandoverCause, _ context: Context) -> Reason {
+    let names: [String] = cause == .degraded ? probes.weights(in: health.packedVerdicts) : []
+    return .handedOverTo(node: context.names[node], cause: cause, probes: names)
+  }
+
   // MARK: The master
 
   /// The best successor for a move that nothing forces: no address is given up for it.
   func equalSuccessor(_ context: Context) -> Int? {
-    peers.bestSuccessor(context) { !isLessAble($0, context) && isLossless($0, context) }
+    peers.bestSuccessor(context) { !isLessAble($0, context) && isLossless($0, context) && !peers.isRestarting($0) }
   }
 
   /// The best successor for a move that cannot wait.
   func urgentSuccessor(_ context: Context) -> Int? {
-    equalSuccessor(context) ?? peers.bestSuccessor(context) { handicap(of: $0, beside: context.here, context) == nil }
-      ?? peers.bestSuccessor(context)
+    let isFit = { (node: Int) -> Bool in handicap(of: node, beside: context.here, context) == nil }
+    return equalSuccessor(context) ?? peers.bestSuccessor(context) { isFit($0) && !peers.isRestarting($0) }
+      ?? peers.bestSuccessor(context, where: isFit) ?? peers.bestSuccessor(context)
   }
 
   /// Whether a planned move may go from here to a node.
@@ -134,7 +154,7 @@ extension Group {
   /// Whether a failback to this node is known to do no harm. A restart forgets that the provider has failed, so its
   /// first check is waited for.
   func isFitToReplace(_ master: Int, _ context: Context) -> Bool {
-    addresses.missing == nil && context.host.providerStages[id] != .untried
+    addresses.missing == nil && !probes.reprieves.isActive && context.host.providerStages[id] != .untried
       && handicap(of: context.here, beside: master, context) == nil
   }
 
@@ -218,17 +238,15 @@ extension Group {
   }
 
   /// Takes back a released group that no node accepted, once all peers are unhealthy too: the last may have failed
-  /// while it waited for the successor, or this node for the answer of a hook. Whether it did. Permits that were asked
-  /// for anything else end with a fault.
-  mutating func reclaimWhileUnhealthy(_ probeFailure: Ineligibility, _ context: Context, _ outbox: inout Outbox) -> Bool
+  /// while it waited for the successor, or this node for the answer of a hook. Whether it did; nil if there is no such
+  /// release.
+  mutating func reclaimWhileUnhealthy(_ probeFailure: Ineligibility, _ context: Context, _ outbox: inout Outbox)
+    -> Bool?
   {
     guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
       peers.incumbent(context) == nil,
       mayStay(though: probeFailure, context)
-    else {
-      promotion.permits.drop(&outbox)
-      return false
-    }
+    else { return nil }
     if promotion.permits.hook == nil {
       guard promotion.permits.pause.refusal == nil, !context.isHeldDown,
         addresses.availability.fadingLink(settings, context) == nil
@@ -251,7 +269,7 @@ extension Group {
       guard let record = peers.openRelease(of: node, terms, context),
         !peers.hasMaster(besides: node, since: record.term, context)
       else { continue }
-      let reason = Reason.handedOverBy(node: context.names[node], cause: record.cause)
+      let reason: Reason = reason(ofHandoverBy: node, record, context)
       let isDone = promote(
         term: terms.accepting(record.term),
         because: reason,
@@ -274,7 +292,7 @@ extension Group {
     // Without a vote of its own, it might wait for a majority while the VIPs are down.
     if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
-    let reason = Reason.handedOverBy(node: context.names[master], cause: record.cause)
+    let reason: Reason = reason(ofHandoverBy: master, record, context)
     guard obtain(.hook, for: reason, context, &outbox),
       delivery.isIdle && peers.allSatisfy({ $0.record?.drain == nil })
         || delivery.prepare(for: master, DrainRules(self, context), &alarms, &operations, &outbox)

@@ -92,6 +92,8 @@ extension Group {
     if case .native = election, addresses.isContested || peers.hasMaster(besides: context.here, context) {
       return repeatMasterHook()
     }
+    // Two restarts of the service in a row could outlast the grace, so the service must be back from the first.
+    guard !probes.reprieves.isActive else { return }
     guard let dueAt = state.mastership?.hookRun?.dueAt, handover?.phase != .offer, releaseHook == nil,
       !alarms.wait(for: .masterHook, until: dueAt, context)
     else { return }

@@ -79,13 +79,7 @@ extension Group {
     switch ineligibility {
     case .leaving?, .notParticipating?, .probePending?, .probeFailing?:
       guard let ineligibility else { return false }
-      if let successor = urgentSuccessor(context) {
-        return offer(to: successor, cause: ineligibility.cause, context, &outbox)
-      }
-      if delivery.servesOutDrain(DrainRules(ifConfigured: self, context), &alarms) { return false }
-      if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
-      release(next: .fault(ineligibility), &outbox)
-      return true
+      return considerLeaving(for: ineligibility, context, &outbox)
     case .heldElsewhere(let node)?:
       handovers.current = nil
       release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)
@@ -101,6 +95,43 @@ extension Group {
     }
   }
 
+  /// Hands the group over, keeps it or releases it, since this node may not hold it. Whether the state changed.
+  private mutating func considerLeaving(for ineligibility: Ineligibility, _ context: Context, _ outbox: inout Outbox)
+    -> Bool
+  {
+    if let successor = urgentSuccessor(context) {
+      if case .probeFailing = ineligibility, needsRecheck(before: successor, context),
+        !probes.recheck.permitsMove(of: id, for: .failure, to: successor, health, peers, context, &alarms, &outbox)
+      {
+        return false
+      }
+      return offer(to: successor, cause: ineligibility.cause, context, &outbox)
+    }
+    if let (keeper, cause) = unhealthySuccessor(for: ineligibility, context) {
+      return offer(to: keeper, cause: cause, context, &outbox)
+    }
+    if delivery.servesOutDrain(DrainRules(ifConfigured: self, context), &alarms) { return false }
+    probes.recheck.hasWaited = ineligibility.isOfProbe
+    if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
+    // Bypassing `fall` gains nothing where no other node could take over.
+    if ineligibility.isOfProbe, awaitsFall, !peers.hasEligibleNode(context) { return false }
+    release(next: .fault(ineligibility), &outbox)
+    return true
+  }
+
+  private var awaitsFall: Bool {
+    probes.culprit.map { $0.judgement.awaitsFall && !$0.specification.kind.asksRole } ?? false
+  }
+
+  /// Whether the failure may be one that the successor shares, or one that is about to end here too. A crash moves the
+  /// group at once, unless there was no successor then.
+  private func needsRecheck(before successor: Int, _ context: Context) -> Bool {
+    guard let probe = probes.culprit, !probe.specification.kind.asksRole, context.peers[successor].knowsSharedFailures,
+      settings.whenAllFail == .keep || awaitsFall
+    else { return false }
+    return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall
+  }
+
   /// Whether the group stays here although this node's service is unhealthy: peers are heard, and each is ineligible or
   /// still in init. A node that hears no peer cannot tell a common failure from its own isolation, and releases the
   /// group, unless it already keeps it because the peers were unhealthy too.
@@ -108,7 +139,7 @@ extension Group {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
     // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
-    let isKept: Bool = state.mastership?.keptThough != nil
+    let isKept: Bool = state.mastership?.keptThough != nil || keeping.isEntitled
     let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)
       && others.allSatisfy { node in
@@ -146,7 +177,7 @@ extension Group {
           rank.outranks(master: own), isLossless(node, context),
           rank.lacking < own.lacking || isRechecked(node, context, &outbox)
         else { continue }
-        return offer(to: node, cause: isBetterRouted(node, context) ? .unrouted : .preempted, context, &outbox)
+        return offer(to: node, cause: causeOfFailback(to: node, rank, context), context, &outbox)
       case .demand:
         guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
           peers.canSucceed(successor, byOperator: true, context), !isLessAble(successor, context),
@@ -160,9 +191,20 @@ extension Group {
     return !ignoresRanks && considerBetterSuccessor(than: own, context, &outbox)
   }
 
+  /// A backup asks for the group whenever it outranks the master, also if only a fault of the master brought that about.
+  private func causeOfFailback(to node: Int, _ rank: Rank, _ context: Context) -> HandoverCause {
+    if isBetterRouted(node, context) { return .unrouted }
+    if rank.lacking < lacking(context) { return .coverage }
+    let healthy = Rank(
+      priority: health.priorityIfPassing(base: settings.priorities[context.here] ?? 0),
+      address: context.addresses[context.here]
+    )
+    return Rank(priority: rank.priority, address: rank.address) > healthy ? .preempted : .degraded
+  }
+
   /// Whether fresh results confirm that a successor is healthier, where a weight has lowered this node's priority.
   private mutating func isRechecked(_ successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    probes.recheck.permitsMove(of: id, to: successor, health, peers, context, &alarms, &outbox)
+    probes.recheck.permitsMove(of: id, for: .weight, to: successor, health, peers, context, &alarms, &outbox)
   }
 
   private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {

@@ -9,6 +9,12 @@ extension Group {
 
   /// Whether another node's claim takes precedence: the first claimant wins, or the higher-ranked if both claim.
   func isOutbid(_ context: Context) -> Bool {
+    // An unhealthy claimant withdraws as soon as it hears of a healthy node, unless it is master by then.
+    if publicState == .backup,
+      peers.indices.contains(where: { peers.canKeep($0, context) && peers[$0].record?.isClaiming == true })
+    {
+      return true
+    }
     guard let rank = peers.bestClaimant(context) else { return false }
     return !isClaiming || rank > ownRank(context)
   }

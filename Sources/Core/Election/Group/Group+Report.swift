@@ -41,6 +41,11 @@ extension Group {
     record.role = primary.record(to: receiver)
     if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
     record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
+    record.isRestarting = probes.reprieves.isActive
+    if ineligibility?.isOfProbe == true, mayKeep(context) { record.keeping = keeping }
+    if damping.isActive, let end = dampedFailback(context) {
+      record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
+    }
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false

@@ -27,6 +27,8 @@ package struct Group: Hashable, Codable, Sendable {
   var voting = Voting()
   var promotion = Promotion()
   var handovers = Handovers()
+  var keeping = KeepingRecord()
+  var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
   package internal(set) var alarms = Alarms()
@@ -51,6 +53,9 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// The node that has had too many hiccups to take the group from this one.
   package var barred: WireID? { delivery.rideThrough.displaced.flatMap { $0.isBarred ? $0.node : nil } }
+
+  /// How long this node must be well before it asks for the group, after its recent losses.
+  package func dampingTime(at now: Instant) -> Duration { damping.time(at: now) }
 
   /// The node whose database was promoted after this node's.
   package var supersededBy: String? { primary.supersededBy }
@@ -120,7 +125,9 @@ package struct Group: Hashable, Codable, Sendable {
   package var sparedUntil: Instant? { [addresses.pause, promotion.permits.pause].compactMap(\.refusal?.until).max() }
 
   /// What forbids this node to hold the group; nil when nothing does.
-  package func ineligibility(_ context: Context, ignoringMark: Bool = false) -> Ineligibility? {
+  package func ineligibility(_ context: Context, ignoringMark: Bool = false, ignoringProbes: Bool = false)
+    -> Ineligibility?
+  {
     if context.isLeaving { return .leaving }
     if settings.priorities[context.here] == nil { return .notParticipating }
     if context.isCutOff, settings.priorities.count(where: { $0 != nil }) > 1 { return .ownAddressLost }
@@ -130,7 +137,7 @@ package struct Group: Hashable, Codable, Sendable {
     }
     if let fault = election.fault { return .vrrpUnavailable(fault) }
     if let refusal = addresses.pause.refusal { return .addressFailure(refusal.cause) }
-    if let fault = probes.fault { return fault }
+    if !ignoringProbes, let fault = probes.fault { return fault }
     // A superseded master goes on serving: only `considerLaterPrimary` and a rival take the group from it.
     if !isMaster, !ignoringMark, let node = primary.supersededBy { return .superseded(by: node) }
     if let holder = addresses.holder { return .heldElsewhere(node: holder) }

@@ -10,6 +10,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// Identifies the list of probes in heartbeats; nil unless nodes probe each other's services.
   private var list: WireID?
   var recheck = Recheck()
+  var reprieves = Reprieves()
 
   /// - Parameter peers: The names of the other nodes that take part.
   init(_ settings: GroupSettings, peers: [String]) {
@@ -28,6 +29,38 @@ struct GroupProbes: Hashable, Codable, Sendable {
     return fault.outcome.map { .probeFailing(name: fault.name, outcome: $0) } ?? .probePending(name: fault.name)
   }
 
+  /// The probe that makes this node ineligible by its own verdict; nil if none does.
+  var culprit: GroupHealth.Probe? {
+    let probe: GroupHealth.Probe? = health.fault.flatMap { health.index(of: $0.name) }.map { health.probes[$0] }
+    return probe?.judgement.state == .failing ? probe : nil
+  }
+
+  /// Whether a probe's last result is being waited out.
+  func isDebouncing(_ name: String) -> Bool {
+    health.index(of: name).map { health.probes[$0].judgement.debounceEnds != nil } ?? false
+  }
+
+  /// The failing probes that cost priority, by the verdicts of a node with the same list of probes.
+  func weights(in verdicts: UInt64) -> [String] {
+    zip(health.probes, GroupHealth.unpackVerdicts(verdicts, count: health.probes.count)).compactMap { probe, verdict in
+      if case .weight = probe.specification.consequence, verdict != .passed { probe.specification.name } else { nil }
+    }
+  }
+
+  /// Ends an evaluation.
+  mutating func settle(
+    of group: WireID,
+    isBackup: Bool,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    if reprieves.awaitsHooks { reprieves.settle(of: group, health, context, &alarms, &outbox) }
+    recheck.settle(health, &outbox)
+    recheck.answerMaster(of: group, isBackup: isBackup, health, peers, context, &outbox)
+  }
+
   /// What this node finds of the service on another one.
   func findings(of node: Int, _ context: Context) -> Findings? {
     guard let list else { return nil }
@@ -40,6 +73,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
     ofProbe name: String,
     on node: String?,
     despite absences: [Absence],
+    _ hooks: HookWindow,
     in group: String,
     at now: Instant,
     _ outbox: inout Outbox
@@ -50,12 +84,18 @@ struct GroupProbes: Hashable, Codable, Sendable {
     }
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
     let gain = health.probes[index].gain
-    let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds))
+    let wasReprieved: Bool = reprieves.isActive
+    let isNewFailure: Bool =
+      node == nil && !result.outcome.isSuccess && result.outcome.isEvidence
+      && health.probes[index].judgement.state == .passing
+    let isExcused: Bool = isNewFailure && reprieves.excuses(result.outcome, of: health.probes[index], at: now, hooks)
+    let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds), isExcused: isExcused)
     // Nearly all results: a thousand probes make a thousand of them in a second.
-    guard !isConfirmed || recheck.isUnderWay else { return false }
+    guard !isConfirmed || recheck.isUnderWay || wasReprieved else { return false }
     let probe = health.probes[index]
+    reprieves.follow(probe)
     if node == nil { recheck.note(result, of: probe.specification, changesVerdict: change != nil, at: now) }
-    if change != nil || probe.gain != gain { outbox.isDirty = true }
+    if change != nil || probe.gain != gain || reprieves.isActive != wasReprieved { outbox.isDirty = true }
     if let change {
       outbox.journal(
         .probeChanged(
@@ -82,7 +122,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
       if context.peers[node].death != nil { health.forgetFindings(of: context.names[node]) }
       let findings = context.peers[node].isTwoWay ? peer.record?.findings : nil
       let verdicts = findings?.list == list ? findings?.verdicts ?? 0 : 0
-      let (news, changesBelief) = health.hear(verdicts, from: context.names[node])
+      let (news, changesBelief) = health.hear(verdicts, from: context.names[node]) {
+        reprieves.excusesReport(on: $0, context)
+      }
       if changesBelief { outbox.isDirty = true }
       for item in news {
         outbox.journal(

@@ -30,10 +30,10 @@ package enum Reason: Hashable, Codable, Sendable {
   case givenUp(HandoverCause)
   /// The master's agent restarted.
   case masterRestarted(node: String)
-  /// The master handed the group over to this node.
-  case handedOverBy(node: String, cause: HandoverCause)
+  /// The master handed the group over to this node. The probes are those whose weights caused that.
+  case handedOverBy(node: String, cause: HandoverCause, probes: [String] = [])
   /// This node handed the group over.
-  case handedOverTo(node: String, cause: HandoverCause)
+  case handedOverTo(node: String, cause: HandoverCause, probes: [String] = [])
   /// The successor did not take over.
   case successorFailed(node: String)
   /// Two masters met, and the other one ranks higher.
@@ -92,8 +92,8 @@ extension Reason: CustomStringConvertible {
     case .tookPrecedence(let node): "master \(node) has a lower priority"
     case .givenUp(let cause): "released for a new VRRP election: \(cause)"
     case .masterRestarted(let node): "the agent on master \(node) restarted"
-    case .handedOverBy(let node, let cause): "handed over by \(node): \(cause)"
-    case .handedOverTo(let node, let cause): "handed over to \(node): \(cause)"
+    case .handedOverBy(let node, let cause, let probes): "handed over by \(node): \(cause)\(Self.list(probes))"
+    case .handedOverTo(let node, let cause, let probes): "handed over to \(node): \(cause)\(Self.list(probes))"
     case .successorFailed(let node): "\(node) did not take over, so the group was taken back"
     case .yielded(let node): "yielded to \(node), which is also master and ranks higher"
     case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
@@ -113,6 +113,10 @@ extension Reason: CustomStringConvertible {
     case .recovered(let ineligibility): ineligibility.recovery
     case .keptThough(let ineligibility): "still master, because no live node is eligible: \(ineligibility)"
     }
+  }
+
+  private static func list(_ probes: [String]) -> String {
+    probes.isEmpty ? "" : " (\(probes.joined(separator: ", ")))"
   }
 
   /// The kind of reason, as a heartbeat carries it.

@@ -86,10 +86,16 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var displaced: Displacement?
   /// Whether the sender may have lost the group in a hiccup, and keeps its sockets until the move is final.
   package var awaitsReturn: Bool = false
-  /// The round in which the sender asks its backups to probe afresh, before a move for a weight. Only a master says so.
+  /// The round in which the sender asks its backups to probe afresh, before a move for a probe. Only a master says so.
   package var recheck: UInt32?
-  /// The receiver's round in which the sender's weighted probes have passed.
+  /// The receiver's round in which the sender's probes have passed.
   package var rechecked: UInt32?
+  /// Whether a probe fails on the sender, and a hook's grace or `debounce` keeps that from counting.
+  package var isRestarting: Bool = false
+  /// Nil unless the sender is unhealthy, and would hold the group if all other nodes were too.
+  package var keeping: KeepingRecord?
+  /// For how many more seconds the sender's failback is damped.
+  package var dampedSeconds: UInt16 = 0
   /// The sender's database, in a group that follows a primary. Nil from a release that does not compare promotions.
   package var role: RoleRecord?
 
@@ -208,6 +214,9 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
   var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
+
+  /// Whether the group may go to an unhealthy node for it.
+  var movesUnhealthyGroup: Bool { self == .shutdown || self == .hiccup }
 
   package var description: String {
     switch self {

@@ -74,6 +74,9 @@ extension GroupRecord {
     if awaitsReturn { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }
+    if isRestarting { size += Self.blockSize }
+    if keeping != nil { size += Self.blockSize + 9 }
+    if dampedSeconds > 0 { size += Self.blockSize + 2 }
     if role != nil { size += Self.blockSize + RoleRecord.size }
     if let manual { size += Self.blockSize + manual.encodedSize }
     if namesLastMaster { size += Self.blockSize }

@@ -89,6 +89,8 @@ package enum Effect: Hashable, Sendable {
   case answer(request: UInt64, HandoverAnswer)
   /// Keep this for the next incarnation: the highest term known of a group.
   case keepTerm(group: WireID, UInt64)
+  /// Keep this for the next incarnation: the last term in which this node was master of a group.
+  case keepMasterTerm(group: WireID, UInt64)
   /// Keep this for the next incarnation: the past of a group's database.
   case keepRole(group: WireID, RoleMemory)
   /// Keep this for the next incarnation: the `handover-only` list in force.
@@ -114,7 +116,7 @@ extension Effect {
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepManual:
+      .keepManual, .keepMasterTerm:
       false
     }
   }

@@ -74,9 +74,8 @@ package enum Event: Hashable, Sendable {
   /// This host stood still, and its clock with it, as a peer's clock shows.
   case stoodStill(Duration, seenBy: String)
   case leaseLost(LeaseLoss)
-  /// The lease was lost by lateness so many times in a row that the node asks for nothing back before it has been in
-  /// time for this long.
-  case damped(losses: Int, for: Duration)
+  /// This node has lost a group so often that it must be well for this long before it asks for it.
+  case damped(group: String, losses: Int, for: Duration)
   /// Another node's configuration has addresses of a group in a group of another name.
   case configurationsDisagree(Disagreement, node: String)
   /// A group had to move to a node whose configuration lacks some of its VIPs. Both the old and the new master note it.

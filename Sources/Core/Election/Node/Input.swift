@@ -45,6 +45,8 @@ package enum Input: Hashable, Codable, Sendable {
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
   /// The program of `master` or `before-promote` has ended, even if it was stopped or is no longer awaited.
   case hookEnded(group: WireID)
+  /// The program of a state hook or a `before-` hook has begun or ended. Each that begins ends once.
+  case hookProgress(group: WireID, HookProgress)
   /// A lease could not be begun, renewed or used. Comes before any other input.
   case leaseLost(LeaseLoss)
   /// Addresses that this node holds have disappeared without its doing.

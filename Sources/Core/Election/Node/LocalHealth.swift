@@ -12,7 +12,7 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   /// How often the agent was late by more than an interval.
   package internal(set) var timesLate = 0
   /// The leases that were lost because the agent, or its kernel, was late.
-  package internal(set) var damping = Damping()
+  var leaseLosses = Damping()
   /// When something was last handled.
   var lastTurn: Instant?
   /// The latest time in which this agent did not run.
@@ -69,7 +69,7 @@ extension Node {
     }
     // A group being acquired may have been taken back, if the agent hung before it told the peers.
     let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
-    if groups.contains(where: isLost) { noteLeaseLoss(&turn) }
+    if groups.contains(where: isLost) { health.leaseLosses.note(at: turn.now) }
     updateAll(&turn) { group, context, outbox in
       if isLost(group) { group.stepDown(because: .late(lateness), at: context.now, &outbox) }
     }
@@ -84,10 +84,10 @@ extension Node {
     guard let span = sessions[peer].standstill(shownBy: heartbeat, lease: timing.lease, at: turn.now) else { return }
     // The others' clocks will show the same once more.
     for index in sessions.indices { sessions[index].forgetClock() }
-    guard groups.contains(where: \.isUnderLease), health.damping.isPaid(at: turn.now) else { return }
+    guard groups.contains(where: \.isUnderLease), health.leaseLosses.isPaid(at: turn.now) else { return }
     turn.outbox.journal(.stoodStill(span, seenBy: settingsIndex.members.names[sessions[peer].node]))
     holdDown(at: turn.now)
-    noteLeaseLoss(&turn)
+    health.leaseLosses.note(at: turn.now)
     updateAll(&turn) { $0.stepDown(because: .stoodStill(span), at: $1.now, &$2) }
   }
 
@@ -105,12 +105,5 @@ extension Node {
     health.isNoted = true
     health.timesLate += 1
     for index in sessions.indices { sessions[index].restartSuspicion(at: now, pausedAt: pausedAt) }
-  }
-
-  /// Groups are about to be let go because this node was late.
-  mutating func noteLeaseLoss(_ turn: inout Turn) {
-    health.damping.note(at: turn.now)
-    let damping = health.damping
-    if damping.time > .zero { turn.outbox.journal(.damped(losses: damping.losses, for: damping.time)) }
   }
 }

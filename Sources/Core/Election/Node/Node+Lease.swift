@@ -71,7 +71,7 @@ extension Node {
     case .expired:
       // It may have been noticed already.
       if !health.isNoted { holdDown(at: turn.now) }
-      if counters.contains(.needsLease) { noteLeaseLoss(&turn) }
+      if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
       updateAll(&turn) { $0.stepDown(because: .leaseExpired, at: $1.now, &$2) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, $1, &$2) }

@@ -30,6 +30,7 @@ package struct Node: Hashable, Codable, Sendable {
   package internal(set) var lease = Lease()
   var links: HostLinks
   var host = HostFacts()
+  var hooks = HookActivity()
   /// The anycast groups whose real servers all have a verdict.
   private var probedGroups: Set<WireID> = []
   var schedule: HeartbeatSchedule
@@ -61,6 +62,7 @@ package struct Node: Hashable, Codable, Sendable {
       groups[index].delivery.rideThrough.noteRestart(settings.groups[index])
     }
     for index in groups.indices {
+      groups[index].keeping.lastTerm = memory.masterTerms[groups[index].id] ?? 0
       if let role = memory.roles[groups[index].id] { groups[index].primary.remember(role) }
       let terms: Terms = groups[index].terms
       if let manual = memory.manual[groups[index].id] { groups[index].handovers.policy.remember(manual, terms) }
@@ -210,6 +212,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .hookFinished(let id, let operation, let refusal):
       update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, $1, &$2) }
     case .hookEnded(let id): update(id, &turn) { $0.hookEnded($1, &$2) }
+    case .hookProgress(let id, let progress): note(progress, ofHookOf: id, &turn)
     case .leaseLost(let loss): leaseLost(loss, &turn)
     case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, $1, &$2) }
     case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, $1, &$2) }
@@ -238,32 +241,6 @@ package struct Node: Hashable, Codable, Sendable {
       update(id, &turn) { $0.forwardingChanged(operation: nil, failure: cause, $1, &$2) }
     case .connectionsCounted(let id, let operation, let count):
       update(id, &turn) { group, context, _ in group.delivery.counted(count, operation: operation, at: context.now) }
-    }
-  }
-
-  private mutating func record(
-    _ result: ProbeResult,
-    ofProbe name: String,
-    in id: WireID,
-    on node: String?,
-    _ turn: inout Turn
-  ) {
-    guard let index = index(of: id) else { return }
-    let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
-    let group: String = settings.groups[index].name
-    let isNews: Bool = groups[index].probes.record(
-      result,
-      ofProbe: name,
-      on: node,
-      despite: absences,
-      in: group,
-      at: turn.now,
-      &turn.outbox
-    )
-    if node == nil, groups[index].primary.probes.first == name {
-      update([index], &turn) { $0.primary.observe(result, in: group, $0.peers, $1, &$2) }
-    } else if isNews {
-      update([index], &turn)
     }
   }
 
@@ -321,7 +298,6 @@ package struct Node: Hashable, Codable, Sendable {
       leaseEnds: lease.ends ?? now,
       isGated: settings.isGated,
       kernelTimeout: timing.kernelTimeout(forAddresses: settingsIndex.addressCount),
-      dampingTime: health.damping.time,
       isLeaving: isLeaving,
       isInMaintenance: maintenance.isOn,
       holdDownUntil: health.holdDownUntil,
@@ -338,7 +314,8 @@ package struct Node: Hashable, Codable, Sendable {
       sessionCount: links.sessionCount,
       prependDelay: settings.bgp?.prependDelay,
       probedGroups: probedGroups,
-      host: host
+      host: host,
+      hooks: hooks.window
     )
   }
 
@@ -367,6 +344,7 @@ package struct Node: Hashable, Codable, Sendable {
         groups[index].waitForTurn(context)
       }
       recount(index, &turn)
+      if groups[index].probes.reprieves.awaitsHooks { hooks.waiting.insert(groups[index].id) }
       if turn.outbox.isDirty {
         turn.changed.append(index)
         schedule.isOutdated = true

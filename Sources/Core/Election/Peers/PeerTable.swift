@@ -132,6 +132,25 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return peers[node].refusedUntil.map { $0 <= context.now } ?? true
   }
 
+  /// Whether a node would take over although its service is unhealthy.
+  func canKeep(_ node: Int, _ context: Context) -> Bool {
+    guard context.peers[node].isTwoWay, let record = report(of: node, context), record.state == .fault,
+      record.keeping != nil
+    else { return false }
+    return peers[node].refusedUntil.map { $0 <= context.now } ?? true
+  }
+
+  /// Whether a live node past its startup may hold the group, or drains it and so would take it back.
+  func hasEligibleNode(_ context: Context) -> Bool {
+    indices.contains { node in
+      report(of: node, context).map { $0.isEligible && $0.state != .initial || $0.drain != nil && $0.state != .master }
+        ?? false
+    }
+  }
+
+  /// Whether a node's service is down, though that does not count yet.
+  func isRestarting(_ node: Int) -> Bool { peers[node].record?.isRestarting ?? false }
+
   /// The highest-ranked node that could take over; nil when there is none.
   func bestSuccessor(_ context: Context, where isFit: (Int) -> Bool = { _ in true }) -> Int? {
     indices.filter { canSucceed($0, context) && isFit($0) }

@@ -18,6 +18,8 @@ package struct PeerStatus: Hashable, Sendable {
   package let knowsRideThrough: Bool
   /// Whether its version probes afresh when the master asks. That came with the same release.
   var knowsRechecks: Bool { knowsRideThrough }
+  /// Whether its version probes afresh for any failure, and takes a group while all nodes are unhealthy.
+  let knowsSharedFailures: Bool
   /// The evidence for its death, if it was alive before.
   package let death: Death?
 
@@ -34,6 +36,7 @@ package struct PeerStatus: Hashable, Sendable {
     fingerprint = session.report?.fingerprint
     knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
     knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
+    knowsSharedFailures = session.report.map { $0.version >= Version(0, 4, 0) } ?? false
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
       self.death = nil
       return
@@ -48,7 +51,7 @@ package struct PeerStatus: Hashable, Sendable {
 
   private init() {
     (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
-    (knowsDrains, knowsRideThrough) = (false, false)
+    (knowsDrains, knowsRideThrough, knowsSharedFailures) = (false, false, false)
   }
 
   /// The placeholder for this node, which has no session with itself.

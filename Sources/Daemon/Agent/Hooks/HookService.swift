@@ -31,6 +31,7 @@ final class HookService: Sendable {
     var whenIdle: (@Sendable () -> Void)?
     /// Called with the group whose `master` or `before-promote` has ended.
     var whenEnded: (@Sendable (WireID) -> Void)?
+    var whenProgressed: (@Sendable (WireID, HookProgress) -> Void)?
     var failures = HookFailures()
     /// Called when the set of a group's failed hooks changes.
     var whenFailed: (@Sendable (WireID, HookSet) -> Void)?
@@ -67,6 +68,12 @@ final class HookService: Sendable {
   /// only when its process has.
   func watchEnds(_ whenEnded: @escaping @Sendable (WireID) -> Void) {
     eventLoop.execute { [state] in state.value.whenEnded = whenEnded }
+  }
+
+  /// Reports the start and the end of each hook that may restart a service, on this service's loop. The start is
+  /// reported before the program exists, and so before any failure that it causes.
+  func watchProgress(_ whenProgressed: @escaping @Sendable (WireID, HookProgress) -> Void) {
+    eventLoop.execute { [state] in state.value.whenProgressed = whenProgressed }
   }
 
   /// Reports the hooks of a group whose last run has failed, on this service's loop, whenever they are others.
@@ -195,6 +202,7 @@ final class HookService: Sendable {
 
   private func start(_ job: HookJob, in name: QueueName) {
     state.value.lines[name.queue]?.noteStarting(name)
+    report(.began, of: job)
     let invocation = Invocation(
       arguments: job.command.arguments,
       user: job.command.user,
@@ -239,6 +247,7 @@ final class HookService: Sendable {
 
   /// - Parameter isCancelled: Whether its result was no longer needed, which says nothing of the hook.
   private func finish(_ job: HookJob, _ run: HookReport.Run, isCancelled: Bool = false) {
+    report(run.succeeded || isCancelled ? .succeeded : .failed, of: job)
     let group: String = job.message.group
     state.value.last[group, default: [:]][job.hook] = run
     let isConfigured: Bool = state.value.groups[WireID(name: group)]?.hooks[job.hook] == job.command
@@ -248,6 +257,11 @@ final class HookService: Sendable {
     }
     note(.hookRan(group: job.message.group, hook: job.hook.rawValue, run))
     job.whenOver?(run.succeeded ? nil : run.result)
+  }
+
+  private func report(_ progress: HookProgress, of job: HookJob) {
+    guard job.hook.queue != .servers, job.hook != .conflict else { return }
+    state.value.whenProgressed?(WireID(name: job.message.group), progress)
   }
 
   private func reportFailures(of group: String) {

@@ -71,7 +71,7 @@ final class HostEffects {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break
     // `NodeEffects` does these, for a witness too.
-    case .send, .keepTerm, .keepRole, .keepManual, .keepInterval, .keepVoters, .keepMaintenance: break
+    case .send, .keepTerm, .keepMasterTerm, .keepRole, .keepManual, .keepInterval, .keepVoters, .keepMaintenance: break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding): return beat(until: until, isHolding: isHolding, for: driver)
@@ -138,6 +138,8 @@ final class HostEffects {
   func start(on host: OpenedHost, for driver: NodeDriver) {
     let bound = driver.bound
     services.hooks.watchEnds { group in bound.execute { $0.handle(.hookEnded(group: group)) } }
+    services.hooks.watchProgress { group, progress in bound.execute { $0.handle(.hookProgress(group: group, progress)) }
+    }
     services.hooks.watchFailures { group, hooks in
       bound.execute { $0.handle(.host(.failedHooks(group: group, hooks))) }
     }

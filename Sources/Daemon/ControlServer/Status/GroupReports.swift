@@ -233,7 +233,7 @@ extension Snapshot {
     guard let priority = group.settings.priorities[index] else { return nil }
     let record = group.records[index]
     let verdicts = GroupHealth.unpackVerdicts(record?.verdicts ?? 0, count: group.settings.probes.count)
-    return GroupNodeReport(
+    var report = GroupNodeReport(
       node: settings.nodes[index].name,
       state: record.map { GroupReport.State($0.state) },
       priority: priority,
@@ -248,6 +248,8 @@ extension Snapshot {
       failbackHeld: record.map { _ in group.heldFailbacks.contains(index) },
       draining: drain(of: index, in: group)
     )
+    report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
+    return report
   }
 
   private func drain(of index: Int, in group: GroupStatus) -> DrainingReport? {

@@ -66,8 +66,9 @@ extension Event {
     case .primary(let group, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
-      .stoodStill, .leaseLost, .damped, .reconfigured, .defect:
+      .stoodStill, .leaseLost, .reconfigured, .defect:
       nil
+    case .damped(let group, _, _): group
     }
   }
 
@@ -158,9 +159,8 @@ extension Event {
     case .stoodStill(let span, let node):
       "this host and its clock were paused for \(span.readable) (VM pause or suspend), according to the clock of \(node)"
     case .leaseLost(let loss): loss.sentence
-    case .damped(let losses, let time):
-      "the lease was lost \(losses) times in a row: no failback until the agent has run without delays for "
-        + "\(time.readable), except from a provisional takeover"
+    case .damped(let group, let losses, let time):
+      "\(group): lost \(losses) times in a row, so failback waits until this node has been well for \(time.readable)"
     case .arbiterDisputed(let dispute): dispute?.description ?? "etcd's vote counts again"
     case .reconfigured: "configuration reloaded"
     case .configurationsDisagree(let disagreement, let node):
@@ -227,7 +227,7 @@ extension Event {
     case .leaseLost(.expired): ["cause": "expired"]
     case .leaseLost(.quorumExpired): ["cause": "mandate"]
     case .leaseLost(.refused(let cause)): ["cause": cause]
-    case .damped(let losses, let time):
+    case .damped(_, let losses, let time):
       ["times": "\(losses)", "provingMilliseconds": "\(time.nanoseconds / 1_000_000)"]
     case .arbiterDisputed(let dispute): dispute.map { ["node": $0.node] } ?? [:]
     case .reconfigured: [:]

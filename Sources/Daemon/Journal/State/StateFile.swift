@@ -13,6 +13,8 @@ import System
 package struct StateFile: Codable, Equatable {
   /// The highest term known of each group, by name.
   var terms: [String: UInt64] = [:]
+  /// The last term in which this node was master, by group name.
+  var masterTerms: [String: UInt64]?
   var isInMaintenance = false
   /// When maintenance ends, by the wall clock: the boot clock does not outlive the host's boot.
   var maintenanceUntil: Timestamp?

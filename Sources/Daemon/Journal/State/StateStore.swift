@@ -55,6 +55,7 @@ package final class StateStore: Sendable {
       let names = Set(settings.groups.map(\.name))
       state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.handoverOnly = state.file.handoverOnly?.filter { names.contains($0.key) }
+      state.file.masterTerms = state.file.masterTerms?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
       state.lastServed.configure(
         local: settings.node.name,
@@ -71,6 +72,15 @@ package final class StateStore: Sendable {
       guard let name = state.groups[group], term > state.file.terms[name] ?? 0 else { return false }
       state.file.terms[name] = term
       return true
+    }
+  }
+
+  /// Keeps the last term in which this node was master of a group.
+  package func keepMasterTerm(_ term: UInt64, of group: WireID) {
+    change(at: .afterMoves) { state in
+      guard let name = state.groups[group] else { return false }
+      if state.file.masterTerms == nil { state.file.masterTerms = [:] }
+      return state.file.masterTerms?.updateValue(term, forKey: name) != term
     }
   }
 
@@ -197,6 +207,7 @@ extension StateFile {
       interval: longestIntervalMicroseconds.map { .microseconds($0) },
       voters: voters.map(Set.init)
     )
+    for (group, term) in masterTerms ?? [:] { memory.masterTerms[WireID(name: group)] = term }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
     for (group, list) in handoverOnly ?? [:] { memory.manual[WireID(name: group)] = list.record }
     return memory

@@ -12,7 +12,7 @@ struct TolerantStateFile: Decodable {
 
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
-      routing, drains, agent, voters, roles, handoverOnly, lastServed
+      routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms
   }
 
   init(from decoder: any Decoder) throws {
@@ -45,6 +45,7 @@ struct TolerantStateFile: Decodable {
     file.handoverOnly = lists?.compactMapValues(\.value).filter { $0.value.record != nil }
     if file.handoverOnly?.count != lists?.count { damaged.append(Field.handoverOnly.rawValue) }
     file.lastServed = take([String: LastServed.Entry].self, .lastServed, from: fields)
+    file.masterTerms = take([String: UInt64].self, .masterTerms, from: fields)
     damaged.sort()
   }
 

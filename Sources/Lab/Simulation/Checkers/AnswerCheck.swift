@@ -105,7 +105,7 @@ final class AnswerCheck {
   func promoted(_ host: Int, _ group: Int, because reason: Reason, _ world: World) {
     promotedAt[host] = world.now
     givers[Place(host: host, group: group)] =
-      if case .handedOverBy(let node, _) = reason, let giver = Plan.names.firstIndex(of: node) {
+      if case .handedOverBy(let node, _, _) = reason, let giver = Plan.names.firstIndex(of: node) {
         (giver, world.now)
       } else {
         nil

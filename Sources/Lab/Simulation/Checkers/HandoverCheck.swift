@@ -70,7 +70,7 @@ final class HandoverCheck {
       if case .noMajority = reason { refused(host, world) }
       if to == .master { masters[Place(host: host, group: group)] = .max }
       if from == .master { masters[Place(host: host, group: group)] = world.now }
-      if case .handedOverBy(let node, _) = reason, let giver = Plan.names.firstIndex(of: node) {
+      if case .handedOverBy(let node, _, _) = reason, let giver = Plan.names.firstIndex(of: node) {
         givers[Place(host: host, group: group)] = (giver, world.now)
       } else if case .ineligible(.addressFailure) = reason, from == .master {
         successorRefused(host, group, world)

@@ -26,7 +26,7 @@ final class ManualCheck {
     let isListed: Bool = world.plan.manualHosts(for: deciders[group] ?? host).contains(host)
     if isListed || !world.plan.manualHosts(for: host).contains(host) { deciders[group] = host }
     guard isListed, lastMasters[group] != host else { return }
-    if case .handedOverBy(_, .hiccup) = reason, formerMasters[group] == host { return }
+    if case .handedOverBy(_, .hiccup, _) = reason, formerMasters[group] == host { return }
     let patience: Duration = .seconds(3) + Plan.hookTimeout * 2 + (world.plan.drain ?? .zero)
     if [askedAt[group], handedOverAt[place]].contains(where: { $0 ?? .min > world.now - patience.nanoseconds }) {
       return

@@ -81,7 +81,7 @@ final class ReasonCheck {
       if words.sentShutdownNotice[other].map({ $0 >= startedAt }) ?? false { return nil }
       guard saidMaster != nil, let record = words.believed[peerKey] else { return "it has heard nothing of that one" }
       return record.state == .master ? "what it has heard last is that it still has it" : nil
-    case .handedOverBy(_, let cause):
+    case .handedOverBy(_, let cause, _):
       guard let release = words.releases[back], release.cause == cause else { return "that was never said" }
       guard release.term <= term else { return "its term is not the released one, \(release.term)" }
       guard taken[peerKey].map({ $0 < release.term }) ?? true else { return "it has taken that release before" }
@@ -271,7 +271,7 @@ extension Reason {
   fileprivate var node: String? {
     switch self {
     case .masterDead(let node, _, _), .masterDied(let node), .masterReleased(let node), .masterRestarted(let node),
-      .handedOverBy(let node, _), .handedOverTo(let node, _), .successorFailed(let node), .yielded(let node),
+      .handedOverBy(let node, _, _), .handedOverTo(let node, _, _), .successorFailed(let node), .yielded(let node),
       .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToPrimary(let node),
       .yieldedToRouted(let node), .yieldedUnheard(let node),
       .masterSilent(let node, _), .tookPrecedence(let node):

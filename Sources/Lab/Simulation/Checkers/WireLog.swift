@@ -139,7 +139,7 @@ final class WireLog {
       knowsMaster.remove(Place(host: host, group: Plan.id(of: WireID(name: group))))
     case .transition(let group, _, to: .master, _, _):
       knowsMaster.remove(Place(host: host, group: Plan.id(of: WireID(name: group))))
-    case .transition(let group, _, _, _, .handedOverTo(let node, _)):
+    case .transition(let group, _, _, _, .handedOverTo(let node, _, _)):
       guard let other = Plan.names.firstIndex(of: node) else { return }
       gaveTo.insert(PeerKey(host: host, group: Plan.id(of: WireID(name: group)), other: other))
     case .reconfigured: knowsMaster = knowsMaster.filter { $0.host != host }

@@ -14,6 +14,10 @@ struct Availability {
   /// The printed outage, and what a move takes beside it: hooks, the arbiter's promise, and the routers.
   private let takeover: Duration
 
+  /// As the manual says, a failure that begins so soon after a hook is waited out for so long at most.
+  private static let afterHook: Duration = .seconds(3)
+  private static let grace: Duration = .seconds(15)
+
   init(of group: GroupHistory, _ history: History, _ world: World) {
     (self.group, self.history, self.world) = (group, history, world)
     takeover =
@@ -80,8 +84,13 @@ struct Availability {
     let wasCalm: Bool = since(failed - 1) { $0.isHealthy(host) && $0.up.contains(host) } < history.began
     let verdict: Duration =
       probe.holdsConnection && isCrash && wasCalm
-      ? probe.specification.kind.debounce : probe.hangVerdict + probe.specification.timeout
-    return max(failed, since(time) { $0.up.contains(host) }) + verdict.nanoseconds
+      ? probe.specification.debounce : probe.hangVerdict + probe.specification.timeout
+    let followsHook: Bool = world.judge.hooks.contains {
+      $0.host == host && ($0.time.lowerBound...$0.time.upperBound + Self.afterHook.nanoseconds).contains(failed)
+    }
+    // An attempt that spans an absence does not count.
+    let returned: Int64 = since(time) { $0.up.contains(host) } + probe.specification.timeout.nanoseconds
+    return max(failed, returned) + verdict.nanoseconds + (followsHook ? Self.grace.nanoseconds : 0)
   }
 
   /// Since when something has held at a time; long ago if it has since the history began.

@@ -7,16 +7,21 @@ extension Incident {
     let plan: Plan = world.plan
     let members: [Int] = world.hosts.indices.filter { plan.priority(of: $0) > 0 }
     let drainers: [Int] = world.draining(group: group.index)
+    let unhealthy: Int = members.count { world.hosts[$0].service(of: group.index, at: world.now) != .well }
+    let recently: Int64 = world.now - Duration.seconds(1).nanoseconds
+    let others: [Incident] = world.judge.history?.incidents.filter { $0.host != host && $0.order == nil } ?? []
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .repeated: fault.times > 1,
+      .overlapping: others.contains { !$0.kind.isHarmless && $0.ended ?? .max > recently },
       .master: host == group.lastServer,
       .standby: host != group.lastServer && members.contains(host),
       .witness: !members.contains(host),
       .drainer: drainers.contains(host),
       .shared: order != nil,
       .masterLast: order == .allMasterLast,
-      .allUnhealthy: members.allSatisfy { world.hosts[$0].service(of: group.index, at: world.now) != .well },
+      .allUnhealthy: unhealthy == members.count,
+      .someUnhealthy: unhealthy > 0 && unhealthy < members.count,
       .handedOver: group.isHandedOver,
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
@@ -25,6 +30,7 @@ extension Incident {
       .quorum: plan.hasQuorum(group.index),
       .etcd: plan.arbiterLoss != nil,
       .drain: plan.drain != nil,
+      .debounce: plan.debounce > .zero,
       .weight: plan.hasWeight,
       .drop: plan.whenAllFail == .drop,
       .role: plan.followsPrimary,

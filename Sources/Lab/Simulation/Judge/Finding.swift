@@ -52,17 +52,20 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
   package enum Fact: String, Hashable, Sendable, CaseIterable {
     // The fault. A long one outlasts the default ride-through.
     case long, repeated
+    /// It begins while another host still has a fault of its own, or has only just recovered.
+    case overlapping
     // Its victim. With `shared`, all hosts have the fault.
     case master, standby, witness, drainer, shared
     case masterLast = "master-last"
     // The situation.
     case allUnhealthy = "all-unhealthy"
+    case someUnhealthy = "some-unhealthy"
     case handedOver = "handed-over"
     case onSecond = "on-second"
     case maintenance, draining
     // The settings.
     case thirdNode = "third-node"
-    case quorum, etcd, drain, weight, drop, role, bgp, timeout
+    case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"
     case noRideThrough = "no-ride-through"

@@ -7,6 +7,8 @@ import Election
 /// Records a history, and finds what it breaks.
 final class Judge {
   var operators = Operators()
+  /// When each hook ran, and where.
+  var hooks: [(host: Int, time: ClosedRange<Int64>)] = []
   /// Nil until a fault is inflicted, and again after the verdict.
   private(set) var history: History?
   private(set) var findings: [Finding] = []

@@ -36,8 +36,16 @@ struct Placement {
       guard incident.host == host, !incident.kind.isHarmless else { return false }
       guard incident.kind.service != nil else { return true }
       // Faults of the service hit the first group's.
-      return group.index == 0 && (incident.order == nil || world.plan.whenAllFail == .drop)
+      return group.index == 0 && (incident.order == nil || world.plan.whenAllFail == .drop || movedWhileAlone(incident))
     }
+  }
+
+  /// Whether a failure that all hosts come to share has moved the group before it reached any other.
+  private func movedWhileAlone(_ incident: Incident) -> Bool {
+    guard let move = group.moves.first(where: { $0.time >= incident.began }), move.from == incident.host else {
+      return false
+    }
+    return history.incidents.allSatisfy { $0.host == incident.host || $0.order == nil || $0.began > move.time }
   }
 
   private func areHiccups(_ incidents: [Incident], of host: Int) -> Bool {

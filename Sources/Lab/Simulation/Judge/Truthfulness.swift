@@ -42,21 +42,22 @@ struct Truthfulness {
         || group.moments.contains { $0.time <= time && !$0.moment.isHealthy(other) }
     }
     switch reason {
-    case .masterDead(let node, _, _), .handedOverBy(let node, .unrouted), .handedOverBy(let node, .coverage):
+    case .masterDead(let node, _, _), .handedOverBy(let node, .unrouted, _), .handedOverBy(let node, .coverage, _):
       return wasAway(node)
     case .masterDied(let node), .masterRestarted(let node):
       return had(node) { $0.service == nil && $0 != .cut && !$0.isHarmless }
     case .masterReleased(let node):
       // A master also lets go when the voters are away.
       return wasAway(node) || wasUnhealthy(node) || world.plan.hasQuorum && Plan.names.contains(where: wasAway)
-    case .handedOverBy(let node, .probe), .handedOverBy(let node, .degraded), .handedOverBy(let node, .superseded):
+    case .handedOverBy(let node, .probe, _), .handedOverBy(let node, .degraded, _),
+      .handedOverBy(let node, .superseded, _):
       return wasUnhealthy(node)
-    case .handedOverBy(let node, .shutdown): return had(node) { $0 == .restart || $0 == .reboot }
-    case .handedOverBy(let node, .maintenance):
+    case .handedOverBy(let node, .shutdown, _): return had(node) { $0 == .restart || $0 == .reboot }
+    case .handedOverBy(let node, .maintenance, _):
       return world.judge.operators.inMaintenance.contains { Plan.names[$0] == node }
-    case .handedOverBy(_, .operator): return world.judge.operators.hasAsked(for: group.index)
-    case .handedOverBy(_, .hiccup): return wasAway(Plan.names[host])
-    case .handedOverBy(let node, .preempted):
+    case .handedOverBy(_, .operator, _): return world.judge.operators.hasAsked(for: group.index)
+    case .handedOverBy(_, .hiccup, _): return wasAway(Plan.names[host])
+    case .handedOverBy(let node, .preempted, _):
       guard let giver = Plan.names.firstIndex(of: node) else { return false }
       return (world.plan.priority(of: host), host) > (world.plan.priority(of: giver), giver)
     // These blame nobody.

@@ -13,7 +13,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case quickRestartHook = "quick-restart-hook"
   case slowRestartHook = "slow-restart-hook"
   case tcpProbe = "tcp-probe"
-  case weight, drop, role, bgp
+  case debounce, weight, drop, role, bgp
   case handoverOnly = "handover-only"
   case timeout
 
@@ -40,6 +40,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .hooksWithRideThrough: (plan.hasHooks, plan.rideThrough) = (true, .seconds(3))
     case .quickRestartHook, .slowRestartHook: plan.hasMasterHook = true
     case .tcpProbe: plan.defaultProbe = .tcp
+    case .debounce: plan.debounce = .seconds(1)
     case .weight: plan.hasWeight = true
     case .drop: plan.whenAllFail = .drop
     case .role: (plan.followsPrimary, plan.preempt, plan.whenAllFail) = (true, false, .drop)

@@ -25,6 +25,7 @@ extension World {
       voters: hosts[host].voters
     )
     (memory.roles, memory.manual) = (hosts[host].roles, hosts[host].manual)
+    memory.masterTerms = hosts[host].masterTerms
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(
       settings: settings,

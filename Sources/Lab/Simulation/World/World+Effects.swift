@@ -108,7 +108,7 @@ extension World {
     case .notifyHook(let group, let change):
       note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
       judge.history?.lastHook = now
-      if change.hook == .master { runMasterHook(group, host) }
+      if let hook = change.hook { runStateHook(hook, group, host) }
     case .cancelHook(let group, _): note("\(name(of: group)): cancels the hook that it runs", of: host)
     case .runHook(let group, let operation, let hook, _):
       note("\(name(of: group)): runs \(hook.rawValue)", of: host)
@@ -120,6 +120,7 @@ extension World {
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
     case .keepTerm(let group, let term): hosts[host].terms[group] = term
+    case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
     case .keepInterval(let interval): hosts[host].longestInterval = interval
     case .keepVoters(let names): hosts[host].voters = Set(names)
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
@@ -356,7 +357,7 @@ extension Command.EffectKind {
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepManual:
+        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepManual, .keepMasterTerm:
         .keep
       case .answer: .answer
       }
@@ -367,7 +368,7 @@ extension Effect {
   /// Whether nothing that happens to the agent can come right before or after it.
   fileprivate var isBookkeeping: Bool {
     switch self {
-    case .limit, .allowAddresses, .beat, .notifyHook: true
+    case .limit, .allowAddresses, .beat, .notifyHook, .keepMasterTerm: true
     default: false
     }
   }

@@ -6,15 +6,14 @@ import Election
 extension World {
   /// Runs until something has been so for a few intervals on end.
   func wait(for expectation: Command.Expectation, within span: Duration) {
-    // Damping delays failback after repeated lease losses.
-    let provingTime = hosts.compactMap { $0.agent?.node.health.damping.time }.max() ?? .zero
     // A stop may wait for a drain, and the group drains once more when it returns.
     let drains: Duration = expectation.isSettled ? (plan.drain ?? .zero) * 2 : .zero
-    var end = now + (span + provingTime + drains).nanoseconds
+    var end = now + (span + drains).nanoseconds
     let latest = end + (CoolDown.longest + span).nanoseconds
+    let start: Int64 = end
     var times = 0
     while violation == nil {
-      end = min(max(end, sparedUntil + span.nanoseconds), latest)
+      end = min(max(end, start + dampingTime.nanoseconds, sparedUntil + span.nanoseconds), latest)
       let complaint = complaint(expectation)
       times = complaint == nil ? times + 1 : 0
       if times == 4 { return }
@@ -24,6 +23,12 @@ extension World {
       }
       run(for: min(plan.interval, .nanoseconds(end - now)))
     }
+  }
+
+  /// The longest time by which repeated losses delay a failback.
+  private var dampingTime: Duration {
+    hosts.flatMap { host in (host.agent?.node.groups ?? []).map { $0.dampingTime(at: host.clock.time(at: now)) } }.max()
+      ?? .zero
   }
 
   /// Until when some host leaves a group alone, since it was refused; in the past when none does.

@@ -15,6 +15,7 @@ extension World {
       case .restarting: (.milliseconds(5), nil)
       case .hanging: (Plan.hookTimeout, "stopped")
       }
+    reportProgress(ofHookOf: group, lasting: span, succeeds: refusal == nil, host)
     if hosts[host].hooks == .hanging(isTold: false) { return }
     if hook == .beforePromote {
       schedule(.input(.hookEnded(group: group), host: host, incarnation: incarnation), in: span)
@@ -23,16 +24,27 @@ extension World {
     schedule(.input(answer, host: host, incarnation: incarnation), in: span)
   }
 
-  /// Runs `master`, which takes as long as a hook of its host may.
-  func runMasterHook(_ group: WireID, _ host: Int) {
-    guard let incarnation = hosts[host].agent?.incarnation else { return }
+  /// Runs a hook that nobody waits for. It takes as long as a hook of its host may.
+  func runStateHook(_ hook: Hook, _ group: WireID, _ host: Int) {
+    guard let incarnation = hosts[host].agent?.incarnation, hook != .conflict else { return }
     let span: Duration =
       switch hosts[host].hooks {
       case .quick(let span), .refusing(let span): min(span, Plan.hookTimeout)
       case .hanging: Plan.hookTimeout
       case .restarting(let span): queueRestart(of: host, incarnation, for: span)
       }
-    schedule(.input(.hookEnded(group: group), host: host, incarnation: incarnation), in: span)
+    let succeeds: Bool = if case .restarting = hosts[host].hooks { true } else { hosts[host].hooks.isQuick }
+    reportProgress(ofHookOf: group, lasting: span, succeeds: succeeds, host)
+    if hook == .master { schedule(.input(.hookEnded(group: group), host: host, incarnation: incarnation), in: span) }
+  }
+
+  /// Only where there are probes, so that other histories have no more inputs than they need.
+  private func reportProgress(ofHookOf group: WireID, lasting span: Duration, succeeds: Bool, _ host: Int) {
+    guard plan.hasProbes, let incarnation = hosts[host].agent?.incarnation else { return }
+    judge.hooks.append((host, now...now + span.nanoseconds))
+    for (progress, delay) in [(HookProgress.began, Duration.zero), (succeeds ? .succeeded : .failed, span)] {
+      schedule(.input(.hookProgress(group: group, progress), host: host, incarnation: incarnation), in: delay)
+    }
   }
 
   /// Hooks run one at a time. Returns how long it is until this one has ended.

@@ -4,16 +4,10 @@ import Health
 
 extension ProbeKind {
   static var interface: ProbeKind {
-    ProbeKind(key: "interface", options: ["debounce"], example: "interface: eth1") { map in
-      let debounce = map.optional("debounce", .debounce) ?? .zero
-      return map.optional("interface", Reader<String>.interface).map {
-        .watch(.interface(InterfaceWatch(name: $0, debounce: debounce)))
+    ProbeKind(key: "interface", example: "interface: eth1") { map in
+      map.optional("interface", Reader<String>.interface).map {
+        .watch(.interface(InterfaceWatch(name: $0, debounce: .zero)))
       }
     }
   }
-}
-
-extension Reader where Value == Duration {
-  /// How long a change must last before it counts.
-  static var debounce: Reader { .duration(in: .zero ... .seconds(60)) }
 }

@@ -113,6 +113,7 @@ extension ProbeSpecification {
     let rise: Int? = map.optional("rise", .integer(in: 1...100))
     let fall = map.optional("fall", .integer(in: 1...100)) ?? ProbeDefaults.fall
     let holdDown = holdDown(map)
+    let debounce = map.located("debounce", .duration(in: .zero ... .seconds(60)))
     guard let kind else { return nil }
     var probe = ProbeSpecification(
       name: name,
@@ -125,7 +126,24 @@ extension ProbeSpecification {
     )
     (probe.fastInterval, probe.holdDown) = (fastInterval, holdDown)
     if rise == nil, kind.asksRoleOfRedis { probe.formerRise = ProbeDefaults.rise }
+    guard let debounce else { return probe }
+    if !kind.canBypassFall {
+      map.subject.diagnostics.error(
+        at: debounce.position,
+        "`debounce` has no effect in \(map.subject.name), whose failures never bypass `fall`",
+        "remove it, and raise `fall` to outlast a restart"
+      )
+    }
+    probe.setDebounce(debounce.value)
     return probe
+  }
+
+  private mutating func setDebounce(_ time: Duration) {
+    switch kind {
+    case .watch(.process(let watch)): kind = .watch(.process(ProcessWatch(watch.source, debounce: time)))
+    case .watch(.interface(let watch)): kind = .watch(.interface(InterfaceWatch(name: watch.name, debounce: time)))
+    default: verdictDebounce = time
+    }
   }
 
   private static func holdDown(_ map: MappingReader) -> HoldDown.Limits? {

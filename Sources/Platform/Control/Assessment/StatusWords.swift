@@ -41,7 +41,7 @@ extension GroupReport {
   }
 
   /// What is under way or held back between the nodes, and is no fault.
-  package var moveNotes: [String] { rideThroughNotes + drainingNotes + failbackNotes }
+  package var moveNotes: [String] { rideThroughNotes + drainingNotes + failbackNotes + dampingNotes }
 
   /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
   package var failbackNotes: [String] {
@@ -50,6 +50,17 @@ extension GroupReport {
       let way: String =
         safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
       return "failback to \(node.node) is held after a manual handover; \(way) moves it back"
+    }
+  }
+
+  /// That a node has lost the group too often to get it back yet, and how to end that.
+  package var dampingNotes: [String] {
+    nodes.compactMap { node in
+      guard let seconds = node.failbackDampedSeconds else { return nil }
+      let wait: String = "\(seconds) s more, since it has lost \(name) repeatedly"
+      if isAnycast { return "\(node.node) waits \(wait)" }
+      let way: String = safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
+      return "failback to \(node.node) waits \(wait); \(way) moves it now"
     }
   }
 

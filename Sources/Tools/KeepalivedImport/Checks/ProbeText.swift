@@ -145,11 +145,12 @@ struct ProbeText {
     }
     settings = native.settings
     remark = "was: " + check.subject
+    // These probes notice a failure at once. keepalived needed `fall` looks, and rarely saw a restart at all.
+    if ["process", "http"].contains(native.key) { addDebounce(max(.seconds(1), interval * (fall - 1))) }
+    if native.key == "file", fall > 1 { addDebounce(interval * (fall - 1)) }
     guard ["process", "file"].contains(native.key) else {
       return addRhythm(interval, timeout: min(native.timeout ?? timeout, timeout))
     }
-    // A look every few seconds rarely saw a restart. The kernel reports each.
-    if native.key == "process" { addDebounce(max(.seconds(1), interval * (fall - 1))) }
     if rise > 1 { settings.append(Setting("interval", .text(DurationText.format(interval)))) }
     settings.append(Setting("rise", .number(rise)))
   }

@@ -188,8 +188,8 @@ struct DrillPlanner {
     trial.moveTime += longest { $0.delivery.provider?.timeout }
     if master == localNode { trial.moveTime += longest { $0.delivery.link?.drain } }
     if case .unit = trial.fault {
-      trial.noticeTime = longest { $0.probes.map { $0.interval + $0.timeout + $0.kind.debounce }.max() }
-      trial.moveTime += longest { $0.probes.map { $0.interval * $0.fall + $0.timeout + $0.kind.debounce }.max() }
+      trial.noticeTime = longest { $0.probes.map { $0.interval + $0.timeout + $0.debounce }.max() }
+      trial.moveTime += longest { $0.probes.map { $0.interval * $0.fall + $0.timeout + $0.debounce }.max() }
     }
     let isOnLink: Bool = drilled.allSatisfy { $0.delivery.link != nil }
     trial.followTime = max(isOnLink ? .seconds(3) : options.timeout, options.budget ?? .zero)

@@ -1,0 +1,122 @@
+// With `when-all-fail: keep`, a group outlives its master while all nodes are unhealthy: a VIP often serves more than
+// what is probed. Docs/Design/Election.md, "All nodes unhealthy".
+
+import Base
+import Health
+import Settings
+
+extension Group {
+  /// Whether this node's probes fail in a group that may move all the same.
+  private func isUnhealthyMember(_ context: Context) -> Bool {
+    guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0 else { return false }
+    // An operator takes a node out with such a file.
+    let isFenced: Bool = health.probes.contains { probe in
+      guard case .watch(.file) = probe.specification.kind else { return false }
+      return probe.state == .failing && probe.specification.consequence != .ignore
+    }
+    return !isFenced
+      && peers.members(of: settings, context).allSatisfy {
+        context.peers[$0].fingerprint == nil || context.peers[$0].knowsSharedFailures
+      }
+  }
+
+  /// Whether nothing but its probes forbids this node to hold such a group.
+  func mayKeep(_ context: Context) -> Bool {
+    isUnhealthyMember(context) && ineligibility(context, ignoringProbes: true) == nil
+  }
+
+  /// What forbids this node to get the group back after a hiccup.
+  func obstacleToReturn(_ context: Context) -> Ineligibility? {
+    ineligibility(context, ignoringProbes: isUnhealthyMember(context) && !peers.hasEligibleNode(context))
+  }
+
+  /// Follows this node's right to the group, at the end of an evaluation.
+  mutating func settleKeeping(_ context: Context, _ outbox: inout Outbox) {
+    if isMaster, keeping.lastTerm != terms.current, settings.movesWhileUnhealthy {
+      keeping.lastTerm = terms.current
+      outbox.effects.append(.keepMasterTerm(group: id, terms.current))
+    }
+    guard isUnhealthyMember(context), !peers.hasEligibleNode(context) else { return keeping.isEntitled = false }
+    let failing: UInt8? = probes.fault.map { Reason.ineligible($0).code }
+    let isKept: Bool =
+      state.mastership?.keptThough != nil
+      || peers.masters(context).contains { context.peers[$0].isTwoWay && peers[$0].record?.reason == failing }
+    if isKept, !keeping.isEntitled { (keeping.isEntitled, outbox.isDirty) = (true, true) }
+  }
+
+  // MARK: The master
+
+  /// The unhealthy node that gets the group from an unhealthy master: the old master after its hiccup, or else the best
+  /// one if this agent stops.
+  func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
+    guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
+    let keepers: [Int] = peers.indices.filter { peers.canKeep($0, context) }
+    let returned: Int? = keepers.first { node in
+      peers[node].record?.handover == .request
+        && delivery.rideThrough.displaced == Displacement(node: context.ids[node], isBarred: false)
+    }
+    if let returned { return (returned, .hiccup) }
+    guard ineligibility == .leaving else { return nil }
+    let ranked: [(node: Int, rank: Rank)] = keepers.compactMap { node in
+      peers[node].record.map { (node, Rank($0, address: context.addresses[node])) }
+    }
+    return ranked.max { $0.rank < $1.rank }.map { ($0.node, .shutdown) }
+  }
+
+  // MARK: An unhealthy standby
+
+  /// Whether this node answers the present offer, or accepts the release, although it is unhealthy.
+  func acceptsUnhealthy(_ context: Context) -> Bool {
+    guard let master = peers.offerer(context), peers[master].record?.cause.movesUnhealthyGroup == true else {
+      return false
+    }
+    return mayKeep(context) && !peers.hasEligibleNode(context)
+  }
+
+  /// Takes the group from the state `fault` if that is due. Whether it did.
+  mutating func considerKeeping(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    if acceptsUnhealthy(context) {
+      keeping.isEntitled = true
+      if acceptRelease(context, &outbox) { return true }
+      if !isClaiming { answerOffers(context, &outbox) }
+      return false
+    }
+    let mayKeep: Bool = mayKeep(context)
+    let master: Int? = peers.incumbent(context)
+    if mayKeep, let master { handovers.lastMaster = master }
+    if let master, mayKeep, delivery.rideThrough.isInvited(by: master, peers, context) {
+      considerPreemption(of: master, nil, context, &outbox)
+    } else if handover?.phase == .request {
+      handovers.end(&outbox)
+    }
+    guard mayKeep, master == nil, handover == nil, isNextToKeep(context),
+      election.ping?.isBlocked != true, election.ping?.holdsBack != true,
+      context.catchUpUntil.map({ alarms.wait(for: .catchUp, until: $0, context) }) != true
+    else {
+      promotion.permits.drop(&outbox)
+      return false
+    }
+    if !needsMajority, !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
+    // Every live node must have answered the claim, since any of them may have recovered.
+    let everybody: Permit = .preVote(of: Set(peers.liveMembers(of: settings, context)))
+    let reason: Reason = takeoverReason(context)
+    guard
+      promote(term: terms.next, because: reason, displacing: handovers.lastMaster, after: [everybody], context, &outbox)
+    else { return false }
+    keeping.isEntitled = true
+    return true
+  }
+
+  /// The most recent master goes first, and then the highest rank. Without entitlement, as after a start of all nodes,
+  /// only a former master resumes, and only once all nodes have said that they are unhealthy.
+  private func isNextToKeep(_ context: Context) -> Bool {
+    guard keeping.isEntitled || keeping.lastTerm > 0 else { return false }
+    return peers.members(of: settings, context).allSatisfy { node in
+      guard let record = peers.report(of: node, context) else { return keeping.isEntitled }
+      guard !record.isEligible, record.drain == nil, keeping.isEntitled || record.state == .fault else { return false }
+      guard let other = record.keeping else { return !record.isClaiming }
+      if other.isEntitled != keeping.isEntitled { return keeping.isEntitled }
+      return (keeping.lastTerm, ownRank(context)) > (other.lastTerm, Rank(record, address: context.addresses[node]))
+    }
+  }
+}

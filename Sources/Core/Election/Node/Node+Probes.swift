@@ -1,0 +1,38 @@
+// The results of probes, and the hooks that may explain their failures.
+
+import Base
+import Health
+
+extension Node {
+  mutating func record(
+    _ result: ProbeResult,
+    ofProbe name: String,
+    in id: WireID,
+    on node: String?,
+    _ turn: inout Turn
+  ) {
+    guard let index = index(of: id) else { return }
+    let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
+    let group: String = settings.groups[index].name
+    let isNews: Bool = groups[index].probes.record(
+      result,
+      ofProbe: name,
+      on: node,
+      despite: absences,
+      hooks.window,
+      in: group,
+      at: turn.now,
+      &turn.outbox
+    )
+    if node == nil, groups[index].primary.probes.first == name, !groups[index].probes.isDebouncing(name) {
+      update([index], &turn) { $0.primary.observe(result, in: group, $0.peers, $1, &$2) }
+    } else if isNews {
+      update([index], &turn)
+    }
+  }
+
+  mutating func note(_ progress: HookProgress, ofHookOf id: WireID, _ turn: inout Turn) {
+    hooks.note(progress, of: id, at: turn.now)
+    update(exchange(&hooks.waiting, with: []).compactMap(index).sorted(), &turn)
+  }
+}
