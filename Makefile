@@ -33,6 +33,12 @@ test-seeds:
 	etc/install-dependencies
 	Tests/seeds
 
+# Every fault in every situation, with every setting. OPTIONS=--pairs adds the pairs of settings and of faults.
+test-sweep:
+	etc/install-dependencies
+	etc/build simulate
+	.build/release/simulate sweep $(OPTIONS)
+
 # Runs each `failover-drill measure` briefly. CASES=PATTERN runs those whose names contain it.
 test-measurements: programs
 	etc/install-dependencies test
@@ -122,7 +128,7 @@ test-upgrade: programs
 
 # Everything that there is to try on one machine, in the parts of Tests/parts.txt. It takes some hours, and resumes where it was stopped.
 # PARTS="page kernel-.*" runs some, and KEEP=1 does not repeat what has passed with other sources.
-.PHONY: test-summary list-parts test-slow test-seeds test-measurements mutate
+.PHONY: test-summary list-parts test-slow test-seeds test-sweep test-measurements mutate
 test-all:
 	etc/install-dependencies check
 	etc/test-all $(if $(KEEP),--keep) --settings "$(filter-out PARTS=% KEEP=%,$(subst \ ,_,$(MAKEOVERRIDES)))" $(PARTS:%='%')
