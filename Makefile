@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -94,6 +94,12 @@ test-kernel: $(if $(PACKAGE),,deb)
 measure-balancing: $(if $(PACKAGE),,deb)
 	etc/install-dependencies kernel
 	KERNEL_LAB_SECONDS=3600 Tests/System/Kernel/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)" balancing
+
+# Counts the moves that a service which keeps crashing causes in five minutes, beside keepalived's. DURATION=SECONDS takes another time,
+# and PROGRAMS=DIRECTORY programs that are built already.
+measure-damping: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies drill
+	Tests/System/Damping/run $(PROGRAMS) $(DURATION:%=--seconds %)
 
 # Spends an evening with a pair of hosts in a browser, and leaves screenshots in .build/page. PROGRAMS=DIRECTORY tries programs that
 # are built already.

@@ -192,7 +192,9 @@ package struct OutageLedger {
     }
     // The attempts here say nothing of a failure that only the peers see.
     let culprit: Int? = health.fault.flatMap { health.index(of: $0.name) }
-    standings[group]?.probe = culprit.flatMap { health.probes[$0].judgement.state == .failing ? health.fault?.name : nil }
+    standings[group]?.probe = culprit.flatMap {
+      health.probes[$0].judgement.state == .failing ? health.fault?.name : nil
+    }
     // A service that has answered again serves, though its probe has not reached `rise`.
     if recovery(of: group) != nil { return end(group, at: now) }
     standings[group]?.begin(at: max(failure.since, since), failure.cause)

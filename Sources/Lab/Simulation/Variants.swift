@@ -145,11 +145,11 @@ package struct Variants: Sendable {
         poweroff a\nadvance \(new * 3)ms\nexpect web on b
         """
     },
-    Variants("an agent that keeps a sick group gives it up when it is stopped, or loses its link", 2) {
+    Variants("an unhealthy standby gets a kept group when its master is stopped, or loses its link", 2) {
       let end = $0 == 1 ? "stop a" : "link a eth0 down"
       return
         "probes on\n\(pair)probe b web http ill\nadvance 1s\nprobe a web http ill\nadvance 1s\nexpect web on a\n\(end)\nadvance 2s"
-        + "\nexpect web on nobody"
+        + "\nexpect web on b"
     },
     Variants("datagrams with many groups overtake each other and come twice", 2) { _ in
       "groups 90\n\(pair)weather duplicate 50% delay 50us..20ms\nadvance 5s\nexpect quiet"

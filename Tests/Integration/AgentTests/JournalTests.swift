@@ -96,7 +96,7 @@ struct JournalTests {
     (.linkChanged(interface: "eth0", isUp: false), .warning, nil, "link"),
     (.maintenance(on: true), .info, nil, "maintenance"),
     (.late(.milliseconds(300)), .warning, nil, "late"),
-    (.damped(group: "web", losses: 2, for: .seconds(5)), .warning, nil, "lapse"),
+    (.damped(group: "web", losses: 2, for: .seconds(5)), .warning, "web", "lapse"),
     (.reconfigured, .info, nil, "configuration"),
     (.defect("g does not settle"), .error, nil, "defect"),
   ]

@@ -88,7 +88,9 @@ extension ProbeTests {
         // The end of its session says nothing against the server; the server's own end is known without waiting for the interval.
         try server.psql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'baton'")
         server.end(by: SIGINT)
-        let result: ProbeResult = try await results.next()
+        var result: ProbeResult = try await results.next()
+        // The probe may have logged in again before the signal came.
+        if result.outcome.isSuccess { result = try await results.next() }
         #expect(result.isDecisive || result.outcome == .wrongRole("the database system is shutting down"), "\(result)")
       }
       try server.directory.write("", to: "data/standby.signal")

@@ -1,8 +1,8 @@
 // What an operator reads of VIPs that a configuration lacks, and of a held failback.
 
-import Control
 import Testing
 
+@testable import Control
 @testable import baton
 
 @Suite struct MoveNotesTests {
@@ -55,6 +55,17 @@ import Testing
       #expect(text.contains("failback to beta is held after a manual handover; `baton handover web --to beta`"))
     }
     #expect(status.groups[0].findings(on: "alpha") == Samples.web.findings(on: "alpha"))
+  }
+
+  @Test func `the forecast counts an unhealthy node that would keep the group`() {
+    for (standsBy, forecast) in [
+      (true, "another node takes over, but its probes fail too"), (false, "the VIPs go down"),
+    ] {
+      let report = status {
+        ($0.nodes[1].state, $0.nodes[1].eligible, $0.nodes[1].standsByUnhealthy) = (.fault, false, standsBy)
+      }
+      #expect(report.groups[0].failoverProblem?.contains(forecast) == true)
+    }
   }
 
   @Test func `a damped failback is named with its time and its way out`() {

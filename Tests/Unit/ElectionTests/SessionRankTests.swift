@@ -55,9 +55,9 @@ struct SessionRankTests {
     #expect(cluster.serving(after: 8) == [0])
   }
 
-  @Test func `each move for a session doubles the wait for the failback`() throws {
+  @Test func `the failback after a move for a session waits for 10 s, or for its damping if that is longer`() throws {
     var cluster = try SmallCluster.withTwoRouters()
-    for wait in [10, 20] {
+    for wait in [10, 10, 10, 20] {
       cluster.setSessions(0, 0)
       #expect(cluster.serving(after: 1) == [1])
       cluster.setSessions(0, 2)

@@ -11,7 +11,7 @@ struct ImportedPair {
   /// Warnings and decisions.
   let remarks: [String]
   let decisions: [String]
-  private let configuration: NodeConfiguration
+  let configuration: NodeConfiguration
 
   /// - Parameters:
   ///   - both: Lines of both hosts' instances.

@@ -21,17 +21,19 @@ struct SweepTests {
   }
 
   // A plain command is no inflicted fault, so the judge takes its consequences for Baton's own doing.
-  @Test(arguments: [
-    ("", "kernel b refuse-add 100; inflict power 5s on master", [.unserved]),
-    ("", "inflict reload on standby; poweroff a; advance 1s; start a", [.needlessMove, .extraMoves, .wrongCause]),
-    ("", "inflict reload on standby; cut a | b; advance 1s; heal", [.twoWithoutPartition]),
-    ("", "handover a web to b; advance 1s; inflict reload on standby; stop b", [.handoverUndone]),
-    ("probes on", "inflict reload on standby; probe a web http flapping; probe b web http flapping", [.restless]),
-    ("ride-through 0s", "inflict stall 1s on master", [.connectionLost]),
-    ("preempt off", "inflict stall 1s on master", [.placeLost]),
-    ("drain 9s", "connect web 8s; handover a web; advance 1s; inflict reload on master; poweroff a", [.drainLost]),
-    ("hooks on", "inflict power 1s on master; hooks a refuse 1ms", [.notBest]),
-  ] as [(String, String, [Finding.Symptom])])
+  @Test(
+    arguments: [
+      ("", "kernel b refuse-add 100; inflict power 5s on master", [.unserved]),
+      ("", "inflict reload on standby; poweroff a; advance 1s; start a", [.needlessMove, .extraMoves, .wrongCause]),
+      ("", "inflict reload on standby; cut a | b; advance 1s; heal", [.twoWithoutPartition]),
+      ("", "handover a web to b; advance 1s; inflict reload on standby; stop b", [.handoverUndone]),
+      ("hooks on", "inflict power 1s on master; hooks a refuse 1ms", [.restless]),
+      ("ride-through 0s", "inflict stall 1s on master", [.connectionLost]),
+      ("preempt off", "inflict stall 1s on master", [.placeLost]),
+      ("drain 9s", "connect web 8s; handover a web; advance 1s; inflict reload on master; crash a", [.drainLost]),
+      ("", "kernel a refuse-add 999; inflict power 1s on master", [.notBest]),
+    ] as [(String, String, [Finding.Symptom])]
+  )
   func `the judge finds each symptom`(header: String, commands: String, symptoms: [Finding.Symptom]) throws {
     let outcome = try Self.outcome("interval 300ms; \(header)", commands)
     #expect(Set(outcome.findings.map(\.symptom)).isSuperset(of: symptoms), "\(outcome.findings)")
@@ -55,7 +57,9 @@ struct SweepTests {
 
   @Test(arguments: [
     ("why No entry has begun.", 1), ("fault x\n why y\n finds nonsense", 3), ("fault x\n when stall|stal", 2),
-    ("\nlimit x\n why No manual states it.\n finds unserved\n when stall", 2), ("fault x\n finds unserved\n when cut", 1),
+    ("fault x\n when stall;", 2), ("fault x\nfault x", 2),
+    ("\nlimit x\n why No manual states it.\n finds unserved\n when stall", 2),
+    ("fault x\n finds unserved\n when cut", 1),
   ])
   func `a mistake in the exceptions is named with its line`(text: String, line: Int) {
     #expect { try Exceptions(parsing: text) } throws: { ($0 as? ScenarioError)?.line == line }

@@ -235,6 +235,8 @@ extension Group {
       Rank(record, address: context.addresses[master]) < ownRank(context),
       peers.contenders(above: ownRank(context), in: settings, context).isEmpty
     else { return nil }
-    return provenAt(context).map { max($0, delivery.sessions.provenAt(after: reason, settings) ?? $0) }
+    // The `backup` hook may be about to restart the service.
+    let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since
+    return provenAt(context).map { max($0, afterHook, delivery.sessions.provenAt(after: reason, settings) ?? $0) }
   }
 }

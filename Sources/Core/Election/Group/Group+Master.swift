@@ -124,12 +124,12 @@ extension Group {
   }
 
   /// Whether the failure may be one that the successor shares, or one that is about to end here too. A crash moves the
-  /// group at once, unless there was no successor then.
+  /// group at once, unless there was no successor then, or the successor's service is down too.
   private func needsRecheck(before successor: Int, _ context: Context) -> Bool {
     guard let probe = probes.culprit, !probe.specification.kind.asksRole, context.peers[successor].knowsSharedFailures,
       settings.whenAllFail == .keep || awaitsFall
     else { return false }
-    return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall
+    return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall || peers.isRestarting(successor)
   }
 
   /// Whether the group stays here although this node's service is unhealthy: peers are heard, and each is ineligible or

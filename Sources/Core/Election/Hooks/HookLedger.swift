@@ -29,6 +29,8 @@ struct HookLedger: Hashable, Codable, Sendable {
   private(set) var isOutdated: Bool = false
   /// When the program of `master` or `before-promote` last ended.
   var endedAt: Instant?
+  /// Whether the `backup` hook has been notified, and no hook of the group has ended since.
+  var awaitsBackupHook: Bool = false
 
   // MARK: Notifying
 
@@ -43,6 +45,8 @@ struct HookLedger: Hashable, Codable, Sendable {
     guard state != notified else { return }
     let transition = Transition(from: notified, to: state, term: term, reason: reason)
     (notified, isOutdated) = (state, false)
+    awaitsBackupHook =
+      state == .backup && settings.hooks[.backup] != nil && settings.probes.contains(where: \.kind.testsService)
     if let hook = Hook(state), settings.hooks[hook] != nil {
       outbox.effects.append(.notifyHook(group: WireID(name: settings.name), transition))
     }

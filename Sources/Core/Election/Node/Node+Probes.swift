@@ -33,6 +33,10 @@ extension Node {
 
   mutating func note(_ progress: HookProgress, ofHookOf id: WireID, _ turn: inout Turn) {
     hooks.note(progress, of: id, at: turn.now)
+    if progress != .began, let index = index(of: id), groups[index].hooks.awaitsBackupHook {
+      groups[index].hooks.awaitsBackupHook = false
+      hooks.waiting.insert(id)
+    }
     update(exchange(&hooks.waiting, with: []).compactMap(index).sorted(), &turn)
   }
 }

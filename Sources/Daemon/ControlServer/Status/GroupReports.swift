@@ -248,6 +248,7 @@ extension Snapshot {
       failbackHeld: record.map { _ in group.heldFailbacks.contains(index) },
       draining: drain(of: index, in: group)
     )
+    report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
     report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
     return report
   }

@@ -10,7 +10,8 @@ struct Incident {
   let order: Victim.Role?
   var began: Int64 = 0
   var ended: Int64?
-  var circumstances: Set<Circumstance> = []
+  /// For each group.
+  var circumstances: [Set<Circumstance>] = []
 
   var kind: Fault.Kind { fault.kind }
 }

@@ -23,6 +23,10 @@ package struct Exceptions: Sendable {
         && conditions.contains { clauses in clauses.allSatisfy { finding.faults.contains(where: $0.holds) } }
     }
 
+    private static let unknownWord: String =
+      "a word here is no circumstance; there are: "
+      + (Fault.Kind.allCases.map(\.rawValue) + Circumstance.Fact.allCases.map(\.rawValue)).joined(separator: " ")
+
     /// Takes a line of the entry, and returns what is wrong with it.
     fileprivate mutating func read(_ key: Substring, _ value: Substring) -> String? {
       switch key {
@@ -35,8 +39,8 @@ package struct Exceptions: Sendable {
           symptoms.insert(symptom)
         }
       case "when":
-        let clauses: [Clause?] = value.split(separator: ";").map(Clause.init)
-        guard !clauses.isEmpty, clauses.allSatisfy({ $0 != nil }) else { return "a word here is no circumstance" }
+        let clauses: [Clause?] = value.split(separator: ";", omittingEmptySubsequences: false).map(Clause.init)
+        guard !clauses.isEmpty, clauses.allSatisfy({ $0 != nil }) else { return Self.unknownWord }
         conditions.append(clauses.compactMap(\.self))
       default: return "expected `why`, `manual`, `finds`, `when` or `needs pairs`"
       }
@@ -82,6 +86,9 @@ package struct Exceptions: Sendable {
       guard let key = words.first, !key.hasPrefix("#") else { continue }
       let value: Substring = words.dropFirst().first?.drop { $0 == " " } ?? ""
       if let kind = Entry.Kind(rawValue: String(key)) {
+        guard !entries.contains(where: { $0.name == value }) else {
+          throw ScenarioError(line: index + 1, text: String(line), problem: "an earlier entry has this name")
+        }
         entries.append(Entry(kind: kind, name: String(value)))
         heads.append(index + 1)
       } else if let problem = entries.isEmpty
@@ -91,7 +98,8 @@ package struct Exceptions: Sendable {
       }
     }
     for (entry, line) in zip(entries, heads) where !entry.isComplete {
-      let problem: String = "an entry needs a name, `why`, `finds` and `when`, and only a limit needs `manual`"
+      let problem: String =
+        "an entry needs a name, `why`, `finds` and `when`, and a limit, unlike a fault, also `manual`"
       throw ScenarioError(line: line, text: "\(entry)", problem: problem)
     }
   }

@@ -24,7 +24,7 @@ final class History {
   /// Returns the incident's position.
   func begin(_ incident: Incident, _ world: World) -> Int {
     var new: Incident = incident
-    (new.began, new.circumstances) = (world.now, incident.circumstances(in: groups[0], world))
+    (new.began, new.circumstances) = (world.now, groups.map { incident.circumstances(in: $0, world) })
     incidents.append(new)
     return incidents.count - 1
   }

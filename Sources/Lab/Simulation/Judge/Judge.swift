@@ -56,7 +56,8 @@ final class Judge {
         + Placement(of: group, history, until: min(settled, world.now), world).findings
         + Rest(of: group, world).findings(quietSince: deadline, history)
         + Truthfulness(of: group, history, world).findings
-      for finding in found.compactMap(\.self) { report(finding, of: history.incidents.map(\.circumstances), world) }
+      let faults: [Set<Circumstance>] = history.incidents.map { $0.circumstances[group.index] }
+      for finding in found.compactMap(\.self) { report(finding, of: faults, world) }
     }
     (self.history, world.clients.watched) = (nil, [])
     if let finding = findings.first(where: \.excuses.isEmpty) { world.violate(finding.symptom.property, "\(finding)") }

@@ -22,6 +22,10 @@ struct Placement {
     guard let home = group.home else { return [] }
     let own: [Incident] = troubles(of: home)
     let hasEnded: Bool = history.incidents.allSatisfy { ($0.ended ?? .max) < horizon - Self.returnTime.nanoseconds }
+    // Groups share the service, so a hook of another group's move may restart it.
+    let isRestarted: Bool =
+      world.restartTime > .zero && history.groups.contains { $0.index != group.index && !$0.moves.isEmpty }
+    if own.isEmpty, isRestarted { return [needlessMove] }
     if own.isEmpty { return [needlessMove ?? reset(.needlessReset, on: home), drainLoss(besides: home)] }
     guard areHiccups(own, of: home), hasEnded else { return [] }
     return [displacement(from: home) ?? reset(.connectionLost, on: home), drainLoss(besides: home)]

@@ -105,15 +105,9 @@ extension World {
     case .askForOwners(let group, let addresses): askForOwners(of: addresses, group, host)
     case .pingVIPs(let group, let addresses, let time, _): ping(addresses, of: group, askedAt: time, host)
     case .probeAfresh(let group, let names): probeAfresh(names, of: group, host)
-    case .notifyHook(let group, let change):
-      note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
-      judge.history?.lastHook = now
-      if let hook = change.hook { runStateHook(hook, group, host) }
+    case .notifyHook(let group, let change): notifyHook(of: change, group, host)
     case .cancelHook(let group, _): note("\(name(of: group)): cancels the hook that it runs", of: host)
-    case .runHook(let group, let operation, let hook, _):
-      note("\(name(of: group)): runs \(hook.rawValue)", of: host)
-      judge.history?.lastHook = now
-      runHook(hook, group, operation, host)
+    case .runHook(let group, let operation, let hook, _): runHook(hook, group, operation, host)
     case .journal(let event): journal(event, host)
     case .answer(let request, let answer):
       note("answers request \(request): \(words(answer))", of: host)

@@ -7,6 +7,8 @@ import Settings
 extension World {
   /// Runs a hook that is waited for.
   func runHook(_ hook: Hook, _ group: WireID, _ operation: UInt64, _ host: Int) {
+    note("\(name(of: group)): runs \(hook.rawValue)", of: host)
+    judge.history?.lastHook = now
     guard let incarnation = hosts[host].agent?.incarnation else { return }
     let (span, refusal): (Duration, String?) =
       switch hosts[host].hooks {
@@ -25,8 +27,10 @@ extension World {
   }
 
   /// Runs a hook that nobody waits for. It takes as long as a hook of its host may.
-  func runStateHook(_ hook: Hook, _ group: WireID, _ host: Int) {
-    guard let incarnation = hosts[host].agent?.incarnation, hook != .conflict else { return }
+  func notifyHook(of change: Transition, _ group: WireID, _ host: Int) {
+    note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
+    judge.history?.lastHook = now
+    guard let incarnation = hosts[host].agent?.incarnation, let hook = change.hook, hook != .conflict else { return }
     let span: Duration =
       switch hosts[host].hooks {
       case .quick(let span), .refusing(let span): min(span, Plan.hookTimeout)

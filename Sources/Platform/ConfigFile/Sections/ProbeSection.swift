@@ -127,7 +127,7 @@ extension ProbeSpecification {
     (probe.fastInterval, probe.holdDown) = (fastInterval, holdDown)
     if rise == nil, kind.asksRoleOfRedis { probe.formerRise = ProbeDefaults.rise }
     guard let debounce else { return probe }
-    if !kind.canBypassFall {
+    if debounce.value > .zero, !kind.canBypassFall {
       map.subject.diagnostics.error(
         at: debounce.position,
         "`debounce` has no effect in \(map.subject.name), whose failures never bypass `fall`",

@@ -107,6 +107,9 @@ extension GroupReport {
       return "\(start) \(tried.node) is tried, but cannot run a hook or provider that the takeover needs"
     }
     guard let next = nextMaster else {
+      if !needsVote(of: master), nodes.contains(where: { $0.standsByUnhealthy == true }) {
+        return "\(start) another node takes over, but its probes fail too"
+      }
       return
         "\(start) the VIPs go down\(hasUnknownStandbys ? " unless another VRRP router takes over" : ": there is no standby")"
     }

@@ -76,10 +76,19 @@ struct NotedOutages {
         continue
       }
       // The node that measured may have come late, and a host's own journal knows why it fell silent.
-      if outage.from + Self.tolerance < noted[match].from { noted[match].from = outage.from }
-      if noted[match].cause.origin == .unknown, outage.cause.origin != .unknown { noted[match].cause = outage.cause }
+      let isEarlier: Bool = outage.from + Self.tolerance < noted[match].from
+      if isEarlier { noted[match].from = outage.from }
+      if isEarlier || noted[match].cause.origin == .unknown, outage.cause.origin != .unknown {
+        noted[match].cause = outage.cause
+      }
     }
-    return Self.union(noted + others + unfinished.filter { $0.until >= end })
+    return Self.union(noted + others + unfinished.filter { $0.until >= end || isUnmeasured($0) })
+  }
+
+  /// Whether an outage that was cut off, as by the death of its unhealthy master, is known from no measurement.
+  private func isUnmeasured(_ outage: Outage) -> Bool {
+    let begun: Instant = outage.from + Self.tolerance
+    return begun < outage.until && !measured.values.contains { $0.from <= begun && begun < $0.until }
   }
 
   /// Merges outages that overlap or touch, keeping the cause of the first.

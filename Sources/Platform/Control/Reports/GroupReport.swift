@@ -192,6 +192,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failbackHeld: Bool?
   /// For how many more seconds its failback is damped; nil when it is not.
   @Nullable package var failbackDampedSeconds: Int? = nil
+  /// Whether it would take the group although all nodes are unhealthy; nil when it is not heard.
+  @Nullable package var standsByUnhealthy: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
   /// What it has reset in the last seconds despite `drain`; nil when there is nothing.

@@ -17,10 +17,16 @@ enum NewKeys {
       tree["groups"]?.entries.contains { $0.value["ride-through"] != nil } ?? false
     },
     Key(name: "tls (of a redis probe)", since: Version(0, 3, 0)) { tree in
-      let probes = (tree["groups"]?.entries ?? []).flatMap { $0.value["probes"]?.entries ?? [] }
-      return probes.contains { $0.value["redis"] != nil && $0.value["tls"] != nil }
+      probes(of: tree).contains { $0["redis"] != nil && $0["tls"] != nil }
+    },
+    Key(name: "debounce (of this kind of probe)", since: Version(0, 4, 0)) { tree in
+      probes(of: tree).contains { $0["debounce"] != nil && $0["process"] == nil && $0["interface"] == nil }
     },
   ]
+
+  private static func probes(of tree: ConfigurationTree) -> [ConfigurationTree] {
+    (tree["groups"]?.entries ?? []).flatMap { $0.value["probes"]?.entries ?? [] }.map(\.value)
+  }
 
   /// A sentence for each key of the file that a daemon does not know.
   static func refusals(of tree: ConfigurationTree, by daemon: DaemonState) -> [String] {

@@ -23,6 +23,7 @@ groups:
       # was: curl -f http://localhost:8080/
       web:
         http: "http://localhost:8080/"
+        debounce: 1s
         interval: 5s
         timeout: 5s
         rise: 1

@@ -21,6 +21,7 @@ groups:
       # keepalived ignores its weight beside priority 255, so this is only shown. To have it count, remove `on-failure`.
       web:
         http: "http://127.0.0.1/health"
+        debounce: 1s
         interval: 5s
         timeout: 2s
         rise: 1
