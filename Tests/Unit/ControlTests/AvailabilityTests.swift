@@ -90,11 +90,12 @@ struct AvailabilityReportTests {
 
   @Test func `an outage that a takeover cuts off counts whole, also where it begins within a measured one`() throws {
     let journal: [EventRecord] = [
-      beta[0], outage("1", began: 300, lasted: 5.02, notedAgo: 294.9),
+      beta[0], outage("1", began: 300, lasted: 5.02, notedAgo: 294),
       outage("2", began: 295, lasted: nil, notedAgo: 294),
       record("transition", ["from": "backup", "to": "master", "term": "2"], ago: .seconds(280)),
     ]
-    #expect(try report([journal]).outages.map(\.seconds) == [20])
+    let lengths: [Double] = try report([journal]).outages.map(\.seconds)
+    #expect(lengths == [20])
   }
 
   @Test func `the outages of a hiccup are told from those of a failover`() throws {

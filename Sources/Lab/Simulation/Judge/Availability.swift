@@ -16,7 +16,7 @@ struct Availability {
 
   /// As the manual says, a failure that begins so soon after a hook is waited out for so long at most.
   private static let afterHook: Duration = .seconds(3)
-  private static let grace: Duration = .seconds(15)
+  static let grace: Duration = .seconds(15)
 
   init(of group: GroupHistory, _ history: History, _ world: World) {
     (self.group, self.history, self.world) = (group, history, world)

@@ -41,6 +41,8 @@ extension Incident {
       .noRideThrough: group.printed.settings.rideThrough == .zero,
       .hooks: plan.hasHooks || plan.hasMasterHook,
       .restartingHook: world.restartTime > .zero,
+      .slowRestart: world.restartTime * 2 > Availability.grace,
+      .backupHook: plan.hasHooks && plan.hasMasterHook,
       .handoverOnly: !plan.manual.isEmpty,
     ]
     return Set([.kind(kind)] + facts.filter(\.value).keys.map(Circumstance.fact))

@@ -71,6 +71,10 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case noRideThrough = "no-ride-through"
     case hooks
     case restartingHook = "restarting-hook"
+    /// The restart takes longer than half of a hook's grace.
+    case slowRestart = "slow-restart"
+    /// The `backup` and `fault` hooks do what the `master` hook does.
+    case backupHook = "backup-hook"
     case handoverOnly = "handover-only"
   }
 
