@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -100,6 +100,16 @@ measure-balancing: $(if $(PACKAGE),,deb)
 measure-damping: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies drill
 	Tests/System/Damping/run $(PROGRAMS) $(DURATION:%=--seconds %)
+
+# Counts broken connections and moves on hosts that stall, beside the previous release and keepalived: five minutes of injected stalls
+# (CASES=sigstop), and an hour beside whatever else runs (CASES=load). LOAD=COMMAND is repeated during that hour, LOGS=DIRECTORY keeps
+# the daemons' logs, and PREVIOUS=DIRECTORY has the programs of the release. DURATION and PROGRAMS are as above. A make in LOAD
+# must not inherit them.
+measure-stalls: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies drill
+	previous=$(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release $$(awk '!/^#/ { print $$1; exit }' etc/previous-release))) && \
+	  exec env -u MAKEFLAGS -u PROGRAMS -u PREVIOUS -u CASES Tests/System/Stalls/run $(PROGRAMS) "$$previous" "$(CASES)" \
+	  $(DURATION:%=--seconds %) $(LOGS:%=--logs %) $(if $(LOAD),--load "$$LOAD")
 
 # Spends an evening with a pair of hosts in a browser, and leaves screenshots in .build/page. PROGRAMS=DIRECTORY tries programs that
 # are built already.
