@@ -19,7 +19,7 @@ package struct GuardianContext {
   package var runtimeDirectory: String
   /// Where it says what no agent can say.
   package var logger: Logger
-  /// Feeds the service manager's watchdog about once a second while no agent runs.
+  /// Feeds the service manager's watchdog about once a second while no agent runs, and before each start.
   package var keepAlive: () -> Void
 
   package init(
@@ -250,6 +250,8 @@ package final class GuardianProcess {
   }
 
   private func start() {
+    // The new agent cannot know how long its predecessor has left the watchdog unfed.
+    context.keepAlive()
     assembly = PlanAssembly()
     do throws(SystemError) {
       let (own, other) = try Channel.pair()

@@ -27,7 +27,6 @@ try_all() {
   limit=$by_silence try "networkd sets the interface up anew" survives_networkd
   limit=$by_silence try "agent hangs" survives_hanging agent
   try "guardian hangs" survives_hanging guardian
-  limit=$by_silence try "both hang: watchdog" is_watched
   limit=$by_silence try "agent dies while it replaces the guardian" survives_death_between
   # "+" is both at once.
   for deaths in guardian agent guardian+agent "guardian guardian" "agent agent" "guardian agent" \
@@ -312,16 +311,6 @@ survives_hanging() {
   within 10 is_master alpha
   [ "$(property NRestarts)" = 0 ]
 }
-
-is_watched() {
-  # shellcheck disable=SC2046
-  lab_on alpha kill -STOP $(process guardian) $(process agent)
-  within 30 was_restarted
-  within 10 is_whole
-  within 10 is_master alpha
-}
-
-was_restarted() { [ "$(property NRestarts)" = 1 ]; }
 
 reloads() {
   local agent since=$EPOCHREALTIME

@@ -66,9 +66,11 @@ package final class GuardianLink: Sendable {
 
   /// Begins to watch the guardian.
   ///
-  /// - Parameter report: Gets news of guardians, on the link's thread.
-  package func begin(report: @escaping @Sendable (GuardianNews) -> Void) {
-    SideThread.start { [self] in watch(report) }
+  /// - Parameters:
+  ///   - manager: The service manager, whose watchdog may be what kills a guardian.
+  ///   - report: Gets news of guardians, on the link's thread.
+  package func begin(under manager: ServiceManager? = nil, report: @escaping @Sendable (GuardianNews) -> Void) {
+    SideThread.start { [self] in watch(manager, report) }
   }
 
   // MARK: Reports
@@ -129,7 +131,7 @@ package final class GuardianLink: Sendable {
 
   // MARK: Watching
 
-  private func watch(_ report: @Sendable (GuardianNews) -> Void) {
+  private func watch(_ manager: ServiceManager?, _ report: @Sendable (GuardianNews) -> Void) {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Message.maximumSize, alignment: 8)
     defer { buffer.deallocate() }
     var backoff = Backoff()
@@ -138,13 +140,14 @@ package final class GuardianLink: Sendable {
       var poll = pollfd(fd: channel.descriptor, events: Int16(POLLIN), revents: 0)
       _ = Glibc.poll(&poll, 1, -1)
       // Messages from the guardian are ignored here; only its exit matters.
-      if channel.receive(into: buffer) == .closed { replace(&backoff, report) }
+      if channel.receive(into: buffer) == .closed { replace(&backoff, manager, report) }
     }
   }
 
   /// Puts a new guardian in the place of one that died, and lets it know what the old one knew. Or has the agent stop,
   /// where a supervisor does the replacing.
-  private func replace(_ backoff: inout Backoff, _ report: @Sendable (GuardianNews) -> Void) {
+  private func replace(_ backoff: inout Backoff, _ manager: ServiceManager?, _ report: @Sendable (GuardianNews) -> Void)
+  {
     let noticed = BootClock.now
     let (old, began, isResting) = state.withLock { state in
       state.channel = nil
@@ -153,8 +156,7 @@ package final class GuardianLink: Sendable {
     }
     guard !isResting else { return }
     let end = old.collect()
-    guard !isSupervised else {
-      let cause = "the agent hands over and exits, so that its supervisor restarts both"
+    if let cause = reasonToExit(under: manager) {
       report(.missing(old: old.pid, end: end, cause: cause))
       // Take the normal shutdown path.
       kill(getpid(), SIGTERM)
@@ -181,6 +183,14 @@ package final class GuardianLink: Sendable {
         report(.missing(old: old.pid, end: end, cause: "\(error)"))
       }
     }
+  }
+
+  /// Why the agent ends with its guardian; nil if it starts another one.
+  private func reasonToExit(under manager: ServiceManager?) -> String? {
+    if isSupervised { return "the agent hands over and exits, so that its supervisor restarts both" }
+    // An agent that went on would take its groups back, only to be killed without a death notice.
+    guard manager?.mayHaveAborted == true else { return nil }
+    return "systemd's watchdog was not fed in time, so the agent hands over and exits, and systemd restarts both"
   }
 
   private func pause(_ span: Duration) {

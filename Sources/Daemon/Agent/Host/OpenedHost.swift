@@ -46,7 +46,7 @@ struct OpenedHost: Sendable {
       SideThread.start { [flights = services.flights] in _ = try? flights.keep(flight, because: "the agent died") }
     }
     if let report = guardian.crashReport { journal.note(.agentDied(report)) }
-    guardian.begin { news in
+    guardian.begin(under: manager) { news in
       journal.note(.guardian(news))
       if case .replaced(_, _, let pid, _) = news { manager.mainProcess(pid) }
     }

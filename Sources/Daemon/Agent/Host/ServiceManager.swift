@@ -4,10 +4,20 @@
 import Base
 import CLinux
 import Glibc
+import Supervision
+import Synchronization
 
 /// The service manager's socket, for agent and guardian alike; does nothing when there is none.
 package struct ServiceManager: Sendable {
+  /// Shared by all copies of the manager, on any thread.
+  private final class Watchdog: Sendable {
+    let feeds: Mutex<WatchdogFeeds>
+
+    init(_ feeds: WatchdogFeeds) { self.feeds = Mutex(feeds) }
+  }
+
   private let descriptor: Int32
+  private let watchdog: Watchdog?
   /// How often the watchdog wants to hear from us: half of its timeout; nil when it is off.
   package let watchdogInterval: Duration?
 
@@ -18,32 +28,49 @@ package struct ServiceManager: Sendable {
     // Meant for another process if it names one.
     let isForUs = getenv("WATCHDOG_PID").map { Int32(String(cString: $0)) == getpid() } ?? true
     watchdogInterval = timeout > 0 && isForUs ? .microseconds(timeout / 2) : nil
+    let isWatched: Bool = descriptor >= 0 && watchdogInterval != nil
+    watchdog = isWatched ? Watchdog(WatchdogFeeds(timeout: .microseconds(timeout), at: Self.now)) : nil
+  }
+
+  /// The service manager's clock, which does not count a suspend.
+  private static var now: Instant {
+    var time = timespec()
+    clock_gettime(CLOCK_MONOTONIC, &time)
+    return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
   }
 
   /// Whether anybody is notified.
   var isThere: Bool { descriptor >= 0 }
 
+  /// Whether the watchdog has lately gone unfed for so long that the service may be about to be killed.
+  var mayHaveAborted: Bool { watchdog?.feeds.withLock { $0.mayHaveFired(at: Self.now) } ?? false }
+
+  package func alive() {
+    // Read first, so that a stall before the message is sent counts as time without a feed.
+    let now: Instant = Self.now
+    if notify("WATCHDOG=1") { watchdog?.feeds.withLock { $0.note(at: now) } }
+  }
+
   func ready() { notify("READY=1") }
   func stopping() { notify("STOPPING=1") }
   /// The stop may take so long from now.
   func extendTimeout(_ time: Duration) { notify("EXTEND_TIMEOUT_USEC=\(time.nanoseconds / 1000)") }
-  package func alive() { notify("WATCHDOG=1") }
   /// Another process than before is the one to be signalled.
   func mainProcess(_ pid: pid_t) { notify("MAINPID=\(pid)") }
   func status(_ text: String) { notify("STATUS=\(text)") }
 
   /// Type=notify-reload wants the time at which the reload began (sd_notify(3), MONOTONIC_USEC).
-  func reloading() {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    notify("RELOADING=1\nMONOTONIC_USEC=\(Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1000)")
-  }
+  func reloading() { notify("RELOADING=1\nMONOTONIC_USEC=\(Self.now.nanoseconds / 1000)") }
 
-  private func notify(_ message: String) {
-    guard descriptor >= 0 else { return }
+  /// - Returns: Whether the message was sent.
+  @discardableResult
+  private func notify(_ message: String) -> Bool {
+    guard descriptor >= 0 else { return false }
     var message = message
     // Never waits: a manager that does not listen must not stop a heartbeat.
-    _ = message.withUTF8 { send(descriptor, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)) }
+    let flags: Int32 = Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)
+    let sent: Int = message.withUTF8 { send(descriptor, $0.baseAddress, $0.count, flags) }
+    return sent >= 0
   }
 
   private static func connect(to path: String) -> Int32 {
