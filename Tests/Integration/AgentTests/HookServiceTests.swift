@@ -106,6 +106,20 @@ struct HookServiceTests {
     }
   }
 
+  @Test func `the loss of a group skips its waiting master hooks, and no others`() {
+    let quick: HookCommand = Self.shell("exit 0")
+    let service = service([.beforeRelease: Self.shell("sleep 30"), .master: quick, .backup: quick, .fault: quick])
+    // It holds up the queue until it is cancelled.
+    run(.beforeRelease, 1, on: service)
+    for state in [GroupState.master, .backup, .master] { service.notify(Self.web, change(to: state)) }
+    service.skipMasterHooks(of: Self.web)
+    for state in [GroupState.fault, .master] { service.notify(Self.web, change(to: state, term: 2)) }
+    service.cancel(Self.web, 1)
+    waitUntil("the queue is empty") { notes.all.count == 6 }
+    let hooks: [String] = noted.map { ($0.fields["result"] == nil ? "no " : "") + ($0.fields["hook"] ?? "") }
+    #expect(hooks == ["no master", "no master", "before-release", "backup", "fault", "master"])
+  }
+
   @Test func `a hook that is cancelled is stopped`() {
     let service = service([.beforePromote: Self.shell("sleep 30")])
     run(.beforePromote, 1, on: service)

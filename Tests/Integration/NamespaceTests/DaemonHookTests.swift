@@ -235,6 +235,40 @@ extension BatonTests {
       }
     }
 
+    @Test("A master hook that still waits is skipped when the group has gone", arguments: ["handover", "reload"])
+    func stale(cause: String) throws {
+      try settled({ host in
+        let hook = try script(
+          "hook",
+          """
+          for _ in $(seq 600); do [ -e \(host.directory)/go ] && break; sleep 0.1; done
+          echo "$BATON_GROUP $BATON_HOOK" >> \(host.directory)/heard
+          """,
+          on: host
+        )
+        return "{ master: [\(hook)], backup: [\(hook)], timeout: 60s }"
+      }) { pair in
+        let (alpha, beta) = (pair.alpha, pair.beta)
+        #expect(try pair.baton(alpha, "handover", "web").status == 0)
+        try pair.wait(for: "beta's hook to wait") { pair.group(on: beta)?.hooks?[0].waiting == 1 }
+        if cause == "handover" {
+          #expect(try pair.baton(beta, "handover", "web").status == 0)
+        } else {
+          var other = DaemonPlan()
+          (other.group, other.virtualAddresses) = ("other", ["10.77.0.101/24"])
+          try pair.write(other, on: beta)
+          try pair.reload(beta)
+        }
+        try pair.wait(for: "it to be skipped") {
+          pair.events(of: beta).contains { $0.kind == "hook" && $0.fields["term"] != nil }
+        }
+        try Files.write("", to: beta.directory + "/go")
+        // A stopping agent waits for its hooks.
+        try pair.end(beta, by: SIGTERM)
+        #expect(heard(beta) == (cause == "handover" ? ["web backup", "web backup"] : ["web backup"]))
+      }
+    }
+
     @Test("Programs end as they do, also where whoever started the daemon wanted to know nothing of that")
     func ignoredEnds() throws {
       try DaemonPair.inLab { pair in

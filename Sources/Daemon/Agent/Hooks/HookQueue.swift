@@ -54,6 +54,12 @@ struct HookQueue {
     waiting.firstIndex { $0.operation == operation }.map { waiting.remove(at: $0) }
   }
 
+  /// Takes away the jobs of this hook that have not had their turn.
+  mutating func removeAll(of hook: Hook) -> [HookJob] {
+    defer { waiting.removeAll { $0.hook == hook } }
+    return waiting.filter { $0.hook == hook }
+  }
+
   /// Takes away all that have not had their turn.
   mutating func removeAll() { waiting.removeAll() }
 }

@@ -141,6 +141,17 @@ final class HookService: Sendable {
     }
   }
 
+  /// Dequeues the `master` hooks of a group that this node has given up, since they would claim what another node now
+  /// has. `backup` and `fault` are never stale: they undo what an earlier `master` or `before-promote` has done.
+  func skipMasterHooks(of group: WireID) {
+    eventLoop.execute { [self] in
+      guard let group = state.value.groups[group] else { return }
+      let stale: [HookJob] = state.value.queues[QueueName(group.name, .master)]?.removeAll(of: .master) ?? []
+      for job in stale { skipped(job, "this node is no longer master") }
+      callIfIdle()
+    }
+  }
+
   /// Calls back when nothing is under way any more. What is, has a while to end, and is then stopped; what still waits
   /// has its turn within that while.
   func close(completion: @escaping @Sendable () -> Void) {

@@ -67,6 +67,7 @@ final class HostEffects {
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     defer { connections.follow(effect) }
     defer { providers.follow(effect, for: driver) }
+    defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {
     // The runner keeps the one, and the driver answers the other.
     case .limit, .answer: break
@@ -161,6 +162,17 @@ final class HostEffects {
     // The first with a new end follows a heartbeat.
     defer { beatUntil = until }
     return until == beatUntil ? nil : lease.look(due: until)
+  }
+
+  /// The next state's hook cannot tell the queue that a group has gone: there may be none, or it may wait for a drain.
+  private func skipStaleHooks(after effect: Effect, for driver: NodeDriver) {
+    switch effect {
+    case .journal(.transition(let group, .master, _, _, _)): services.hooks.skipMasterHooks(of: WireID(name: group))
+    // A group that a reload removes ends without a transition.
+    case .removeAddresses(let group, _, _) where driver.settings(of: group) == nil:
+      services.hooks.skipMasterHooks(of: group)
+    default: break
+    }
   }
 
   private func probeAfresh(_ names: [String], of id: WireID, for driver: NodeDriver) {

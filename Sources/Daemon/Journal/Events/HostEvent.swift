@@ -18,7 +18,7 @@ package enum HostEvent: Sendable {
   case guardian(GuardianNews)
   /// A hook has ended, or its time was up.
   case hookRan(group: String, hook: String, HookReport.Run)
-  /// A change was left out because others wait for the same program.
+  /// A hook was left out because too many wait, or because it is no longer wanted.
   case hookSkipped(group: String, hook: String, term: UInt64, cause: String)
   /// A program has failed the helper's test; nil when all of the group pass again.
   case program(group: String, fault: String?)
