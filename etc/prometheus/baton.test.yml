@@ -116,6 +116,18 @@ tests:
               summary: "split brain: 2 masters in group web of shop"
               description: "The masters receive no heartbeats from each other. Check the paths: baton status"
 
+  - name: hiccups that are ridden through are no flapping, and hide none
+    interval: 1m
+    input_series:
+      - { series: 'baton_group_transitions_total{cluster="shop",group="web",instance="alpha",to="master",reason="handed over to it"}', values: "0+1x20" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="web",instance="beta",to="master",reason="master dead"}', values: "0+1x20" }
+      - { series: 'baton_group_ride_throughs_total{cluster="shop",group="web",instance="beta",outcome="returned"}', values: "0+1x20" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="mail",instance="alpha",to="master",reason="handed over to it"}', values: "0+2x20" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="mail",instance="beta",to="master",reason="master dead"}', values: "0+2x20" }
+      - { series: 'baton_group_ride_throughs_total{cluster="shop",group="mail",instance="beta",outcome="returned"}', values: "0+1x20" }
+    alert_rule_test:
+      - { eval_time: 18m, alertname: BatonFlapping, exp_alerts: [{ exp_labels: { severity: warning, cluster: shop, group: mail }, exp_annotations: { summary: "group mail of shop is flapping", description: "Run: baton why mail" } }] }
+
   - name: a group moves again and again, and its hosts are slow
     interval: 5s
     input_series:

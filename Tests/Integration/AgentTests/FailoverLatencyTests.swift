@@ -25,6 +25,19 @@ struct ArrivalsTests {
     #expect(arrivals.handovers.count == 0)
   }
 
+  @Test func `a provisional takeover counts only once it is final`() {
+    var arrivals = FailoverLatency()
+    let ends: [RideThroughStep] = [.returned(after: .seconds(1)), .final(.timeout)]
+    for end in ends {
+      arrivals.note(.rideThrough(group: "web", node: "beta", .began(.seconds(3))), at: at(190), lastHeard: { _ in nil })
+      arrivals.note(becoming(.master, .masterDied(node: "beta")), at: at(190), lastHeard: { _ in at(0) })
+      arrivals.noteAnnouncement(of: web, at: at(200))
+      #expect(arrivals.failovers.count == 0)
+      arrivals.note(.rideThrough(group: "web", node: "beta", end), at: at(3190), lastHeard: { _ in nil })
+    }
+    #expect(arrivals.failovers.count == 1 && arrivals.failovers.sum == .milliseconds(200))
+  }
+
   @Test func `a handover lasts from the release to the first announcement`() {
     var arrivals = FailoverLatency()
     arrivals.note(becoming(.master, .handedOverBy(node: "beta", cause: .operator)), at: at(5), lastHeard: { _ in nil })

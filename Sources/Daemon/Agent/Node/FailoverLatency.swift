@@ -14,6 +14,8 @@ struct FailoverLatency: Sendable {
 
   /// The groups that were taken and have not been announced yet.
   private var underWay: [WireID: Arrival] = [:]
+  /// The groups whose takeover is provisional, with its duration once that is known. It counts if the move becomes final.
+  private var provisional: [WireID: [Duration]] = [:]
   /// From masters that died.
   private(set) var failovers = Histogram()
   /// From masters that handed over.
@@ -23,6 +25,7 @@ struct FailoverLatency: Sendable {
   ///
   /// - Parameter lastHeard: When a peer's agent last spoke.
   mutating func note(_ event: Event, at now: Instant, lastHeard: (String) -> Instant?) {
+    if case .rideThrough(let group, _, let step) = event { return note(step, of: WireID(name: group)) }
     guard case .transition(let group, _, let state, _, let reason) = event else { return }
     let id = WireID(name: group)
     underWay[id] = nil
@@ -35,9 +38,24 @@ struct FailoverLatency: Sendable {
     }
   }
 
+  private mutating func note(_ step: RideThroughStep, of group: WireID) {
+    switch step {
+    case .began: provisional[group] = []
+    case .returned: provisional[group] = nil
+    case .final: for span in provisional.removeValue(forKey: group) ?? [] { failovers.note(span) }
+    }
+  }
+
   /// The neighbours are told where the addresses are.
   mutating func noteAnnouncement(of group: WireID, at now: Instant) {
     guard !underWay.isEmpty, let arrival = underWay.removeValue(forKey: group) else { return }
-    if arrival.isPlanned { handovers.note(now - arrival.since) } else { failovers.note(now - arrival.since) }
+    let span: Duration = now - arrival.since
+    if arrival.isPlanned {
+      handovers.note(span)
+    } else if provisional[group]?.isEmpty == true {
+      provisional[group] = [span]
+    } else {
+      failovers.note(span)
+    }
   }
 }
