@@ -142,7 +142,9 @@ final class HostNetwork {
       case .addressRemoved(let address):
         // Events trail behind deeds, so the table itself says whether it is still gone.
         if view.remove(address) { readTables(for: driver) }
-        mayNeedRoutes = mayNeedRoutes || concernsRoutes(address)
+        // Another VIP of the subnet may have to take the prefix over.
+        let hadPrefix: Bool = address.isOurs && address.address.family == .v4 && address.prefixLength < 32
+        mayNeedRoutes = mayNeedRoutes || hadPrefix || concernsRoutes(address)
       case .routingRemoved: mayNeedRoutes = true
       case .overflow:
         mayNeedRoutes = true
@@ -154,7 +156,7 @@ final class HostNetwork {
   }
 
   private func concernsRoutes(_ address: InstalledAddress) -> Bool {
-    !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface))
+    !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface) || view.isInSubnet(address.address))
   }
 
   /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of

@@ -20,6 +20,7 @@ struct HostView: Sendable {
   /// The configured addresses, and their interfaces.
   private var configured: [IPAddress: [VirtualAddress]] = [:]
   private(set) var interfaces: Set<String> = []
+  private var subnets: Set<IPNetwork> = []
   /// By interface, the VIPs that depend on it for their traffic: neither routed nor with `track: false`.
   private var onLink: [String: [VirtualAddress]] = [:]
 
@@ -38,6 +39,8 @@ struct HostView: Sendable {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
     interfaces = Set(settings.groups.flatMap(\.watchedInterfaces))
+    let prefixed = all.filter { $0.prefixLength < $0.address.width && !$0.address.isLinkLocal }
+    subnets = Set(prefixed.map { IPNetwork(of: $0.address, prefixLength: $0.prefixLength) })
     let tracked = settings.groups.filter { $0.supports(.announce) }.flatMap { group in
       group.virtualAddresses.filter { !group.untracked.contains($0) }
     }
@@ -88,6 +91,9 @@ struct HostView: Sendable {
 
   /// Whether an interface is up under this name.
   func isUp(_ interface: String) -> Bool { links.values.contains { $0.isUp && $0.names.contains(interface) } }
+
+  /// Whether an address is in the network of a VIP, on whatever interface.
+  func isInSubnet(_ address: IPAddress) -> Bool { subnets.contains { $0.contains(address) } }
 
   func exists(_ interface: String) -> Bool { links.values.contains { $0.names.contains(interface) } }
 

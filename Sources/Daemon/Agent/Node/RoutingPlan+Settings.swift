@@ -17,6 +17,8 @@ extension ClusterSettings {
       for address in group.virtualAddresses { plan.interfaces[address] = group.virtualInterface(of: address) }
     }
     plan.interfaceGroup = LeaseGate.interfaceGroup(of: gateName)
+    plan.prefixed = Set(ownGroups.flatMap(\.virtualAddresses))
+    plan.nodeAddresses = Set(node.boundAddresses)
     return plan
   }
 }

@@ -22,7 +22,9 @@ enum AddressOrder {
     for (index, entries) in interfaces {
       guard let list = installed[index], let own = list.firstIndex(where: { !$0.isOurs }) else { continue }
       let virtual = Set(entries.map(\.key.address))
-      misplaced += list[..<own].filter { virtual.contains($0.address) }
+      // A VIP would take its secondaries along. It is about to lose its prefix, and is moved then.
+      let shared = Set<AddressEntry>(list.filter { $0.flags.contains(.secondary) }.map(\.entry.subnet))
+      misplaced += list[..<own].filter { virtual.contains($0.address) && !shared.contains($0.entry.subnet) }
     }
     try moveToEnd(misplaced, over: &socket)
   }

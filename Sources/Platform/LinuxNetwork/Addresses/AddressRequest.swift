@@ -11,13 +11,8 @@ struct AddressRequest: ~Copyable {
   private let object: OpaquePointer
   private let family: IPAddress.Family
 
-  /// Describes a virtual address as Baton has it on an interface: with the longest prefix, so that it is alone in its
-  /// network. It is never the primary address that others of the subnet depend on, nor a secondary one that goes with them.
-  init(_ address: VirtualAddress, interfaceIndex: Int32) throws(Errno) {
-    guard (0...address.address.width).contains(address.prefixLength) else {
-      throw Errno(code: EINVAL, detail: "a prefix length of \(address.prefixLength)")
-    }
-    try self.init(address.address, prefixLength: address.address.width, interfaceIndex: interfaceIndex)
+  init(_ entry: AddressEntry) throws(Errno) {
+    try self.init(entry.place.address, prefixLength: entry.prefixLength, interfaceIndex: entry.place.interface)
   }
 
   /// Describes an address as it is there.

@@ -22,8 +22,9 @@ package final class AddressTable: Sendable {
 
   /// Adds the addresses in the order given, and updates any that Baton has already added.
   ///
-  /// Each is alone in its network (/32 or /128) and gets Baton's protocol tag. So no own address of the host depends on it,
-  /// or it on them. Clients in its configured network are answered by the host's own addresses there, or else by a route
+  /// Each gets Baton's protocol tag, and is alone in its network (/32 or /128) unless `AddressPrefixes` says otherwise. So no own
+  /// address of the host depends on it, or it on them.
+  /// Clients in its configured network are answered by the host's own addresses there, or else by a route
   /// that comes and goes with it. IPv6 addresses skip duplicate address detection, which would keep them silent for a
   /// second, and are deprecated, so that the host's own connections never leave from an address that may move away under
   /// them.

@@ -16,6 +16,7 @@ struct HostAddresses: ~Copyable, Sendable {
   private var detours: [VirtualAddress: Int32] = [:]
   /// Whether `AddressOrder` has failed, so that the next refresh tries again.
   private var isOrderUnsettled = false
+  private var prefixes = AddressPrefixes()
   private var routes = SubnetRoutes()
   private(set) var routing = HostRouting()
   private var interfaces = HostInterfaces()
@@ -61,17 +62,25 @@ struct HostAddresses: ~Copyable, Sendable {
     let held = held
     let coming = services.isIdle ? [] : Set(addresses.filter { held[$0] == nil })
     if !coming.isEmpty { services.follow { held[$0] != nil || coming.contains($0) } }
-    var outcomes = socket.perform(count: addresses.count) { number throws(Errno) in
+    if !prefixes.isIdle { choosePrefixes(for: addresses, places) }
+    var outcomes = socket.perform(count: addresses.count) { [prefixes] number throws(Errno) in
       let address = addresses[number]
       let index = try places.index(of: address)
-      return try AddressRequest(address, interfaceIndex: index).add(lifetime: lifetime, isKnown: held[address] == index)
+      if let refusal = Self.refusal(of: address) { throw refusal }
+      let entry: AddressEntry = prefixes.entry(address.address, on: index)
+      return try AddressRequest(entry).add(lifetime: lifetime, isKnown: held[address] == index)
     }
     takeOver(addresses, places, lifetime, &outcomes)
-    for (address, outcome) in zip(addresses, outcomes) where outcome == nil {
+    for (address, outcome) in zip(addresses, outcomes) {
       guard let index = try? places.index(of: address) else { continue }
+      guard outcome == nil else {
+        if held[address] != index { prefixes.forget(address.address, on: index) }
+        continue
+      }
       if self.held.updateValue(index, forKey: address) != index { routes.note(address, on: detours[address] ?? index) }
     }
     if !coming.isEmpty { settleServices() }
+    if prefixes.isUnsettled { settlePrefixes() }
     if isOrderUnsettled { settleOrder() }
     routes.lifetime = lifetime
     if routes.isUnsettled { settleRoutes() } else { installRoutes() }
@@ -80,6 +89,35 @@ struct HostAddresses: ~Copyable, Sendable {
       routing.install(with: addresses, isRefresh: isRefresh, over: &socket) { [held = self.held] in held[$0] != nil }
     }
     return outcomes
+  }
+
+  private static func refusal(of address: VirtualAddress) -> Errno? {
+    (0...address.address.width).contains(address.prefixLength)
+      ? nil : Errno(code: EINVAL, detail: "a prefix length of \(address.prefixLength)")
+  }
+
+  private mutating func choosePrefixes(for addresses: [VirtualAddress], _ places: AddressPlaces) {
+    var new: [AddressPrefixes.Candidate] = []
+    for address in addresses {
+      guard let index = try? places.index(of: address), held[address] != index,
+        let candidate = prefixes.candidate(address, on: index, parent: interfaces.parent(of: address))
+      else { continue }
+      new.append(candidate)
+    }
+    prefixes.choose(for: new, over: &socket)
+  }
+
+  private mutating func settlePrefixes() {
+    var candidates: [AddressPrefixes.Candidate] = []
+    for (address, index) in held where !prefixes.isIdle {
+      guard let candidate = prefixes.candidate(address, on: index, parent: interfaces.parent(of: address)) else {
+        continue
+      }
+      candidates.append(candidate)
+    }
+    prefixes.review(candidates, over: &socket)
+    // An address that is added again comes last.
+    if !candidates.isEmpty { isOrderUnsettled = true }
   }
 
   /// Updates existing addresses that have Baton's tag: left by an earlier incarnation, or added with a lost
@@ -92,21 +130,21 @@ struct HostAddresses: ~Copyable, Sendable {
   ) {
     let taken = outcomes.indices.filter { outcomes[$0]?.code == EEXIST }
     guard !taken.isEmpty, let installed = try? self.installed() else { return }
-    let ours = Set(installed.filter(\.isOurs).map { Place(address: $0.address, interface: $0.interfaceIndex) })
-    let answers = socket.perform(count: taken.count) { number throws(Errno) in
-      let address = addresses[taken[number]]
-      let index = try places.index(of: address)
-      guard ours.contains(Place(address: address.address, interface: index)) else {
-        throw Errno(code: EEXIST, detail: "the address is already configured outside Baton")
+    let ours = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
+    for number in taken {
+      guard let index = try? places.index(of: addresses[number]) else { continue }
+      let place = AddressEntry.Place(address: addresses[number].address, interface: index)
+      guard let entry = ours[place]?.first?.entry else {
+        outcomes[number] = Errno(code: EEXIST, detail: "the address is already configured outside Baton")
+        continue
       }
-      return try AddressRequest(address, interfaceIndex: index).add(lifetime: lifetime, isKnown: true)
+      // IPv6 keeps the prefix that is there, and deletes an address only under that.
+      prefixes.adopt(entry)
+      let answers: [Errno?] = socket.perform(count: 1) { _ throws(Errno) in
+        try AddressRequest(entry).add(lifetime: lifetime, isKnown: true)
+      }
+      outcomes[number] = answers.first ?? nil
     }
-    for (number, answer) in zip(taken, answers) { outcomes[number] = answer }
-  }
-
-  private struct Place: Hashable {
-    let address: IPAddress
-    let interface: Int32
   }
 
   // MARK: Removing
@@ -120,10 +158,10 @@ struct HostAddresses: ~Copyable, Sendable {
     }
     var outcomes = [Errno?](repeating: nil, count: addresses.count)
     let known = addresses.indices.filter { held[addresses[$0]] != nil }
-    let answers = socket.perform(count: known.count) { number throws(Errno) in
-      let address = addresses[known[number]]
-      return try AddressRequest(address, interfaceIndex: held[address] ?? 0).delete()
+    let entries: [AddressEntry] = known.map { [prefixes] in
+      prefixes.entry(addresses[$0].address, on: held[addresses[$0]] ?? 0)
     }
+    let answers: [Errno?] = AddressEntry.delete(entries, over: &socket)
     for (number, answer) in zip(known, answers) {
       outcomes[number] = Self.failure(answer)
       if outcomes[number] == nil { forget(addresses[number]) }
@@ -139,6 +177,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   private mutating func forget(_ address: VirtualAddress) {
     guard let index = held.removeValue(forKey: address) else { return }
+    prefixes.forget(address.address, on: index)
     forgetRoute(of: address, on: detours.removeValue(forKey: address) ?? index)
   }
 
@@ -160,45 +199,24 @@ struct HostAddresses: ~Copyable, Sendable {
     let query = InterfaceQuery(socket: socket.descriptor)
     let byAddress = Dictionary(grouping: strays, by: \.address)
     var outcomes = [Errno?](repeating: nil, count: addresses.count)
+    var found: [(number: Int, entry: AddressEntry)] = []
     for (number, address) in addresses.enumerated() {
-      guard (0...address.address.width).contains(address.prefixLength) else {
-        outcomes[number] = Errno(code: EINVAL, detail: "a prefix length of \(address.prefixLength)")
-        continue
-      }
+      outcomes[number] = Self.refusal(of: address)
+      guard outcomes[number] == nil else { continue }
       let index = address.address.isLinkLocal ? try? query.index(of: address.interface) : nil
       for stray in byAddress[address.address] ?? [] where !stray.address.isLinkLocal || stray.interfaceIndex == index {
-        if let failure = remove(stray, for: address) { outcomes[number] = failure }
+        found.append((number, stray.entry))
       }
     }
+    var subnets: Set<Subnet> = []
+    for (stray, answer) in zip(found, AddressEntry.delete(found.map(\.entry), over: &socket)) {
+      if let failure = Self.failure(answer) { outcomes[stray.number] = failure }
+      guard let subnet = Subnet(of: addresses[stray.number], on: stray.entry.place.interface) else { continue }
+      if !routes.contains(subnet) { subnets.insert(subnet) }
+    }
+    let gone: [SubnetRoute] = subnets.map { SubnetRoute(subnet: $0, source: nil) }
+    _ = socket.perform(count: gone.count) { number throws(Errno) in try gone[number].request(.delete) }
     return outcomes
-  }
-
-  private mutating func remove(_ stray: InstalledAddress, for address: VirtualAddress) -> Errno? {
-    let dependents = dependents(of: stray)
-    let outcome = socket.perform(count: 1) { _ throws(Errno) in try AddressRequest(stray).delete() }
-    // The kernel refuses addresses that are still present, which is harmless.
-    _ = socket.perform(count: dependents.count) { number throws(Errno) in
-      try RouteRequest(Int32(RTM_NEWADDR), NLM_F_CREATE | NLM_F_EXCL, dependents[number])
-    }
-    if let subnet = Subnet(of: address, on: stray.interfaceIndex), !routes.contains(subnet) {
-      _ = socket.perform(count: 1) { _ throws(Errno) in try SubnetRoute(subnet: subnet, source: nil).request(.delete) }
-    }
-    return outcome.first.flatMap(Self.failure)
-  }
-
-  /// The own addresses that the kernel removes together with one of Baton's, as it describes them: with a short prefix that
-  /// one may be the primary address of their subnet.
-  private mutating func dependents(of stray: InstalledAddress) -> [ArraySlice<UInt8>] {
-    guard stray.address.family == .v4, stray.prefixLength < 32, !stray.flags.contains(.secondary) else { return [] }
-    let network = stray.address.network(stray.prefixLength)
-    let found = try? socket.dump(Int(RTM_GETADDR)) { (message: NetlinkMessage) -> ArraySlice<UInt8>? in
-      guard let other = InstalledAddress(message, name: { _ in "" }), other.interfaceIndex == stray.interfaceIndex,
-        other.flags.contains(.secondary), !other.isOurs, other.prefixLength == stray.prefixLength,
-        other.address.network(other.prefixLength) == network
-      else { return nil }
-      return message.payload
-    }
-    return found ?? []
   }
 
   /// A refusal to remove an address; nil where it says that the address cannot answer: it is not there, its interface is
@@ -212,6 +230,7 @@ struct HostAddresses: ~Copyable, Sendable {
   /// Looks whether everything is there that goes with what is held.
   mutating func reviewRoutes() {
     reviewInterfaces()
+    settlePrefixes()
     settleOrder()
     settleRoutes()
     if !routing.isIdle { routing.review(over: &socket) { [held] in held[$0] != nil } }
@@ -227,6 +246,8 @@ struct HostAddresses: ~Copyable, Sendable {
 
   /// Applies the plan, and returns the addresses whose interface has changed.
   mutating func configure(_ plan: RoutingPlan) -> [VirtualAddress] {
+    prefixes.configure(plan.prefixed, nodeAddresses: plan.nodeAddresses)
+    if prefixes.isUnsettled { settlePrefixes() }
     let changed = routes.unwanted.symmetricDifference(plan.withoutPrefixRoute)
     routes.unwanted = plan.withoutPrefixRoute
     for address in changed {

@@ -91,13 +91,13 @@ package struct InstalledAddress: Hashable, Sendable {
     return all.filter { $0.answers && names[$0.interfaceIndex] != nil }
   }
 
-  /// The same address in the words of the configuration. Baton's own have the longest prefix, whatever is configured.
+  /// The same address in the words of the configuration. Baton's own may have another prefix than is configured.
   package var virtualAddress: VirtualAddress {
     VirtualAddress(address: address, prefixLength: prefixLength, interface: interface)
   }
 
   /// An older kernel with a backport shows it by the tags of its own addresses, such as `::1`.
-  private static let kernelKeepsTags: Bool = Platform.isKernel(Platform.kernelRelease, atLeast: [5, 18]) || showsTags()
+  static let kernelKeepsTags: Bool = Platform.isKernel(Platform.kernelRelease, atLeast: [5, 18]) || showsTags()
 
   private static func showsTags() -> Bool {
     do throws(Errno) {

@@ -29,6 +29,10 @@ package struct RoutingPlan: Hashable, Sendable {
   package var interfaces: [VirtualAddress: VirtualInterface] = [:]
   /// The kernel's number for the group of these interfaces, see `LeaseGate.interfaceGroup`.
   package var interfaceGroup: UInt32 = 0
+  /// The addresses that keep their prefix where the host has no other address in their network.
+  package var prefixed: Set<VirtualAddress> = []
+  /// The node's own addresses. On their interfaces and in their networks, no address keeps its prefix.
+  package var nodeAddresses: Set<IPAddress> = []
 
   package init(groups: [GroupRouting] = [], withoutPrefixRoute: Set<VirtualAddress> = []) {
     (self.groups, self.withoutPrefixRoute) = (groups, withoutPrefixRoute)

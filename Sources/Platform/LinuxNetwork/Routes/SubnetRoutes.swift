@@ -1,4 +1,4 @@
-// The way back to the clients of a virtual address. It is alone in its network as the kernel has it, so its neighbours are
+// The way back to the clients of a virtual address. The kernel adds no route for its network, so its neighbours are
 // reached through the host's own address in their subnet. Where there is none, they would get no answer. Then a route to the
 // subnet stands beside the address and goes with it. Its metric lets every other route to the same subnet win.
 

@@ -97,8 +97,7 @@ struct GroupBuilder {
         Finding(
           .dropped,
           at: address.place,
-          "an address without a prefix length has become a /\(address.address.width), as keepalived takes it; the kernel gets every "
-            + "address so in any case"
+          "an address without a prefix length has become a /\(address.address.width), as keepalived takes it"
         )
       )
     }

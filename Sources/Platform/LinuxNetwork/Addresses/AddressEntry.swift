@@ -1,0 +1,76 @@
+// One entry of the kernel's address table, and its deletion. Unless `promote_secondaries` is set, the kernel deletes the
+// secondary IPv4 addresses of a subnet together with the primary one, and with them the routes that they are the source of.
+
+import Base
+import CLinux
+import CNetlink
+import Glibc
+import System
+
+/// An address on an interface, with the prefix length that the kernel has for it.
+struct AddressEntry: Hashable {
+  struct Place: Hashable {
+    let address: IPAddress
+    let interface: Int32
+  }
+
+  let place: Place
+  let prefixLength: Int
+
+  /// Whether other addresses can be its secondaries.
+  var isShared: Bool { place.address.family == .v4 && prefixLength < 32 }
+
+  /// What a primary address has in common with its secondaries.
+  var subnet: AddressEntry {
+    let network = Place(address: place.address.network(prefixLength), interface: place.interface)
+    return AddressEntry(place: network, prefixLength: prefixLength)
+  }
+
+  /// Long enough for a deletion, and short should this process die in the middle of it.
+  private static let placeholderLifetime: Duration = .seconds(3)
+
+  /// Deletes entries, and nothing else; the cause of each that failed.
+  static func delete(_ entries: [AddressEntry], over socket: inout NetlinkSocket) -> [Errno?] {
+    let dependents: [Listed] = dependents(of: entries, over: &socket)
+    // A /32 keeps each of them local meanwhile, so that it loses no packet and no route.
+    let placeholders: [AddressEntry] = dependents.map { AddressEntry(place: $0.address.place, prefixLength: 32) }
+    let refusals: [Errno?] = socket.perform(count: placeholders.count) { number throws(Errno) in
+      try AddressRequest(placeholders[number]).add(lifetime: placeholderLifetime, isKnown: false)
+    }
+    let outcomes: [Errno?] = socket.perform(count: entries.count) { number throws(Errno) in
+      try AddressRequest(entries[number]).delete()
+    }
+    // The kernel refuses addresses that are still present, which is harmless.
+    _ = socket.perform(count: dependents.count) { number throws(Errno) in
+      try RouteRequest(Int32(RTM_NEWADDR), NLM_F_CREATE | NLM_F_EXCL, dependents[number].payload)
+    }
+    let added: [AddressEntry] = zip(placeholders, refusals).filter { $0.1 == nil }.map(\.0)
+    _ = socket.perform(count: added.count) { number throws(Errno) in try AddressRequest(added[number]).delete() }
+    return outcomes
+  }
+
+  /// An address with the kernel's own description, which adds it again as it was.
+  private typealias Listed = (address: InstalledAddress, payload: ArraySlice<UInt8>)
+
+  /// The addresses that the kernel may delete together with these.
+  private static func dependents(of entries: [AddressEntry], over socket: inout NetlinkSocket) -> [Listed] {
+    let going = Set<AddressEntry>(entries.filter(\.isShared))
+    guard !going.isEmpty else { return [] }
+    let listed: [Listed]? = try? socket.dump(Int(RTM_GETADDR), rtgenmsg(rtgen_family: UInt8(AF_INET))) {
+      (message: NetlinkMessage) -> Listed? in
+      guard let address = InstalledAddress(message, name: { _ in "" }), address.entry.isShared else { return nil }
+      return (address, message.payload)
+    }
+    let primaries: [InstalledAddress] = (listed ?? []).map(\.address).filter { !$0.flags.contains(.secondary) }
+    let subnets = Set<AddressEntry>(primaries.map(\.entry).filter(going.contains).map(\.subnet))
+    return (listed ?? []).filter { (other: Listed) in
+      other.address.flags.contains(.secondary) && subnets.contains(other.address.entry.subnet)
+        && !going.contains(other.address.entry)
+    }
+  }
+}
+
+extension InstalledAddress {
+  var place: AddressEntry.Place { AddressEntry.Place(address: address, interface: interfaceIndex) }
+  var entry: AddressEntry { AddressEntry(place: place, prefixLength: prefixLength) }
+}

@@ -1,0 +1,181 @@
+// Services such as dnsmasq learn the local networks from the host's addresses. So a VIP has its configured prefix where nothing
+// else tells of its subnet, and is a /32 or /128 everywhere else. Docs/Design/Rationale.md, "VIPs are host addresses".
+
+import Base
+import CLinux
+import CNetlink
+import Glibc
+import System
+
+/// The prefix lengths with which the VIPs of this process are installed.
+struct AddressPrefixes {
+  typealias Place = AddressEntry.Place
+
+  /// A VIP that may have its prefix.
+  struct Candidate {
+    let place: Place
+    let subnet: Subnet
+    /// The interface that the configuration names, which is another one with a virtual MAC address.
+    let link: Int32
+  }
+
+  private var allowed: Set<VirtualAddress> = []
+  private var nodeAddresses: Set<IPAddress> = []
+  /// Where each node address was seen last, since a DHCP client may have taken it away for a moment.
+  private var homes: [IPAddress: Int32] = [:]
+  /// Only those that are shorter than the address.
+  private var lengths: [Place: Int] = [:]
+  /// Whether a further VIP of a subnet gets its prefix. It spares the groups of one takeover a look at the table each.
+  private var vacancies: [Subnet: Bool] = [:]
+  /// Whether a review is due, or has failed.
+  private(set) var isUnsettled: Bool = false
+
+  var isIdle: Bool { allowed.isEmpty && lengths.isEmpty }
+
+  /// - Parameter addresses: The VIPs that this host may hold.
+  mutating func configure(_ addresses: Set<VirtualAddress>, nodeAddresses: Set<IPAddress>) {
+    // Without tags, only the length of its prefix tells a VIP from an address of the host's own.
+    let wanted: Set<VirtualAddress> = addresses.filter { (virtual: VirtualAddress) in
+      let subnet = IPNetwork(of: virtual.address, prefixLength: virtual.prefixLength)
+      return virtual.prefixLength < virtual.address.width && virtual.interface != "lo" && !virtual.address.isLinkLocal
+        && !nodeAddresses.contains(where: subnet.contains) && InstalledAddress.kernelKeepsTags
+    }
+    if wanted != allowed || nodeAddresses != self.nodeAddresses { isUnsettled = true }
+    (allowed, self.nodeAddresses) = (wanted, nodeAddresses)
+    homes = homes.filter { nodeAddresses.contains($0.key) }
+  }
+
+  func candidate(_ address: VirtualAddress, on interface: Int32, parent: Int32?) -> Candidate? {
+    guard allowed.contains(address), let subnet = Subnet(of: address, on: interface) else { return nil }
+    let place = Place(address: address.address, interface: interface)
+    return Candidate(place: place, subnet: subnet, link: parent ?? interface)
+  }
+
+  /// A VIP as the kernel has it, or is to get it.
+  func entry(_ address: IPAddress, on interface: Int32) -> AddressEntry {
+    let place = Place(address: address, interface: interface)
+    return AddressEntry(place: place, prefixLength: lengths[place] ?? address.width)
+  }
+
+  /// Decides on VIPs that are about to be added.
+  mutating func choose(for candidates: [Candidate], over socket: inout NetlinkSocket) {
+    var leftovers: [Place: [InstalledAddress]] = [:]
+    if candidates.contains(where: { vacancies[$0.subnet] == nil }) {
+      guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
+      survey(candidates, among: installed)
+      leftovers = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
+    }
+    for candidate in candidates {
+      if let leftover = leftovers[candidate.place]?.first {
+        adopt(leftover.entry)
+      } else if claim(candidate.subnet) {
+        lengths[candidate.place] = candidate.subnet.prefixLength
+      }
+    }
+  }
+
+  /// Takes an entry as another process of Baton's has left it, until the next review.
+  mutating func adopt(_ entry: AddressEntry) {
+    note(entry)
+    isUnsettled = true
+  }
+
+  /// Takes note of a VIP that is gone, or was not added.
+  mutating func forget(_ address: IPAddress, on interface: Int32) {
+    lengths[Place(address: address, interface: interface)] = nil
+    vacancies = [:]
+  }
+
+  /// Changes the prefixes of held VIPs to fit the host's other addresses.
+  mutating func review(_ held: [Candidate], over socket: inout NetlinkSocket) {
+    (vacancies, isUnsettled) = ([:], false)
+    guard !held.isEmpty || !lengths.isEmpty else { return }
+    guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
+    survey(held, among: installed)
+    // One that has its prefix keeps it.
+    let ordered: [Candidate] =
+      held.filter { lengths[$0.place] != nil }
+      + held.filter { lengths[$0.place] == nil }.sorted { $0.place.address < $1.place.address }
+    var wanted: [Place: Int] = [:]
+    for candidate in ordered where claim(candidate.subnet) { wanted[candidate.place] = candidate.subnet.prefixLength }
+    let ours: [Place: [InstalledAddress]] = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
+    for place in Set<Place>(lengths.keys).union(held.map(\.place)) {
+      let present: [InstalledAddress] = ours[place] ?? []
+      // An IPv6 prefix harms no other address, and could not be taken away without a gap.
+      let kept: Int? = place.address.family == .v6 ? present.first?.prefixLength : nil
+      let entry = AddressEntry(place: place, prefixLength: wanted[place] ?? kept ?? place.address.width)
+      if !replace(present, by: entry, over: &socket) { isUnsettled = true }
+    }
+  }
+
+  /// The kernel cannot change a prefix, so a new entry takes the place of the old one. Whether that has worked.
+  private mutating func replace(
+    _ present: [InstalledAddress],
+    by entry: AddressEntry,
+    over socket: inout NetlinkSocket
+  ) -> Bool {
+    let outdated: [AddressEntry] = present.map(\.entry).filter { $0 != entry }
+    guard !outdated.isEmpty else {
+      note(entry)
+      return true
+    }
+    let lifetime: Duration? = present.first?.lifetime
+    // IPv4 allows both at once, so the VIP is never missing.
+    if entry.place.address.family == .v4, outdated.count == present.count {
+      guard Self.add(entry, lifetime, isKnown: false, over: &socket) else { return false }
+    }
+    guard AddressEntry.delete(outdated, over: &socket).allSatisfy({ $0 == nil }) else { return false }
+    note(entry)
+    // In IPv4 this only tells those who follow netlink events that the VIP is still there.
+    return Self.add(entry, lifetime, isKnown: true, over: &socket)
+  }
+
+  private mutating func note(_ entry: AddressEntry) {
+    lengths[entry.place] = entry.prefixLength < entry.place.address.width ? entry.prefixLength : nil
+  }
+
+  /// Whether a VIP gets the prefix of a subnet. In IPv4 only one does, since the others would be its secondaries.
+  private mutating func claim(_ subnet: Subnet) -> Bool {
+    guard vacancies[subnet] == true else { return false }
+    if subnet.network.family == .v4 { vacancies[subnet] = false }
+    return true
+  }
+
+  /// Looks which of the subnets have no address but these VIPs.
+  private mutating func survey(_ candidates: [Candidate], among installed: [InstalledAddress]) {
+    let own: [InstalledAddress] = installed.filter { !$0.isOurs }
+    for address in own where nodeAddresses.contains(address.address) { homes[address.address] = address.interfaceIndex }
+    let places = Set<Place>(candidates.map(\.place))
+    // Those of groups that came earlier, and of another cluster on this host.
+    let primaries: [InstalledAddress] = installed.filter {
+      $0.isOurs && $0.entry.isShared && !$0.flags.contains(.secondary) && !places.contains($0.place)
+    }
+    let taken = Set<Subnet>(primaries.compactMap { Subnet(of: $0.virtualAddress, on: $0.interfaceIndex) })
+    for candidate in candidates where vacancies[candidate.subnet] == nil {
+      let subnet = IPNetwork(of: candidate.subnet.network, prefixLength: candidate.subnet.prefixLength)
+      let isKnown: Bool = own.contains { (other: InstalledAddress) in
+        subnet.contains(other.address)
+          || other.prefixLength < subnet.prefixLength && other.interfaceIndex == candidate.link
+            && IPNetwork(of: other.address, prefixLength: other.prefixLength).contains(subnet.address)
+      }
+      vacancies[candidate.subnet] =
+        !isKnown && !taken.contains(candidate.subnet) && !homes.values.contains(candidate.link)
+    }
+  }
+
+  private static func installed(over socket: inout NetlinkSocket) -> [InstalledAddress]? {
+    try? socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
+  }
+
+  private static func add(
+    _ entry: AddressEntry,
+    _ lifetime: Duration?,
+    isKnown: Bool,
+    over socket: inout NetlinkSocket
+  ) -> Bool {
+    let outcomes: [Errno?] = socket.perform(count: 1) { _ throws(Errno) in
+      try AddressRequest(entry).add(lifetime: lifetime, isKnown: isKnown)
+    }
+    return outcomes.allSatisfy { $0 == nil }
+  }
+}
