@@ -20,6 +20,7 @@ final class HostEffects {
   let lease: HostLease
   let guardian: GuardianLink
   let connections = ConnectionService()
+  let conntrack: ConntrackUpkeep
   private let holds: ClientHolds
   private let refusals: ClientHolds
   let drains: HostDrains
@@ -55,17 +56,21 @@ final class HostEffects {
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
+    conntrack = ConntrackUpkeep(kernel, services.journal)
     holds = ClientHolds(.holding, kernel, services.journal)
     refusals = ClientHolds(.refusing, kernel, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
     providers = HostProviders(kernel, connections, services)
     programs = HostPrograms(services.journal)
-    parts = [programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers]
+    parts = [
+      programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers, conntrack,
+    ]
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     defer { connections.follow(effect) }
+    defer { conntrack.follow(effect, on: driver.eventLoop) }
     defer { providers.follow(effect, for: driver) }
     defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {

@@ -151,6 +151,7 @@ extension NIOLoopBound<LocalNode> {
   func finishConnections() {
     (try? eventLoop.submit { value.host?.drains.forwarder }.wait())?.finish(on: eventLoop)
     (try? eventLoop.submit { value.host?.connections }.wait())?.finish(on: eventLoop)
+    (try? eventLoop.submit { value.host?.conntrack }.wait())?.finish(on: eventLoop)
   }
 
   /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they

@@ -40,7 +40,7 @@ package struct Translation: Hashable, Sendable {
   /// ESTABLISHED, FIN_WAIT and CLOSE_WAIT of `enum tcp_conntrack`.
   private static let openStates: ClosedRange<UInt8> = 3...5
 
-  private static func ends(of tuple: NetlinkAttributes) -> (source: IPAddress, destination: IPAddress)? {
+  static func ends(of tuple: NetlinkAttributes) -> (source: IPAddress, destination: IPAddress)? {
     guard let ends = tuple.nested(CTA.addresses),
       let source = (ends.value(CTA.sourceV4) ?? ends.value(CTA.sourceV6)).flatMap({ IPAddress(bytes: $0) }),
       let destination = (ends.value(CTA.destinationV4) ?? ends.value(CTA.destinationV6)).flatMap({
@@ -100,25 +100,57 @@ package struct Conntrack: ~Copyable {
     }
   }
 
+  /// The TCP and UDP entries that are wanted.
+  package mutating func entries(where isWanted: (ConntrackEntry) -> Bool) throws(SystemError) -> [ConntrackEntry] {
+    do throws(Errno) {
+      return try socket.dump(Int(Self.listing), payload: [UInt8(AF_UNSPEC), 0, 0, 0]) {
+        (message: NetlinkMessage) -> ConntrackEntry? in
+        guard let entry = ConntrackEntry(message), isWanted(entry) else { return nil }
+        return entry
+      }
+    } catch {
+      throw SystemError("list conntrack entries", cause: error)
+    }
+  }
+
+  /// Lets these TCP connections pass whatever their sequence numbers are, like those that conntrack picks up midway.
+  package mutating func loosen(_ entries: [ConntrackEntry]) throws(SystemError) {
+    try change(entries, Self.update, \.loosening, as: "update conntrack entries")
+  }
+
+  package mutating func delete(_ entries: [ConntrackEntry]) throws(SystemError) {
+    try change(entries, Self.deletion, \.deletion, as: "delete conntrack entries")
+  }
+
+  /// Tries all entries before it throws. One that has ended meanwhile is no failure.
+  private mutating func change(
+    _ entries: [ConntrackEntry],
+    _ type: Int32,
+    _ payload: (ConntrackEntry) -> [UInt8],
+    as operation: String
+  ) throws(SystemError) {
+    let outcomes: [Errno?] = socket.perform(count: entries.count) { (number: Int) throws(Errno) -> RouteRequest in
+      try RouteRequest(type, 0, payload(entries[number])[...])
+    }
+    for case let cause? in outcomes where cause.code != ENOENT { throw SystemError(operation, cause: cause) }
+  }
+
   /// The tuple must never be missing: the kernel would flush the table.
   private static func naming(_ connection: LocalConnection) -> [UInt8] {
-    func field(_ type: CTA, _ value: [UInt8]) -> [UInt8] { attribute(Int(type.rawValue), value) }
-    func nest(_ type: CTA, _ value: [UInt8]) -> [UInt8] {
-      attribute(Int(type.rawValue) | 0x8000, value)
-    }
     let (flow, isV4): (Flow, Bool) = (connection.flow, connection.address.family == .v4)
     let ends: [UInt8] =
-      field(isV4 ? CTA.sourceV4 : CTA.sourceV6, flow.remote(connection.address.family).bytes)
-      + field(isV4 ? CTA.destinationV4 : CTA.destinationV6, connection.address.bytes)
+      (isV4 ? CTA.sourceV4 : CTA.sourceV6).field(flow.remote(connection.address.family).bytes)
+      + (isV4 ? CTA.destinationV4 : CTA.destinationV6).field(connection.address.bytes)
     let ports: [UInt8] =
-      field(CTA.protocolNumber, [UInt8(IPPROTO_TCP)]) + field(CTA.sourcePort, bytes(of: flow.remotePort.bigEndian))
-      + field(CTA.destinationPort, bytes(of: flow.port.bigEndian))
-    let tuple: [UInt8] = nest(CTA.original, nest(CTA.addresses, ends) + nest(CTA.ports, ports))
-    let id: [UInt8] = field(CTA.id, bytes(of: UInt32(truncatingIfNeeded: connection.identity).bigEndian))
+      CTA.protocolNumber.field([UInt8(IPPROTO_TCP)]) + CTA.sourcePort.field(bytes(of: flow.remotePort.bigEndian))
+      + CTA.destinationPort.field(bytes(of: flow.port.bigEndian))
+    let tuple: [UInt8] = CTA.original.nest(CTA.addresses.nest(ends) + CTA.ports.nest(ports))
+    let id: [UInt8] = CTA.id.field(bytes(of: UInt32(truncatingIfNeeded: connection.identity).bigEndian))
     return [UInt8(isV4 ? AF_INET : AF_INET6), 0, 0, 0] + tuple + (connection.kind == .translation ? id : [])
   }
 
-  /// IPCTNL_MSG_CT_GET and IPCTNL_MSG_CT_DELETE.
+  /// IPCTNL_MSG_CT_NEW, which creates nothing without NLM_F_CREATE, IPCTNL_MSG_CT_GET and IPCTNL_MSG_CT_DELETE.
+  private static let update: Int32 = NFNL_SUBSYS_CTNETLINK << 8
   private static let listing: Int32 = NFNL_SUBSYS_CTNETLINK << 8 | 1
   private static let deletion: Int32 = NFNL_SUBSYS_CTNETLINK << 8 | 2
 }

@@ -8,6 +8,7 @@ struct ConntrackAttribute: RawRepresentable {
   static let status = Self(rawValue: 3)
   static let protocolInfo = Self(rawValue: 4)
   static let id = Self(rawValue: 12)
+  static let zone = Self(rawValue: 18)
   static let statusMask = Self(rawValue: 26)
   // Of a tuple.
   static let addresses = Self(rawValue: 1)
@@ -24,4 +25,11 @@ struct ConntrackAttribute: RawRepresentable {
   // Of the protocol's information, and within that.
   static let tcp = Self(rawValue: 1)
   static let tcpState = Self(rawValue: 1)
+  static let originalFlags = Self(rawValue: 4)
+  static let replyFlags = Self(rawValue: 5)
+
+  func field(_ value: [UInt8]) -> [UInt8] { attribute(Int(rawValue), value) }
+
+  /// With other attributes as its value.
+  func nest(_ value: [UInt8]) -> [UInt8] { attribute(Int(rawValue) | 0x8000, value) }
 }

@@ -17,6 +17,12 @@
 //
 //         type filter hook prerouting priority -440; policy accept;
 //         tcp flags & (syn | ack) == syn ip daddr @held4 reject with tcp reset
+//
+// A third, `inet baton.CLUSTER/invalid`, stands while conntrack's windows may be outdated. It applies to all addresses, and has its set only
+// for the timeout:
+//
+//         type filter hook prerouting priority -199; policy accept;
+//         meta l4proto tcp ct state invalid ip saddr & 0.0.0.0 @held4 drop
 
 import Base
 import CLinux
@@ -32,7 +38,28 @@ package final class ResetFilter: Sendable {
     case holding
     /// Answers each SYN with a reset, though the address is not here.
     case refusing
+    /// Drops the segments that conntrack finds invalid, before anybody can answer them with a reset.
+    case shielding
+
+    fileprivate var suffix: String {
+      switch self {
+      case .holding: ""
+      case .refusing: "/refusals"
+      case .shielding: "/invalid"
+      }
+    }
+
+    fileprivate var chain: (name: String, hook: nf_inet_hooks, priority: Int32) {
+      switch self {
+      case .holding: ("leaving", NF_INET_POST_ROUTING, 200)
+      case .refusing: ("arriving", NF_INET_PRE_ROUTING, -440)
+      case .shielding: ("arriving", NF_INET_PRE_ROUTING, -199)
+      }
+    }
   }
+
+  /// What a filter that shields is to hold.
+  package static let everyAddress: [IPAddress] = [IPAddress(v4: 0), IPAddress(v6: 0)]
 
   private let purpose: Purpose
   private let table: NetfilterTable
@@ -48,10 +75,7 @@ package final class ResetFilter: Sendable {
   /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
   package init(cluster: String, _ purpose: Purpose) throws(SystemError) {
     self.purpose = purpose
-    table = NetfilterTable(
-      name: "baton.\(cluster)\(purpose == .holding ? "" : "/refusals")",
-      family: UInt8(NFPROTO_INET)
-    )
+    table = NetfilterTable(name: "baton.\(cluster)\(purpose.suffix)", family: UInt8(NFPROTO_INET))
     do throws(NetfilterRefusal) {
       state = Mutex(State(socket: try NetfilterSocket()))
     } catch {
@@ -99,8 +123,7 @@ package final class ResetFilter: Sendable {
     table.delete(&batch)
     guard !deadlines.isEmpty else { return }
     table.create(&batch)
-    let (chain, hook, priority): (String, nf_inet_hooks, Int32) =
-      purpose == .holding ? ("leaving", NF_INET_POST_ROUTING, 200) : ("arriving", NF_INET_PRE_ROUTING, -440)
+    let (chain, hook, priority): (String, nf_inet_hooks, Int32) = purpose.chain
     table.create(chain: chain, hook: UInt32(hook.rawValue), priority: priority, &batch)
     for (number, family) in Self.families.enumerated() {
       table.create(
@@ -137,12 +160,15 @@ package final class ResetFilter: Sendable {
     // The destination follows the source.
     let (source, width): (UInt32, UInt32) = family == .v4 ? (12, 4) : (8, 16)
     var rule: [NetfilterExpression] = .isTCP
-    rule += [.transport(13, count: 1), .mask([flag | ack]), .compare(NFT_CMP_EQ, [flag])]
+    if purpose == .shielding {
+      rule += [.conntrackState, .mask(bytes(of: UInt32(1))), .compare(NFT_CMP_NEQ, bytes(of: UInt32(0)))]
+    } else {
+      rule += [.transport(13, count: 1), .mask([flag | ack]), .compare(NFT_CMP_EQ, [flag])]
+    }
     rule += .meta(NFT_META_NFPROTO, NFT_CMP_EQ, UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6))
-    rule += [
-      .network(purpose == .holding ? source : source + width, count: width),
-      .lookup(Self.set(of: family), isMember: true),
-    ]
-    return rule + [.counter, purpose == .holding ? .drop : .reset]
+    rule.append(.network(purpose == .refusing ? source + width : source, count: width))
+    if purpose == .shielding { rule.append(.mask([UInt8](repeating: 0, count: Int(width)))) }
+    rule.append(.lookup(Self.set(of: family), isMember: true))
+    return rule + [.counter, purpose == .refusing ? .reset : .drop]
   }
 }

@@ -24,6 +24,8 @@ enum NetfilterExpression {
   /// Loads the kind of the packet's destination address, `RTN_…`: whether it is one of the host's own, or one of those on the
   /// interface that the packet came in by.
   case destinationKind(onArrival: Bool)
+  /// Loads what conntrack makes of the packet, as a bit: the lowest stands for invalid.
+  case conntrackState
   /// Keeps the bits of what was loaded that are set here.
   case mask([UInt8])
   /// Goes on when what was loaded equals the bytes, or differs from them.
@@ -69,6 +71,7 @@ enum NetfilterExpression {
     case .meta: "meta"
     case .network, .link, .transport, .write: "payload"
     case .destinationKind: "fib"
+    case .conntrackState: "ct"
     case .mask: "bitwise"
     case .compare: "cmp"
     case .lookup, .map: "lookup"
@@ -108,6 +111,9 @@ enum NetfilterExpression {
       message.put(NFTA_FIB_DREG, NFT_REG_1.rawValue)
       message.put(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
       message.put(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue | (onArrival ? NFTA_FIB_F_IIF.rawValue : 0))
+    case .conntrackState:
+      message.put(NFTA_CT_DREG, NFT_REG_1.rawValue)
+      message.put(NFTA_CT_KEY, NFT_CT_STATE.rawValue)
     case .mask(let bits):
       message.put(NFTA_BITWISE_SREG, NFT_REG_1.rawValue)
       message.put(NFTA_BITWISE_DREG, NFT_REG_1.rawValue)

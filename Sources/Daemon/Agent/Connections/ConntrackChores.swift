@@ -1,0 +1,104 @@
+// Which conntrack entries a move outdates, and when they are corrected.
+
+import Base
+import Election
+import Glibc
+import LinuxNetwork
+import Settings
+import System
+
+/// Derives the chores from what the node does. Pure.
+struct ConntrackAgenda: Sendable {
+  private(set) var chores = ConntrackChores()
+  private var held: Set<IPAddress> = []
+  /// The groups that may come back after a hiccup, with the VIPs that have left meanwhile.
+  private var awaited: [WireID: Set<IPAddress>] = [:]
+
+  mutating func follow(_ effect: Effect) {
+    switch effect {
+    case .addAddresses(let group, _, let addresses):
+      for address in addresses.lazy.map(\.address) {
+        if held.insert(address).inserted { chores.loosens = true }
+        awaited[group]?.remove(address)
+        chores.moves[address] = .arrived
+      }
+    case .removeAddresses(let group, _, let addresses):
+      for address in addresses.lazy.map(\.address) {
+        // Already now, because at the return the first segments would be faster than the pass.
+        if held.remove(address) != nil { chores.loosens = true }
+        if awaited[group]?.insert(address) == nil { chores.moves[address] = .left }
+      }
+    case .keepSockets(let name, true):
+      awaited[WireID(name: name)] = awaited[WireID(name: name)] ?? []
+      chores.loosens = true
+    case .keepSockets(let name, false):
+      for address in awaited.removeValue(forKey: WireID(name: name)) ?? [] { chores.moves[address] = .left }
+    // A peer that is out of touch may carry the traffic, though the VIPs never leave this host.
+    case .journal(.peerDead), .journal(.peerAlive), .journal(.rivalSeen): if !held.isEmpty { chores.loosens = true }
+    default: break
+    }
+  }
+
+  mutating func takeChores() -> ConntrackChores { exchange(&chores, with: ConntrackChores()) }
+}
+
+/// What one pass through the conntrack table is to do.
+struct ConntrackChores: Equatable, Sendable {
+  enum Move: Sendable {
+    case arrived, left
+  }
+
+  /// NAT is decided by a flow's first packet, and a UDP flow from a fixed port never begins again.
+  var moves: [IPAddress: Move] = [:]
+  /// Whether forwarded connections may advance through another host, beyond the window that this one knows.
+  var loosens: Bool = false
+
+  var isEmpty: Bool { moves.isEmpty && !loosens }
+
+  mutating func add(_ later: ConntrackChores) {
+    moves.merge(later.moves) { $1 }
+    loosens = loosens || later.loosens
+  }
+
+  /// Blocks for as long as the table takes to read.
+  func carryOut(_ settings: ClusterSettings) throws(SystemError) {
+    awaitLocalRoute()
+    let vips: [VirtualAddress] = settings.groups.flatMap(\.virtualAddresses)
+    let virtual = Set<IPAddress>(vips.map(\.address))
+    let present: [InterfaceAddress] = InterfaceAddress.all()
+    let own: Set<IPAddress> = Set<IPAddress>(present.map(\.address)).subtracting(virtual)
+    var table = try Conntrack()
+    let found: [ConntrackEntry] = try table.entries { (entry: ConntrackEntry) in
+      switch entry.kind {
+      case .udp: moves[entry.destination] == (entry.isDestinationTranslated ? Move.left : Move.arrived)
+      case .strictTCP: loosens && Self.canPassElsewhere(entry, own: own, virtual: virtual)
+      case .otherTCP: false
+      }
+    }
+    try table.loosen(found.filter { $0.kind == .strictTCP })
+    var stale: [ConntrackEntry] = found.filter { $0.kind == .udp }
+    let targets = Set<IPAddress>(stale.filter(\.isDestinationTranslated).map(\.replySource))
+    if !targets.isEmpty {
+      // A flow to another host still works, and conntrackd would repeat its deletion on the new master.
+      let homes: [String] = present.filter { settings.node.boundAddresses.contains($0.address) }.map(\.interface)
+      let links = try ContainerLinks(except: Set<String>(vips.map(\.interface) + homes))
+      let local: Set<IPAddress> = targets.filter(links.leadsToThisHost)
+      stale.removeAll { $0.isDestinationTranslated && !local.contains($0.replySource) }
+    }
+    try table.delete(stale)
+  }
+
+  /// Whether a connection neither ends on this host nor is translated with an address that stays here.
+  private static func canPassElsewhere(_ entry: ConntrackEntry, own: Set<IPAddress>, virtual: Set<IPAddress>) -> Bool {
+    !virtual.contains(entry.source) && !virtual.contains(entry.replySource)
+      && ![entry.source, entry.destination, entry.replySource, entry.replyDestination].contains(where: own.contains)
+  }
+
+  /// An IPv6 address becomes local a moment after it was added. Until then, a flow would get the same wrong entry again.
+  private func awaitLocalRoute() {
+    let limit: Instant = BootClock.now + .milliseconds(100)
+    for (address, move) in moves where move == .arrived && address.family == .v6 && !address.isLinkLocal {
+      while BootClock.now < limit, (try? Route.find(to: address, through: nil))?.isLocal != true { usleep(1_000) }
+    }
+  }
+}
