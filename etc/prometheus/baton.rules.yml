@@ -61,12 +61,14 @@ groups:
           summary: "group {{ $labels.group }} of {{ $labels.cluster }} loses quorum if one more voter fails"
           description: "A master needs a majority. Find the missing voter: baton status {{ $labels.group }}"
 
-      # A hiccup that was ridden through is two promotions, the standby's and the old master's, and no move.
+      # A hiccup that was ridden through is two promotions, the standby's and the old master's, and no move. A standby
+      # that was cut off has one. Earlier releases and groups without ride-through lack those counters.
       - alert: BatonFlapping
         expr: >-
           (
             sum by (cluster, group) (increase(baton_group_transitions_total{to="master"}[15m]))
-            - 2 * sum by (cluster, group) (increase(baton_group_ride_throughs_total{outcome="returned"}[15m]))
+            - sum by (cluster, group) (increase(baton_group_ride_throughs_total{outcome="returned"}[15m]))
+            - sum by (cluster, group) (increase(baton_group_ride_throughs_total{outcome=~"returned|cut-off"}[15m]))
             or sum by (cluster, group) (increase(baton_group_transitions_total{to="master"}[15m]))
           ) > 4
           unless on (cluster, group) baton_anycast_nodes

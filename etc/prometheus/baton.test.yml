@@ -120,7 +120,8 @@ tests:
     interval: 1m
     input_series:
       - { series: 'baton_group_transitions_total{cluster="shop",group="web",instance="alpha",to="master",reason="handed over to it"}', values: "0+1x20" }
-      - { series: 'baton_group_transitions_total{cluster="shop",group="web",instance="beta",to="master",reason="master dead"}', values: "0+1x20" }
+      - { series: 'baton_group_transitions_total{cluster="shop",group="web",instance="beta",to="master",reason="master dead"}', values: "0+2x20" }
+      - { series: 'baton_group_ride_throughs_total{cluster="shop",group="web",instance="beta",outcome="cut-off"}', values: "0+1x20" }
       - { series: 'baton_group_ride_throughs_total{cluster="shop",group="web",instance="beta",outcome="returned"}', values: "0+1x20" }
       - { series: 'baton_group_transitions_total{cluster="shop",group="mail",instance="alpha",to="master",reason="handed over to it"}', values: "0+2x20" }
       - { series: 'baton_group_transitions_total{cluster="shop",group="mail",instance="beta",to="master",reason="master dead"}', values: "0+2x20" }

@@ -27,6 +27,10 @@ package struct OutageLedger {
     var probe: String?
     /// Whether this master has reported that the outage goes on.
     var isAnnounced: Bool = false
+    /// The old master that this node stands in for.
+    var displaced: String?
+    /// Whether that one has served all along, so that this node's release is no outage.
+    var wasCutOff: Bool = false
     /// The outage that the present master ended, if it was not heard when that began.
     var witnessed: (since: Instant, until: Instant, cause: OutageCause)?
 
@@ -44,6 +48,8 @@ package struct OutageLedger {
   private var recoveries: [ProbeName: Instant] = [:]
   /// What was found, and has not been taken yet.
   package var found: [MeasuredOutage] = []
+  /// The outages that a provisional takeover has ended, by group. There were none if this node is the one cut off.
+  private var doubted: [String: (silent: String, outage: MeasuredOutage)] = [:]
   /// The groups for which this node has no BGP session at all.
   package var unrouted: Set<String> = []
 
@@ -98,6 +104,7 @@ package struct OutageLedger {
         standing.witnessed = (outage.since, now, outage.cause)
       }
       standings[group] = standing
+    case .rideThrough(let group, let master, let step): note(step, of: group, for: master)
     case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
     case .vacant(let group, let span):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
@@ -114,6 +121,22 @@ package struct OutageLedger {
       let text: String = "the guardian on \(peer) reports that its agent died or hung, and has released its VIPs"
       lose(peer, at: now, OutageCause(.software, text))
     default: break
+    }
+  }
+
+  private mutating func note(_ step: RideThroughStep, of group: String, for master: String) {
+    let held: MeasuredOutage? = doubted.removeValue(forKey: group)?.outage
+    standings[group]?.displaced = if case .began = step { master } else { nil }
+    if case .cutOff = step { standings[group]?.wasCutOff = true } else if let held { found.append(held) }
+  }
+
+  package var hasDoubts: Bool { !doubted.isEmpty }
+
+  /// Reports the outages that a silence has caused, once this node is known to be reached.
+  package mutating func confirm(unless mayBeCutOff: (_ from: String) -> Bool) {
+    for (group, doubt) in doubted where !mayBeCutOff(doubt.silent) {
+      doubted[group] = nil
+      found.append(doubt.outage)
     }
   }
 
@@ -172,6 +195,7 @@ package struct OutageLedger {
 
   private mutating func release(_ group: String, because reason: Reason, at now: Instant) {
     if recovery(of: group) != nil { end(group, at: now) }
+    guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
     var standing: Standing = standings[group] ?? Standing()
     standing.probe = nil
     standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
@@ -230,7 +254,11 @@ package struct OutageLedger {
     let until: Instant = max(recovery(of: group) ?? now, held, outage.since)
     standings[group]?.outage = nil
     standings[group]?.isAnnounced = false
-    found.append(MeasuredOutage(groups: [group], from: outage.since, until: until, cause: outage.cause))
+    let measured = MeasuredOutage(groups: [group], from: outage.since, until: until, cause: outage.cause)
+    guard let master = standings[group]?.displaced, outage.cause == .silence(of: master) else {
+      return found.append(measured)
+    }
+    doubted[group] = (master, measured)
   }
 
   private mutating func lose(_ peer: String, at time: Instant, _ cause: OutageCause) {

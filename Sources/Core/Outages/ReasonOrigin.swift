@@ -16,7 +16,9 @@ extension Reason {
     // A host that is silent may have lost its power, its kernel or its network.
     case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,
       .successorFailed, .yielded,
-      .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard:
+      .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard,
+      .yieldedToOldMaster,
+      .yieldedToChosen:
       .unknown
     }
   }

@@ -60,6 +60,11 @@ package struct Timing: Hashable, Codable, Sendable {
     min(max(interval.scaled(by: 0.01), .milliseconds(1)), .milliseconds(5))
   }
 
+  /// The same under loss. More challenges come faster, so that they outlast a long lease as little as possible.
+  package func challengeSpacing(failure: Double) -> Duration {
+    min(challengeSpacing, max((lease - suspectAfter) / Self.challengesNeeded(failure: failure), .milliseconds(1)))
+  }
+
   /// How long after the last challenge that is needed the verdict falls: long enough for its answer.
   package func answerTime(roundTrip: Duration) -> Duration { max(challengeSpacing, roundTrip * 2) }
 
@@ -79,7 +84,7 @@ package struct Timing: Hashable, Codable, Sendable {
 
   /// From the last heartbeat to the verdict, for a given round-trip time and chance of failure of a challenge.
   package func detectionTime(roundTrip: Duration = .zero, failure: Double = 0) -> Duration {
-    let asking = challengeSpacing * (Self.challengesNeeded(failure: failure) - 1)
+    let asking = challengeSpacing(failure: failure) * (Self.challengesNeeded(failure: failure) - 1)
     let confirm = asking + answerTime(roundTrip: roundTrip)
     return max(suspectAfter + confirm, leaseRunsOut)
   }

@@ -11,8 +11,12 @@ package protocol NodeAccess: Sendable {
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
   /// Hands a group over; answers when that is done, or refused.
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void)
+  /// Ends the manual handover by which this node has a group, if it has it by one.
+  func resumeFailback(of group: String)
   /// Switches maintenance; answers when every group has settled.
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void)
+  /// Says for how long faults are injected on purpose; nil when that is over.
+  func noteDrill(for span: Duration?)
   /// Hands over what was recorded of the last minutes; nil when nothing was.
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void)
 }

@@ -68,6 +68,12 @@ package final class RequestRouter: ControlHandler {
       ask(reply) { $0.handover(of: group, to: target, isForced: isForced, answer: reply) }
     case .record: record(reply)
     case .drillMark(let mark): note(drill: mark, reply)
+    case .resumeFailback(let group):
+      let node: (any NodeAccess)? = try? status.node()
+      report(on: group, reply) { _ in
+        node?.resumeFailback(of: group)
+        reply(.events([]))
+      }
     case .reload(let check, let all):
       guard let reload = reloader.value else {
         return reply(.failure(Failure(.busy, "the agent is starting", hint: "ask again in a moment")))
@@ -172,11 +178,13 @@ package final class RequestRouter: ControlHandler {
 
   /// Answers only once the mark is written, since the drill's next step may kill this agent.
   private func note(drill mark: DrillMark?, _ reply: @escaping @Sendable (Response) -> Void) {
+    let node: (any NodeAccess)? = try? status.node()
     report(on: nil, reply) { [journal] report in
       let known: [String] = report.groups.map(\.name)
       if let unknown = Set<String>(mark?.groups ?? []).subtracting(known).min() {
         return reply(.failure(.unknownGroup(unknown, known: known)))
       }
+      node?.noteDrill(for: mark.map { .seconds($0.seconds) })
       journal.note(.drill(mark)) { record in
         guard let problem = journal.health.problem else { return reply(.events(record.map { [$0] } ?? [])) }
         reply(.failure(Failure(.internal, problem, hint: "check that the state directory is writable")))

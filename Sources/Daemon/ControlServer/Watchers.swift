@@ -72,7 +72,9 @@ package final class Watchers: Sendable {
     case .status(let group, _):
       state.value.watchers[number] = Watcher(scope: .status(group: group, withArguments: withArguments), send: send)
       status.look { [self] in show($0, to: state.value.watchers[number].map { [$0] } ?? []) }
-    case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload, .drillMark: break
+    case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
+      .resumeFailback:
+      break
     }
     return { [eventLoop, state] in eventLoop.execute { state.value.watchers[number] = nil } }
   }

@@ -12,6 +12,13 @@ package struct Tally {
     package let reason: String
   }
 
+  /// How often provisional takeovers have ended in each way.
+  package struct Outcomes: Sendable {
+    package var returned: UInt64 = 0
+    package var cutOff: UInt64 = 0
+    package var final: UInt64 = 0
+  }
+
   package struct HookName: Hashable {
     package let group: String
     package let hook: String
@@ -20,7 +27,7 @@ package struct Tally {
   package private(set) var transitions: [Change: UInt64] = [:]
   package private(set) var hooks: [HookName: (runs: UInt64, failures: UInt64)] = [:]
   /// By group. The successor alone counts, so that the sum over the nodes is right.
-  package private(set) var rideThroughs: [String: (returned: UInt64, final: UInt64)] = [:]
+  package private(set) var rideThroughs: [String: Outcomes] = [:]
 
   /// Counts what happened to the node.
   mutating func note(_ events: [Event]) {
@@ -30,8 +37,9 @@ package struct Tally {
     }
     for case .rideThrough(let group, _, let step) in events {
       switch step {
-      case .returned(after: .some): rideThroughs[group, default: (0, 0)].returned += 1
-      case .final: rideThroughs[group, default: (0, 0)].final += 1
+      case .returned(after: .some): rideThroughs[group, default: Outcomes()].returned += 1
+      case .cutOff: rideThroughs[group, default: Outcomes()].cutOff += 1
+      case .final: rideThroughs[group, default: Outcomes()].final += 1
       case .began, .returned(after: nil): break
       }
     }

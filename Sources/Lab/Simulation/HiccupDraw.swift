@@ -12,6 +12,9 @@ enum HiccupDraw {
     var dice = Dice(seed: scenario.seed, for: "hiccups")
     let plan: Plan = scenario.lastPlan
     if dice.chance(0.1) { scenario.plan.beats = dice.pick([2, 4, 10], else: 2) }
+    // A timeout that adapts spares a history most of its takeovers.
+    var fixing = Dice(seed: scenario.seed, for: "fixed timeout")
+    scenario.plan.isTimeoutFixed = fixing.chance(0.4)
     // A longer interval would leave the hiccup unnoticed, and an anycast group has no place to keep.
     guard dice.chance(0.4), plan.hasGate, !plan.isAnycast, plan.interval <= .milliseconds(200) else { return }
     let rest: Duration = GroupSettings.defaultRideThrough + (plan.drain ?? .zero)

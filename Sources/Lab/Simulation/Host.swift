@@ -4,6 +4,7 @@ import Base
 import Election
 import Etcd
 import Outages
+import Settings
 import Supervision
 
 /// An agent's process: the real node in an event loop that can be held up at any point.
@@ -37,6 +38,8 @@ final class Agent {
   var timer = 0
   /// When the lease ended that was running before the last input, by the host's clock.
   var leaseEnds: Instant?
+  /// The lease that the gate's rules renew; nil for the configured one.
+  var gateTiming: Timing?
   /// Until when its thread for the kernel's tables may add and refresh addresses; nil for not at all.
   var addressesUntil: Instant?
   /// When it last handled anything, by the host's clock.
@@ -165,6 +168,10 @@ final class Host {
   var lastBootID: UInt64?
   var terms: [WireID: UInt64] = [:]
   var masterTerms: [WireID: UInt64] = [:]
+  var handovers: [WireID: LastingHandover] = [:]
+  var incumbencies: [WireID: Incumbency] = [:]
+  /// How often the agent has found that more frames have arrived.
+  var frames: UInt64 = 0
   var maintenance = Maintenance(isOn: false)
   var longestInterval: Duration?
   var voters: Set<String>?

@@ -18,6 +18,8 @@ package struct Plan: Hashable, Sendable {
   package var interval: Duration = .milliseconds(100)
   /// How many heartbeats are sent in an interval, though none within 10 ms. More than one is a file with `heartbeat.timeout`.
   package var beats = 1
+  /// Whether the file has a `heartbeat.timeout` even so, which keeps it from adapting.
+  package var isTimeoutFixed = false
   /// The groups' `ride-through`; nil for the default.
   package var rideThrough: Duration?
   package var groups = 1
@@ -154,7 +156,7 @@ package struct Plan: Hashable, Sendable {
   func text(for host: Int) -> String {
     let ping: String = pingsVIP ? "" : ", ping-vip: false"
     let pace: Duration = min(max(interval / beats, .milliseconds(10)), interval)
-    let hasTimeout: Bool = pace < interval && interval <= .seconds(10)
+    let hasTimeout: Bool = (pace < interval || isTimeoutFixed) && interval <= .seconds(10)
     let heartbeat: String = hasTimeout ? "\(pace.spelled), timeout: \((interval * 7 / 4).spelled)" : interval.spelled
     var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(heartbeat)\(ping) }"]
     if startupDelay > .zero { lines.append("startup-delay: \(startupDelay.spelled)") }

@@ -98,6 +98,7 @@ package struct Scenario: Hashable, Sendable {
     case "peers": plan.peers = words.choice(PeerRule.self) ?? plan.peers
     case "when-all-fail": plan.whenAllFail = words.choice(GroupSettings.WhenAllFail.self) ?? plan.whenAllFail
     case "gate": plan.hasGate = words.isOn() ?? plan.hasGate
+    case "fixed-timeout": plan.isTimeoutFixed = words.isOn() ?? plan.isTimeoutFixed
     case "ping-vip": plan.pingsVIP = words.isOn() ?? plan.pingsVIP
     case "hooks": plan.hasHooks = words.isOn() ?? plan.hasHooks
     case "quorum": plan.hasQuorum = words.isOn() ?? plan.hasQuorum
@@ -143,6 +144,7 @@ package struct Scenario: Hashable, Sendable {
     if let peers = plan.peers { lines.append("peers \(peers.rawValue)") }
     if plan.whenAllFail != standard.whenAllFail { lines.append("when-all-fail \(plan.whenAllFail.rawValue)") }
     if !plan.hasGate { lines.append("gate off") }
+    if plan.isTimeoutFixed { lines.append("fixed-timeout on") }
     if plan.pingsVIP { lines.append("ping-vip on") }
     if plan.hasHooks { lines.append("hooks on") }
     if plan.hasMasterHook { lines.append("master-hook on") }

@@ -142,6 +142,7 @@ package func text(of event: Event) -> String {
   case .maintenance(let on): "maintenance \(on ? "begins" : "ends")"
   case .late(let span): "was \(span.readable) late"
   case .stoodStill(let span, let node): "stood still for \(span.readable), as \(node)'s clock shows"
+  case .timeoutChanged(let timeout): "has a timeout of \(timeout.length.readable)"
   case .damped(let group, let times, let time): "\(group): lost \(times) times, so failback waits for \(time.spelled)"
   case .reconfigured: "the configuration changed"
   case .configurationsDisagree(let disagreement, let node):
@@ -151,9 +152,18 @@ package func text(of event: Event) -> String {
   case .drainBegan(let group, _, let limit): "\(group): drains for at most \(limit.readable)"
   case .drainEnded(let group, let end, let finished, let left, _):
     "\(group): the drain ends, \(finished) finished and \(left) left: \(end)"
-  case .rideThrough(let group, let node, let step): "\(group): ride-through for \(node): \(step)"
+  case .rideThrough(let group, let node, let step): "\(group): ride-through for \(node): \(text(of: step))"
   case .drainSkipped(let group, let cause): "\(group): does not drain: \(cause)"
   case .forwardingFailed(let group, let cause): "\(group): cannot forward: \(cause)"
   case .defect(let text): "defect: \(text)"
+  }
+}
+
+private func text(of step: RideThroughStep) -> String {
+  switch step {
+  case .began(let time): "provisional for \(time.readable)"
+  case .returned(let time): "returned" + (time.map { " after \($0.readable)" } ?? "")
+  case .cutOff(let time): "this host was cut off for \(time.readable)"
+  case .final(let cause): "final, \(cause)"
   }
 }

@@ -56,9 +56,10 @@ package struct Variants: Sendable {
     Variants("the third host does not overtake the second, which heard one more heartbeat of the master") {
       "nodes 3\npreempt off\n\(three)cut a > c\nadvance \(40 + $0 * 3)ms\npoweroff a\nadvance 1s\nexpect web on b"
     },
-    Variants("a master that hung a moment ago is found dead as soon as ever", 4) {
+    Variants("with a fixed timeout, a master that hung a moment ago is found dead as soon as ever", 4) {
       let span = ["50ms", "90ms", "400ms", "5s"][Int($0 - 1)]
-      return "\(pair)pause a \(span)\nadvance \(span)\nadvance 3s\npoweroff a\nadvance 400ms\nexpect web on b"
+      let history: String = "pause a \(span)\nadvance \(span)\nadvance 3s\npoweroff a\nadvance 400ms\nexpect web on b"
+      return "fixed-timeout on\n\(pair)\(history)"
     },
     Variants("a backup whose timers are always late finds a dead master, and no living one dead", 6) {
       "\(pair)late b \($0 * 10)ms\nadvance 15s\nexpect quiet\npoweroff a\nadvance 2s\nexpect web on b"

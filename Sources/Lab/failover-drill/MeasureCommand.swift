@@ -88,7 +88,8 @@ struct MeasureCommand: ParsableCommand {
 
       hiccups: the master's daemon stalls, its host pauses, or its frames are dropped (blip), beside keepalived's defaults: how \
       many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
-      failure beside --baseline. --hold injects nothing, and counts the hiccups that the load of this machine causes.
+      failure beside --baseline. --hold injects nothing, counts the hiccups that the load of this machine causes, and shows \
+      how the timeout adapts to them.
 
       moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
       failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.

@@ -26,6 +26,9 @@ extension ConfigurationReport {
         + "\(detection.verdict.readable) after its last heartbeat",
       "            with \(Detection.lossPercent) % packet loss: after \(detection.verdictUnderLoss.readable)",
     ]
+    if settings.timeout == nil, settings.timing.lease < TimeoutAdvice.usual {
+      lines.append("            later for ten minutes after a stall, unless `heartbeat.timeout` is set")
+    }
     lines += failoverLines
     if let advice = TimeoutAdvice(settings) {
       lines += ["Hiccups     \(advice.problem)", "            \(advice.remedy)"]

@@ -1,4 +1,5 @@
-// Where ride-through is off, only `heartbeat.timeout` keeps a hiccup from resetting connections.
+// Where ride-through is off, a hiccup resets connections unless the timeout outlasts it. The default one grows only after
+// a stall, which is too late for the first.
 
 import Base
 import Settings
@@ -20,7 +21,7 @@ package struct TimeoutAdvice {
     else { return nil }
     problem =
       "ride-through is off for \(abridged(exposed, to: Self.mostNamed)): "
-      + "a stall of \(settings.timing.lease.readable) causes a failover"
+      + "on a calm host, a stall of \(settings.timing.lease.readable) causes a failover"
     remedy =
       "with `heartbeat: { timeout: \(DurationText.format(timeout)) }` a shorter hiccup moves nothing, "
       + "and a host's death takes that long to detect"

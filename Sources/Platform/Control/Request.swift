@@ -49,6 +49,8 @@ package enum Command: Hashable, Sendable {
   case reload(check: Bool, all: Bool)
   /// Note in the journal that a drill begins or goes on; nil when it has ended.
   case drillMark(DrillMark?)
+  /// End the manual handover by which this node has a group, without a move.
+  case resumeFailback(group: String)
 
   /// The word in `command`.
   package var name: String {
@@ -66,19 +68,20 @@ package enum Command: Hashable, Sendable {
     case .drain: "drain"
     case .reload: "reload"
     case .drillMark: "drill-mark"
+    case .resumeFailback: "resume-failback"
     }
   }
 
   /// All words that `command` may be.
   package static let names = [
     "status", "handover", "maintenance", "events", "why", "stats", "probes", "probe", "record", "services",
-    "drain", "reload", "drill-mark",
+    "drain", "reload", "drill-mark", "resume-failback",
   ]
 
   /// Whether it changes how the cluster stands, or has something run, which only root may.
   package var isChange: Bool {
     switch self {
-    case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark: true
+    case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark, .resumeFailback: true
     case .status, .events, .why, .stats, .probes, .services: false
     }
   }
@@ -97,7 +100,9 @@ package enum Command: Hashable, Sendable {
     switch self {
     case .status(_, let watch): watch
     case .events(_, _, let follow, _): follow
-    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark: false
+    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
+      .resumeFailback:
+      false
     }
   }
 }
@@ -154,7 +159,7 @@ package struct Request: Hashable, Sendable {
       body.since = since
       body.limit = limit
       body.follow = follow ? true : nil
-    case .why(let group):
+    case .why(let group), .resumeFailback(let group):
       body.group = group
     case .stats, .record: break
     case .probes(let group):
@@ -207,6 +212,7 @@ package struct Request: Hashable, Sendable {
       case "probe": .probe(name: try Self.require(body.probe, "probe"), group: body.group)
       case "record": .record
       case "drill-mark": .drillMark(try Self.checkMark(body))
+      case "resume-failback": .resumeFailback(group: try Self.require(body.group, "group"))
       case "reload": .reload(check: body.check ?? false, all: body.all ?? false)
       case "services": .services(group: body.group)
       case "drain":

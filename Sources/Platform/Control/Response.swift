@@ -7,7 +7,7 @@ import FoundationEssentials
 package enum Response: Hashable, Sendable {
   /// To `status`; one line of many when watching.
   case status(StatusReport)
-  /// To `events` and `drill-mark`; one line of many when following, the first holding what is past.
+  /// To `events`, `drill-mark` and `resume-failback`; one line of many when following, the first holding what is past.
   case events([EventRecord])
   /// To `why`.
   case why(WhyReport)

@@ -90,7 +90,7 @@ struct Diagnosis {
       }
       let remedy: String =
         usual > worst && usual > tolerated * 2
-        ? "set `heartbeat: { timeout: \(DurationText.format(usual)) }`" : "raise `heartbeat.timeout`"
+        ? "set `heartbeat: { timeout: \(DurationText.format(usual)) }`" : "set a longer `heartbeat.timeout`"
       add(.warning, "\(text); \(tolerated.readable) can cost it the lease", "\(remedy), or find what stalls that host")
     }
   }

@@ -10,7 +10,8 @@ struct Handover: ParsableCommand {
     discussion: """
       Asks the group's master to hand over to NODE, and waits for the result. Without --to, the group moves to this \
       node, or to the best standby if this node is master. If the target is not ready, the master keeps the group and \
-      the reason is printed. Needs root.
+      the reason is printed. Failback is then suspended until a handover to the first-ranked node, a change of the \
+      priorities, or a stop or failure of the new master. Needs root.
       """
   )
 
@@ -40,9 +41,24 @@ struct Handover: ParsableCommand {
   @Flag(help: "Print JSON.")
   var json = false
 
+  /// For `baton drill`, whose own handing back must not suspend failback.
+  @Flag(help: ArgumentHelp("On the master: end a manual handover, and move nothing.", visibility: .private))
+  var resumeFailback: Bool = false
+
   @OptionGroup var daemon: DaemonOptions
 
+  func validate() throws {
+    guard !resumeFailback || node == nil && !wait && !force && !json else {
+      throw ValidationError("--resume-failback takes only the group")
+    }
+  }
+
   func run() throws {
+    if resumeFailback {
+      _ = try daemon.ask { (client) throws(ControlError) in try client.ask(.resumeFailback(group: group)).eventRecords()
+      }
+      return
+    }
     SessionWarning.give(before: .handover(group: group, to: node), daemon)
     let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
       let report = try client.handover(group: group, to: node, force: force)

@@ -1,4 +1,5 @@
-// `baton drill-mark`: `baton drill` runs it on every node, so that each journal tells the drill's outages from real ones.
+// `baton drill-mark`: `baton drill` runs it on every node, so that each journal tells the drill's outages from real ones,
+// and no node takes the drill's faults for a slow host or a crash.
 
 import ArgumentParser
 import Control

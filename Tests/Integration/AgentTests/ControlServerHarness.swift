@@ -68,7 +68,8 @@ final class ScriptedHandler: ControlHandler {
     switch request.command {
     case .status: reply(.status(.sample()))
     case .why(let group): reply(.failure(.unknownGroup(group, known: ["web"])))
-    case .handover, .maintenance, .events, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark:
+    case .handover, .maintenance, .events, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
+      .resumeFailback:
       state.withLock { $0.waiting.append((request, peer, reply)) }
     }
   }

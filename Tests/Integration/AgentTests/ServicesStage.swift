@@ -34,6 +34,8 @@ final class CountingNode: NodeAccess {
 
 extension CountingNode {
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) { completion(nil) }
+  func noteDrill(for span: Duration?) {}
+  func resumeFailback(of group: String) {}
 }
 
 /// Journal, status, watchers and router, connected as in the daemon.

@@ -38,12 +38,17 @@ struct StateStoreTests {
   @Test func `many changes of one moment are written once, and a term never falls`() {
     for term in [6, 8, 7] as [UInt64] { store.keepTerm(term, of: Self.web) }
     store.keepTerm(9, of: WireID(name: "nobody knows"))
-    store.keepInterval(.seconds(2))
     loop.run()
     #expect(written.all.count == 1)
     loop.advanceTime(by: .milliseconds(100))
     #expect(written.all.count == 2)
-    #expect(written.all.last?.terms == ["web": 8] && written.all.last?.longestIntervalMicroseconds == 2_000_000)
+    #expect(written.all.last?.terms == ["web": 8])
+  }
+
+  @Test func `a longer interval is written at once, since a lease is about to grow`() {
+    store.keepInterval(.seconds(2))
+    loop.run()
+    #expect(written.all.last?.longestIntervalMicroseconds == 2_000_000)
   }
 
   @Test func `the terms of thousands of groups that move in turns are written once`() {

@@ -50,7 +50,7 @@ struct RideThroughTests {
 
   @Test("Connections of both families survive a stall, a pause, a blip and a killed agent")
   func survives() throws {
-    try withLab { lab in
+    try withLab({ $0.fixTimeout() }) { lab in
       for (number, hiccup) in Hiccup.allCases.enumerated() {
         try lab.inflict(hiccup, for: .seconds(1))
         awaitReturn(number: number + 1, after: "the \(hiccup)", lab)

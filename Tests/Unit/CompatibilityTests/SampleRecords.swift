@@ -49,6 +49,9 @@ private let events: [Event] = [
   .linkChanged(interface: "eth0", isUp: true),
   .maintenance(on: true),
   .stoodStill(.seconds(1), seenBy: "beta"),
+  .timeoutChanged(
+    TimeoutStatus(.seconds(1), shortest: .zero, cause: Stall(.silence(node: "beta"), length: .zero, end: moment))
+  ),
   .leaseLost(.expired),
   .damped(group: "web", losses: 2, for: .seconds(1)),
   .configurationsDisagree(Disagreement(group: "web", node: 1, address: address), node: "beta"),

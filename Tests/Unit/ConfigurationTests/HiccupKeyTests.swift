@@ -65,6 +65,12 @@ private let vrrp = ", protocol: vrrp, virtual-router: 51"
     #expect(patient.addressLifetime.valid > patient.timing.lease && patient.fingerprint == plain.fingerprint)
   }
 
+  @Test func `the shortest timeout can be written, and changes no time`() throws {
+    let fixed = try read(top: "heartbeat: { timeout: 175ms }")
+    #expect(try fixed.settings.timing == read().settings.timing && fixed.warnings.isEmpty)
+    #expect(!ConfigurationReport(fixed).lines.contains { $0.contains("after a stall") })
+  }
+
   @Test func `a timeout that cannot be honoured is refused`() throws {
     #expect(complaint(top: "heartbeat: { interval: 2s, timeout: 3s }").contains("1.75 intervals"))
     #expect(complaint(vrrp, top: "heartbeat: { timeout: 3s }").contains("another router takes over"))

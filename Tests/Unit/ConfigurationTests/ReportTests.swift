@@ -71,10 +71,11 @@ func `a probe's failure has the effect that its weight allows`(
       Heartbeats  every 100 ms over 2 paths, UDP port 7112
       Detection   a peer is suspect after 150 ms of silence, and declared dead 181 ms after its last heartbeat
                   with 30 % packet loss: after 181 ms
+                  later for ten minutes after a stall, unless `heartbeat.timeout` is set
       Failover    host crash, power loss: outage of 81 ms to 181 ms, plus a few ms to move the VIPs
                   agent killed: a few ms, because the guardian (watchdog process) notifies the peers
                   stop, handover, failed probe, failback: immediate handover, without a detection delay
-      Hiccups     ride-through is off for web: a stall of 175 ms causes a failover
+      Hiccups     ride-through is off for web: on a calm host, a stall of 175 ms causes a failover
                   with `heartbeat: { timeout: 3s }` a shorter hiccup moves nothing, \
       and a host's death takes that long to detect
       Lease       a dead or hung master is fenced within 179 ms of its last heartbeat, and no standby takes

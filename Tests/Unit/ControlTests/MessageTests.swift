@@ -66,7 +66,7 @@ struct RequestTests {
     #expect(failure.message == #"unknown command "reboot""#)
     #expect(
       failure.hint == "this batond knows: status, handover, maintenance, events, why, stats, probes, probe, record, "
-        + "services, drain, reload, drill-mark"
+        + "services, drain, reload, drill-mark, resume-failback"
     )
   }
 

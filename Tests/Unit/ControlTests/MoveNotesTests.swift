@@ -57,6 +57,15 @@ import Testing
     #expect(status.groups[0].findings(on: "alpha") == Samples.web.findings(on: "alpha"))
   }
 
+  @Test func `a manual handover names only the node that ends it, held or not`() {
+    let status: StatusReport = status {
+      ($0.manualHandover, $0.nodes[1].failbackHeld) = (.init(failbackTo: "gamma"), true)
+    }
+    for text in texts(status) {
+      #expect(text.contains("`baton handover web --to gamma`") && !text.contains("--to beta"))
+    }
+  }
+
   @Test func `the forecast counts an unhealthy node that would keep the group`() {
     for (standsBy, forecast) in [
       (true, "another node takes over, but its probes fail too"), (false, "the VIPs go down"),

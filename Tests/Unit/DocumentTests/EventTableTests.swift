@@ -91,7 +91,8 @@ private func event(after event: Event) -> Event? {
   case .linkChanged: .maintenance(on: true)
   case .maintenance: .late(.seconds(1))
   case .late: .stoodStill(.seconds(1), seenBy: "beta")
-  case .stoodStill: .leaseLost(.expired)
+  case .stoodStill: timeout(after: nil)
+  case .timeoutChanged: .leaseLost(.expired)
   case .leaseLost: .damped(group: "web", losses: 2, for: .seconds(1))
   case .damped: .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1)))
   case .arbiterDisputed: .reconfigured
@@ -116,6 +117,8 @@ private let otherLevels: [Event] = [
   .rideThrough(group: "web", node: "beta", .returned(after: nil)),
   .rideThrough(group: "web", node: "beta", .final(.timeout)),
   .rideThrough(group: "web", node: "beta", .final(.barred)),
+  .rideThrough(group: "web", node: "beta", .cutOff(for: .seconds(1))),
+  timeout(after: .lateness), timeout(after: .silence(node: "beta")),
   .movePending(group: "web", nil),
   .drainEnded(group: "web", .aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1)),
 ]
@@ -178,6 +181,11 @@ private let hostEvents: [HostEvent] = [
 ]
 
 private let moment = Instant(nanoseconds: 0)
+
+private func timeout(after kind: Stall.Kind?) -> Event {
+  let stall = kind.map { Stall($0, length: .milliseconds(450), end: moment) }
+  return .timeoutChanged(TimeoutStatus(.seconds(1), shortest: .milliseconds(175), cause: stall))
+}
 
 private func outage(until: Instant?, isPlanned: Bool) -> HostEvent {
   let cause = OutageCause(.people, isPlanned: isPlanned, "handed over")

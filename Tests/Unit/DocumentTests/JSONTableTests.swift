@@ -55,6 +55,7 @@ struct JSONTableTests {
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .reload(check: true, all: true), .drillMark(DrillMark(groups: ["web"], seconds: 60)),
+      .resumeFailback(group: "web"),
     ]
     #expect(commands.map(\.name) == Command.names)
     let coded = try commands.map { command in

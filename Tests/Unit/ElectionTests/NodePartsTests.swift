@@ -33,7 +33,7 @@ struct DampingTests {
 struct IntervalTests {
   @Test("a longer interval of before is reckoned with until a master that lived by it is known to be dead")
   func former() {
-    var intervals = Intervals(kept: .seconds(2))
+    var intervals = Intervals(.milliseconds(100), kept: .seconds(2))
     intervals.start(.milliseconds(100), at: start)
     #expect(intervals.former?.interval == .seconds(2))
     #expect(intervals.former?.until == start + Timing(interval: .seconds(2)).detectionTime())
@@ -41,19 +41,9 @@ struct IntervalTests {
 
   @Test("a shorter one, or one that no configuration may ask for, is not", arguments: [nil, 50, 100, 61_000])
   func ignored(milliseconds: Int?) {
-    var intervals = Intervals(kept: milliseconds.map { .milliseconds($0) })
+    var intervals = Intervals(.milliseconds(100), kept: milliseconds.map { .milliseconds($0) })
     intervals.start(.milliseconds(100), at: start)
     #expect(intervals.former == nil)
-  }
-
-  @Test("during a change a node lives by the shorter one and says the longer one, also when there is another change")
-  func change() {
-    let first = IntervalChange(from: nil, .milliseconds(100), to: .seconds(1), at: start)
-    #expect(first.shortest == .milliseconds(100) && first.longest == .seconds(1))
-    #expect(first.until == start + .seconds(2))
-    let second = IntervalChange(from: first, .seconds(1), to: .milliseconds(500), at: start + .seconds(1))
-    #expect(second.shortest == .milliseconds(100) && second.longest == .seconds(1))
-    #expect(second.until == start + .seconds(3))
   }
 }
 

@@ -58,6 +58,25 @@ struct OutageLedgerTests {
     mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
   }
 
+  @Test(
+    arguments: [nil, .cutOff(for: .seconds(1)), .returned(after: .seconds(1)), .final(.timeout)] as [RideThroughStep?]
+  )
+  func `a stand-in reports an outage unless it was the one cut off`(end: RideThroughStep?) {
+    var stage = Stage()
+    stage.seeBeta(at: 0)
+    stage.note(.peerDead(node: "beta", silence: .milliseconds(200), challenges: 5), at: 1_200)
+    stage.note(.rideThrough(group: "web", node: "beta", .began(.seconds(3))), at: 1_200)
+    stage.take(at: 1_200)
+    stage.ledger.confirm { _ in true }
+    #expect(stage.found.isEmpty)
+    if let end {
+      stage.note(.rideThrough(group: "web", node: "beta", end), at: 2_200)
+    } else {
+      stage.ledger.confirm { _ in false }
+    }
+    #expect(stage.found == (end == .cutOff(for: .seconds(1)) ? [] : [[1_000, 200]]))
+  }
+
   @Test(arguments: [false, true])
   func `an outage ends when the service answers, not at rise or with a later move`(moves: Bool) {
     var stage = Stage()

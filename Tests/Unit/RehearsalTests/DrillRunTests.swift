@@ -99,6 +99,25 @@ struct DrillRunTests {
     #expect(notes.map { String($0.prefix(4)) } == (preempts ? ["beta"] : []))
   }
 
+  @Test func notesNoHeldFailbackWhereMastersCarryHandovers() throws {
+    let site = try FakeSite()
+    site.edit = { $1.timeout = .milliseconds(175) }
+    #expect(try site.run().notes == [])
+  }
+
+  @Test func plansWithTheTimeoutInForceAndOutlastsItsChange() throws {
+    let site = try FakeSite()
+    var limit = Duration.zero
+    site.edit = { _, view in
+      view.timeout = site.orders.isEmpty ? .seconds(3) : .milliseconds(175)
+      limit = site.active?.moveTime ?? limit
+    }
+    #expect(try site.run().result == .passed)
+    let calm = try FakeSite()
+    calm.edit = { _, _ in if let trial = calm.active { #expect(limit - trial.moveTime > .seconds(5)) } }
+    #expect(try calm.run().result == .passed)
+  }
+
   @Test func deadlineCoversBothOfSystemdsLimits() {
     let trial = Trial(action: .fault(.loss), master: "alpha", groups: ["web"], moveTime: .seconds(12))
     let limits = TrialScript(trial: trial, node: NodeView()).options

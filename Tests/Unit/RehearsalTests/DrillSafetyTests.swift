@@ -124,6 +124,11 @@ struct DrillSafetyTests {
     #expect(site.refuses("majority"))
     site.edit = { $1.groups["db"]?.holdsFailback = true }
     #expect(site.refuses("failback"))
+    site.edit = { _, view in
+      view.groups["db"]?.holdsFailback = true
+      view.groups["db"]?.hasManualHandover = true
+    }
+    #expect(try site.run().result == .passed)
   }
 
   @Test func stopsNoServiceThatOthersNeed() throws {

@@ -17,6 +17,8 @@ final class FakeCluster: Console {
   var orders: [String] = []
   var now: Duration = .zero
   var agrees: Bool = true
+  /// The node that has all groups by a manual handover, until it stops or loads other priorities.
+  var chosen: String?
   /// How many more changes are made before all connections are lost; nil for no end.
   var changesLeft: Int?
   private(set) var changes: Int = 0
@@ -165,6 +167,7 @@ final class FakeHost: RemoteHost {
   private(set) var undo: Undo?
   /// As in 0.1.0, a witness cannot reload, and a refusal is silent.
   var isOld: Bool = false
+  var refusesGroups: Bool = false
   /// Files with these texts in them are refused by `baton check`, by the daemon, or make the probes fail.
   var refusedByCheck: String?
   var refusedByDaemon: String?
@@ -234,10 +237,21 @@ final class FakeHost: RemoteHost {
     HostAnswer(isSuccess: !has(failingProbes, running?.file.bytes ?? []))
   }
 
+  func take(_ group: String, at place: Place) -> HostAnswer {
+    cluster.orders.append("\(name) takes \(group)")
+    if !refusesGroups { cluster.chosen = name }
+    return HostAnswer(isSuccess: !refusesGroups)
+  }
+
   func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer {
     try cluster.willChange()
     cluster.orders.append("\(name) \(order)")
-    defer { cluster.checkSafety() }
+    let priorities: [[Int?]]? = running?.file.settings.groups.map(\.priorities)
+    defer {
+      let isEnded: Bool = order != .reload || running?.file.settings.groups.map(\.priorities) != priorities
+      if cluster.chosen == name, isEnded { cluster.chosen = nil }
+      cluster.checkSafety()
+    }
     switch order {
     case .reload:
       guard let old = running, let new = load(place), !old.refuses(new, among: cluster.daemons) else {
@@ -273,15 +287,19 @@ final class FakeHost: RemoteHost {
       )
     }
     for group in own.file.settings.groups {
-      let ranking: [String] = heard.filter { $0.priority(in: group.name) != nil }
+      var ranking: [String] = heard.filter { $0.priority(in: group.name) != nil }
         .sorted { $0.priority(in: group.name) ?? 0 > $1.priority(in: group.name) ?? 0 }.map(\.node)
+      if let chosen = cluster.chosen { ranking = [chosen] + ranking.filter { $0 != chosen } }
       state.groups[group.name] = DaemonState.Group(
         master: ranking.first,
         isEligible: ranking.contains(own.node) ? true : nil,
         standbys: Array(ranking.dropFirst()),
         stopObstacle: ranking == [own.node] ? .noStandby : nil,
         present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : [],
-        hasQuorum: group.safety == .quorum
+        hasQuorum: group.safety == .quorum,
+        hasManualHandover: cluster.chosen != nil,
+        preempts: group.preempt,
+        priorities: Dictionary(zip(own.file.settings.nodes.map(\.name), group.priorities.map { $0 ?? 0 })) { $1 }
       )
       for virtual in group.virtualAddresses { state.addresses["\(virtual.address)"] = virtual.interface }
     }

@@ -128,7 +128,7 @@ struct ReconfigurationTests {
   @Test("a host that has lost its memory of terms learns them from the others, and its next term is above them")
   func termsLost() throws {
     let world = try world("nodes 3\n")
-    for _ in 1...3 { world.apply(.handover(0, group: 0, to: nil)); world.run(for: .seconds(1)) }
+    for _ in 1...4 { world.apply(.handover(0, group: 0, to: nil)); world.run(for: .seconds(1)) }
     let term = try #require(world.hosts[0].agent?.node.groups[0].terms.current)
     world.apply(.powerOff(0))
     world.hosts[0].terms = [:]

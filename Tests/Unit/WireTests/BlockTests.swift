@@ -110,6 +110,18 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(12, [1]))) }
 }
 
+@Test func `what keeps a master in its place has blocks of its own`() throws {
+  var record = plainRecord()
+  (record.resumes, record.lastingSince) = (0x1112_1314_1516_1718, 0x1112_1314_1516_1718)
+  (record.servesOn, record.isFenced) = (UnbrokenService(hadTraffic: true), true)
+  let bytes: [UInt8] = block(1, plain + block(51, service) + block(52, service) + block(54, [1]) + block(56, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+  for type: UInt8 in [51, 52, 54] {
+    #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(type, []))) }
+  }
+}
+
 @Test func `missing sessions and manual moves are blocks of their own`() throws {
   var record: GroupRecord = plainRecord()
   (record.unrouted, record.awaitsOperator, record.namesLastMaster) = (0x0102, true, true)

@@ -132,9 +132,11 @@ struct DeliveryState: Hashable, Codable, Sendable {
     if isDraining, let end = reasonToEndDrain(rules, &alarms) {
       endDrain(end, of: rules.id, rules.settings, at: context.now, &operations, &outbox)
     }
+    forwarder.reviewAbsences(rules, &alarms)
     forwarder.review(beside: drain, rules, &operations, &outbox)
     guard let current = drain else { return }
     switch current.stage {
+    case .running where current.lapse == .suspended: resumeDrain(rules, &operations, &outbox)
     case .running where current.isCountDue(context, &alarms):
       drain?.count(operations.next(), of: rules.id, at: context.now, &outbox)
     case .removing(_, let retryAt?) where !alarms.wait(for: .removalRetry, until: retryAt, context):
@@ -160,6 +162,26 @@ struct DeliveryState: Hashable, Codable, Sendable {
     if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: context.now) }
     // That no connection is open does not show that the routers have followed.
     return !rules.isOverlap && current.isEmpty && !forwardsForOlderDrain(rules) ? .finished : nil
+  }
+
+  /// Closes the gate after a lapse, and keeps the connections: the master goes on forwarding for a ride-through's time.
+  /// Whether there is such a drain.
+  mutating func suspendDrain(_ settings: GroupSettings, _ outbox: inout Outbox) -> Bool {
+    guard let current = runningDrain, settings.rideThrough > .zero, !settings.delivery.isRouted else { return false }
+    drain?.lapse = .suspended
+    outbox.effects.append(.closeGate(current.addresses))
+    return true
+  }
+
+  /// By the end of the hold-down, what the master has said meanwhile has been read.
+  private mutating func resumeDrain(_ rules: DrainRules, _ operations: inout Operations, _ outbox: inout Outbox) {
+    guard !rules.context.isHeldDown, let kept = drain?.kept.filter(rules.servable.contains),
+      rules.peers.masters(rules.context).contains(where: rules.isReached)
+    else { return }
+    let operation: UInt64 = operations.next()
+    drain?.lapse = .resuming(operation: operation)
+    // The guardian may have removed them.
+    outbox.effects += [.refreshAddresses(kept), .drainAddresses(group: rules.id, operation: operation, kept)]
   }
 
   /// Ends a running drain, and resets its remaining connections.
@@ -191,10 +213,14 @@ struct DeliveryState: Hashable, Codable, Sendable {
     drain?.stage = .removing(operation: operation, retryAt: nil)
   }
 
-  mutating func addressesChanged(operation: UInt64, failure: String?, at now: Instant) {
+  mutating func addressesChanged(operation: UInt64, failure: String?, _ context: Context, _ outbox: inout Outbox) {
+    if let current = runningDrain, current.lapse == .resuming(operation: operation) {
+      drain?.lapse = nil
+      if failure == nil { outbox.effects.append(.drainGate(current.addresses, until: context.leaseEnds)) }
+    }
     guard case .removing(operation, _)? = drain?.stage else { return }
     guard failure != nil else { return drain = nil }
-    drain?.stage = .removing(operation: operation, retryAt: now + Group.removalRetry)
+    drain?.stage = .removing(operation: operation, retryAt: context.now + Group.removalRetry)
   }
 
   mutating func counted(_ connections: Int?, operation: UInt64, at now: Instant) {

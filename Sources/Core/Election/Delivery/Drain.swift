@@ -13,7 +13,16 @@ struct Drain: Hashable, Codable, Sendable {
     case removing(operation: UInt64, retryAt: Instant?)
   }
 
+  /// How a running drain stands after a lapse of the lease.
+  enum Lapse: Hashable, Codable, Sendable {
+    /// The gate is closed, and the sockets wait for the master's word that it still forwards.
+    case suspended
+    /// A new lease has begun, and the kernel is putting back any VIP that is gone.
+    case resuming(operation: UInt64)
+  }
+
   var stage: Stage = .switching
+  var lapse: Lapse?
   /// The term in which this node was master.
   let term: UInt64
   private let cause: HandoverCause
@@ -42,6 +51,8 @@ struct Drain: Hashable, Codable, Sendable {
     (self.term, addresses, self.kept, self.links) = (term, settings.virtualAddresses, kept, links)
     (self.cause, since, self.deadline, census) = (cause, now, deadline, ConnectionCensus(at: now))
   }
+
+  var isUnderLease: Bool { lapse != .suspended }
 
   /// Follows a reload, which can shorten a drain but not prolong it.
   mutating func limit(to time: Duration) { deadline = min(deadline, since + time) }

@@ -12,6 +12,8 @@ struct DrainRules {
   let peers: PeerTable
   let servable: [VirtualAddress]
   let context: Context
+  /// Whether this node has lost its lease as master, and nobody has taken the group.
+  let mayResume: Bool
   private let term: UInt64
   private let isSuperseded: Bool
   private let unfitness: Ineligibility?
@@ -20,6 +22,7 @@ struct DrainRules {
     (id, state, handover, peers, servable) = (group.id, group.publicState, group.handover, group.peers, group.servable)
     (term, isSuperseded, unfitness) = (group.terms.current, group.supersededBy != nil, group.unfitness(context))
     (settings, self.context) = (group.settings, context)
+    mayResume = group.precedence(context) != nil
   }
 
   /// Nil for a group without `drain`, whose own moves need none of these facts.

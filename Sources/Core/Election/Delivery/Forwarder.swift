@@ -11,6 +11,14 @@ struct Forwarder: Hashable, Codable, Sendable {
   /// The operation that made the chain. Failures of earlier ones do not count.
   private var firstOperation: UInt64 = 0
 
+  /// The drains of the hops, by node name, as they were last reported.
+  private var reported: [String: Report] = [:]
+
+  private struct Report: Hashable, Codable {
+    let term: UInt64
+    var absentSince: Instant?
+  }
+
   /// What was done for one offer.
   private struct Preparation: Hashable, Codable {
     let offerer: String
@@ -81,14 +89,33 @@ struct Forwarder: Hashable, Codable, Sendable {
   ///     connections.
   func neededChain(before term: UInt64?, head: Int?, _ peers: PeerTable, _ context: Context) -> [Forwarding.Hop] {
     chain.compactMap { hop -> (hop: Forwarding.Hop, term: UInt64)? in
-      guard let node = context.names.firstIndex(of: hop.node), let record = peers.report(of: node, context) else {
+      guard let node = context.names.firstIndex(of: hop.node) else { return nil }
+      let record: GroupRecord? = peers.report(of: node, context)
+      if node == head, record != nil { return (hop, .max) }
+      guard let theirs = record?.drain?.term ?? reported[hop.node]?.term, term.map({ theirs < $0 }) ?? true else {
         return nil
       }
-      if node == head { return (hop, .max) }
-      guard let drain = record.drain, term.map({ drain.term < $0 }) ?? true else { return nil }
-      return (hop, drain.term)
+      return (hop, theirs)
     }
     .sorted { $0.term > $1.term }.map(\.hop)
+  }
+
+  /// A draining node has a ride-through's time to return from a hiccup. If it was cut off, it returns as a stand-in.
+  mutating func reviewAbsences(_ rules: DrainRules, _ alarms: inout Alarms) {
+    let (former, context): ([String: Report], Context) = (exchange(&reported, with: [:]), rules.context)
+    for node in context.names.indices where forwards(to: context.names[node]) {
+      let (name, record): (String, GroupRecord?) = (context.names[node], rules.peers.report(of: node, context))
+      if let record, record.state != .master {
+        reported[name] = record.drain.map { Report(term: $0.term) }
+      } else if let last = former[name], context.peers[node].knowsIncumbency,
+        context.peers[node].death != .shutdownNotice,
+        record == nil || record?.displaced?.node == context.ids[context.here]
+      {
+        let since: Instant = last.absentSince ?? context.now
+        guard alarms.wait(for: .forwarding, until: since + rules.settings.rideThrough, context) else { continue }
+        reported[name] = Report(term: last.term, absentSince: since)
+      }
+    }
   }
 
   /// Shortens the chain as drains end, and stops when this node has no more part in them.
@@ -102,10 +129,11 @@ struct Forwarder: Hashable, Codable, Sendable {
     let (peers, context, handover, isDraining) = (rules.peers, rules.context, rules.handover, drain?.stage == .running)
     // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
     let isOffered: Bool =
-      rules.state == .backup && peers.offerer(context) != nil && (handover?.phase != .refuse || isDraining)
+      (rules.state == .backup || rules.state == .master) && peers.offerer(context) != nil
+      && (handover?.phase != .refuse || isDraining)
     if !isOffered { preparation = nil }
     // Also a master that is letting go: a node that drains would give up just before it can take the group back.
-    guard rules.allowsTwoHosts, isOffered || rules.state == .master || isDraining else {
+    guard rules.allowsTwoHosts, isOffered || rules.state == .master || rules.mayResume || isDraining else {
       return stop(rules.id, &outbox)
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
@@ -130,7 +158,7 @@ struct Forwarder: Hashable, Codable, Sendable {
   mutating func stop(_ group: WireID, _ outbox: inout Outbox) {
     preparation?.until = nil
     guard !chain.isEmpty else { return }
-    (chain, addresses) = ([], [])
+    (chain, addresses, reported) = ([], [], [:])
     outbox.effects.append(.stopForwarding(group: group))
     outbox.isDirty = true
   }

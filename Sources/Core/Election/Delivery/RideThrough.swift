@@ -45,7 +45,8 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
-    let isFinal: Bool = peers.newest(of: peers.masters(context)).map { !isInvited(by: $0, peers, context) } ?? false
+    let master: Int? = peers.newest(of: peers.servingMasters(context))
+    let isFinal: Bool = master.map { !isInvited(by: $0, peers, context) } ?? false
     guard isFinal || settings.rideThrough == .zero || ineligibility?.endsWithHiccup == false else { return }
     setAwaiting(false, settings, &outbox)
   }
@@ -74,10 +75,19 @@ struct RideThrough: Hashable, Codable, Sendable {
     standIn.begin(after: oldMaster, handovers, settings, peers, context, &outbox)
   }
 
+  func hasSeenStandIn(at now: Instant) -> Bool { standIn.hasClaim(at: now) }
+
+  func standsIn(for node: WireID) -> Bool { displaced == Displacement(node: node, isBarred: false) }
+
   /// Whether the failback was held before this node stood in, and is to be held again.
-  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) -> Bool
-  {
-    standIn.handedOver(to: node, settings, context, &outbox)
+  mutating func handedOver(
+    to node: Int,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
+    standIn.handedOver(to: node, settings, peers, context, &outbox)
   }
 
   // MARK: In either role
@@ -107,8 +117,8 @@ struct RideThrough: Hashable, Codable, Sendable {
       }
       if awaitsReturn { reviewReturn(ineligibility, settings, peers, context, &outbox) }
     }
+    standIn.reviewBar(isMaster: isMaster, settings, peers, context, &alarms, &outbox)
     if !keepsAddresses { standIn.stopHolding(settings, &outbox) }
-    standIn.reviewBar(isMaster: isMaster, context, &alarms, &outbox)
   }
 
   /// This node is master, and the kernel has been asked for the addresses.

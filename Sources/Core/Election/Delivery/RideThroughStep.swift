@@ -6,6 +6,8 @@ package enum RideThroughStep: Hashable, Sendable {
   case began(Duration)
   /// The old master has the group back. Only the successor knows how long it stood in.
   case returned(after: Duration?)
+  /// The old master has served all along, and this node has stood in for so long where no client could reach it.
+  case cutOff(for: Duration)
   /// The move is final, and the old master's clients are told.
   case final(Cause)
 
@@ -20,7 +22,7 @@ package enum RideThroughStep: Hashable, Sendable {
     case moved
     /// A reload has changed the group.
     case reloaded
-    /// The old master has had too many hiccups.
+    /// The old master's agent has died too often.
     case barred
   }
 }

@@ -30,7 +30,7 @@ struct StandIn: Hashable, Codable, Sendable {
   /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would
   /// still be reset here.
   private var isHolding = false
-  private var limit = HiccupLimit()
+  private var limit = CrashLimit()
 
   var isProvisional: Bool { tenure != nil }
   /// Whether this node's preemption was suspended before it stood in.
@@ -53,6 +53,7 @@ struct StandIn: Hashable, Codable, Sendable {
     _ context: Context,
     _ outbox: inout Outbox
   ) {
+    limit.noteTakeover(from: oldMaster, peers, context)
     guard settings.rideThrough > .zero, context.isGated else { return }
     let waiting: [Int] = context.ids.indices.filter { peers.report(of: $0, context)?.awaitsReturn == true }
     let former: Int? = claim.take().flatMap { context.now < $0.deadline ? context.ids.firstIndex(of: $0.node) : nil }
@@ -63,9 +64,6 @@ struct StandIn: Hashable, Codable, Sendable {
     }
     guard let node = claimants.first(where: { Self.mayReturn($0, peers, context) }) else { return }
     let name: String = context.names[node]
-    if limit.barIfExceeded(context.ids[node], at: context.now) {
-      return outbox.journal(.rideThrough(group: settings.name, node: name, .final(.barred)))
-    }
     tenure = Tenure(
       oldMaster: context.ids[node],
       name: name,
@@ -75,10 +73,12 @@ struct StandIn: Hashable, Codable, Sendable {
     )
     isHolding = true
     let handover: Duration = Timing.phaseDeadline * 2 + Forwarder.timeout + settings.hookTimeout
-    let longest: Duration = settings.rideThrough + Self.grace(context) + handover
+    let longest: Duration = settings.rideThrough + Self.grace(context) + Self.muteness(settings) + handover
     outbox.effects.append(.holdClients(settings.virtualAddresses, for: longest))
     outbox.journal(.rideThrough(group: settings.name, node: name, .began(settings.rideThrough)))
   }
+
+  func hasClaim(at now: Instant) -> Bool { claim.map { now < $0.deadline } ?? false }
 
   /// Takes note of whom another master stands in for.
   mutating func observe(_ displaced: Displacement?, _ settings: GroupSettings, at now: Instant) {
@@ -93,7 +93,12 @@ struct StandIn: Hashable, Codable, Sendable {
   }
 
   /// The time that an old master that was heard in time gets for its hold-down and its request.
-  private static func grace(_ context: Context) -> Duration { context.timing.detectionTime() + Timing.phaseDeadline }
+  static func grace(_ context: Context) -> Duration { context.timing.detectionTime() + Timing.phaseDeadline }
+
+  /// A restarted agent may not ask for votes for as long as the timeout that it has stored, which may have grown.
+  private static func muteness(_ settings: GroupSettings) -> Duration {
+    settings.safety == .quorum ? AdaptiveTimeout.longest : .zero
+  }
 
   /// Ends the tenure of a master when the move has become final.
   ///
@@ -114,7 +119,8 @@ struct StandIn: Hashable, Codable, Sendable {
     guard Self.mayReturn(node, peers, context) else { return end(.declined, settings, &outbox) }
     guard !context.isInMaintenance else { return end(.moved, settings, &outbox) }
     if !current.isHeard, context.now < current.deadline, context.peers[node].isAlive {
-      (current.isHeard, current.deadline) = (true, max(current.deadline, context.now + Self.grace(context)))
+      let wait: Duration = Self.grace(context) + (peers[node].hasRestarted ? Self.muteness(settings) : .zero)
+      (current.isHeard, current.deadline) = (true, max(current.deadline, context.now + wait))
       tenure = current
     }
     if !alarms.wait(for: .rideThrough, until: current.deadline, context) { end(.timeout, settings, &outbox) }
@@ -128,13 +134,22 @@ struct StandIn: Hashable, Codable, Sendable {
     outbox.isDirty = true
   }
 
-  /// Takes note of a handover. Whether it has returned the group, and this node's preemption is suspended as before.
-  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) -> Bool
-  {
+  /// Takes note that this node leaves the group to another. Whether that is the old master, and this node's preemption
+  /// is suspended as before.
+  mutating func handedOver(
+    to node: Int,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
     guard let former = tenure, former.oldMaster == context.ids[node] else { return false }
     tenure = nil
-    limit.noteReturn(of: former.oldMaster, at: context.now)
-    outbox.journal(.rideThrough(group: settings.name, node: former.name, .returned(after: context.now - former.since)))
+    let wasCutOff: Bool = peers[node].record?.servesOn?.hadTraffic == true && context.peers[node].hadTraffic == false
+    let span: Duration = context.now - former.since
+    outbox.journal(
+      .rideThrough(group: settings.name, node: former.name, wasCutOff ? .cutOff(for: span) : .returned(after: span))
+    )
     return former.wasPreemptionHeld
   }
 
@@ -145,7 +160,17 @@ struct StandIn: Hashable, Codable, Sendable {
     outbox.effects.append(.holdClients(settings.virtualAddresses, for: nil))
   }
 
-  mutating func reviewBar(isMaster: Bool, _ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
-    limit.review(isMaster: isMaster, context, &alarms, &outbox)
+  mutating func reviewBar(
+    isMaster: Bool,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context,
+    _ alarms: inout Alarms,
+    _ outbox: inout Outbox
+  ) {
+    guard let node = limit.review(isMaster: isMaster, peers, context, &alarms, &outbox) else { return }
+    if tenure?.oldMaster == context.ids[node] { tenure = nil }
+    outbox.journal(.rideThrough(group: settings.name, node: context.names[node], .final(.barred)))
+    outbox.isDirty = true
   }
 }

@@ -9,7 +9,7 @@ package struct Context: Sendable {
   package var members: Members
   /// Each node's status, by position. This node's own entry is no peer.
   package var peers: [PeerStatus]
-  /// The time spans of this node's interval.
+  /// The time spans of this node's configured timeout.
   package var timing: Timing
   /// Until when a master may answer that lived by a longer interval, as an earlier incarnation knew, and died unheard.
   package var formerLeaseEnds: Instant?
@@ -64,6 +64,8 @@ package struct Context: Sendable {
   package var probedGroups: Set<WireID> = []
   var host = HostFacts()
   var hooks = HookWindow()
+  /// Whether faults are injected on purpose.
+  var isDrilled: Bool = false
 
   /// This node's position among the nodes.
   package var here: Int { members.here }

@@ -25,7 +25,7 @@ extension Group {
   ) {
     if let failure { outbox.journal(.addressesFailed(group: settings.name, failure)) }
     if addresses.departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
-    delivery.addressesChanged(operation: operation, failure: failure, at: context.now)
+    delivery.addressesChanged(operation: operation, failure: failure, context, &outbox)
     switch state {
     case .initial(_, operation): cleaned(failure: failure, context)
     case .master(let mastership):
@@ -240,8 +240,9 @@ extension Group {
     let name = context.names[successor]
     warnOfLoss(to: successor, context, &outbox)
     delivery.handedOver(to: name, settings, &outbox)
-    let wasHeld: Bool = delivery.rideThrough.handedOver(to: successor, settings, context, &outbox)
-    handovers.isPreemptionHeld = wasHeld || cause == .operator && ineligibility == nil
+    let wasHeld: Bool = delivery.rideThrough.handedOver(to: successor, settings, peers, context, &outbox)
+    handovers.isPreemptionHeld =
+      wasHeld || cause == .operator && ineligibility == nil && !context.peers[successor].knowsIncumbency
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&outbox)

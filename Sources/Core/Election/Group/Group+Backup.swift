@@ -18,7 +18,9 @@ extension Group {
     }
     let master = peers.incumbent(context)
     if let master { addresses.missing = peers.missingAddresses(on: context.here, of: master, settings) }
-    let isAble = ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
+    let isAble =
+      ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
+      || resumesIneligible(context)
     if !isAble || master != nil && peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
     if reviewPromotionHook(context, &outbox) { return true }
     if ineligibility == nil {
@@ -72,7 +74,8 @@ extension Group {
     if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return false }
     let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
     // After the timeout, stop waiting for nodes that could have taken over. The backups time out in order of rank.
-    let better = isDraining ? [] : peers.contenders(above: ownRank(context), in: settings, context)
+    let resumes: Bool = precedence(context) != nil
+    let better = isDraining || resumes ? [] : peers.contenders(above: ownRank(context), in: settings, context)
     // For as long as this node could not take over itself, it has not waited for anybody.
     backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
     let waitingSince = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? context.now)
@@ -83,8 +86,10 @@ extension Group {
     let contenders = isOverdue ? [] : contenders(among: better, backup.contest.contenders, isFirstLook: isFirstLook)
     backup.contest.update(contenders, at: context.now)
     state = .backup(backup)
-    // The newest drain goes before every rank: its connections live on only there.
-    if !isOverdue, peers.hasDrainer(since: delivery.runningDrain?.term, context) {
+    // The last master and then the newest drain go before every rank: their connections live on only there.
+    if resumerEnds(context).map({ alarms.wait(for: .rankDelay, until: $0, context) }) == true
+      || !isOverdue && !resumes && peers.hasDrainer(since: delivery.runningDrain?.term, context)
+    {
       // Unless the drainer has released the group to this node, which is asking its hook for that.
       if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
       return false
@@ -103,8 +108,21 @@ extension Group {
       return false
     }
     // Clients wait for a new primary. Asking every node takes one round trip, and makes the waits for news unnecessary.
-    let asksAll: Bool = settings.followsPrimary && !isOverdue
-    let awaited = Set(asksAll ? peers.indices.filter { context.peers[$0].isAlive } : contenders.map(\.node))
+    // A node that passes over all ranks has to ask anyway.
+    var awaited = Set(contenders.map(\.node))
+    if resumes, !isOverdue { awaited.formUnion(peers.liveMembers(of: settings, context)) }
+    if settings.followsPrimary, !isOverdue { awaited = Set(peers.indices.filter { context.peers[$0].isAlive }) }
+    return takeOver(asking: awaited, othersSince: able, isOverdue: isOverdue, context, &outbox)
+  }
+
+  /// Takes the group once the other nodes have reported, and none has a better claim. Whether the state changed.
+  private mutating func takeOver(
+    asking awaited: Set<Int>,
+    othersSince able: Instant,
+    isOverdue: Bool,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) -> Bool {
     if !isOverdue,
       peers.lacksReport(context, from: { node, peer, _ in !awaited.contains(node) && !peer.hasSpoken(since: able) })
     {
@@ -230,7 +248,7 @@ extension Group {
 
   /// When this node may ask a master of lower rank for the group; nil if it may not.
   private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
-    guard settings.preempt, !handovers.isPreemptionHeld, let record = peers[master].record, record.state == .master,
+    guard settings.preempt, !isFailbackHeld(context), let record = peers[master].record, record.state == .master,
       record.displaced?.node != context.ids[context.here],
       Rank(record, address: context.addresses[master]) < ownRank(context),
       peers.contenders(above: ownRank(context), in: settings, context).isEmpty

@@ -38,6 +38,8 @@ extension Group {
   private mutating func settle(_ context: Context, _ outbox: inout Outbox) {
     promotion.settleSlot(context, &alarms)
     probes.settle(of: id, isBackup: publicState == .backup, peers, context, &alarms, &outbox)
+    settleResumption(context, &outbox)
+    settleLasting(context, &outbox)
     settleKeeping(context, &outbox)
     settleDamping(context, &outbox)
     settlePrimary(context, &outbox)

@@ -39,13 +39,15 @@ extension Group {
       let isAble: Bool =
         peers.canSucceed(handover.peer, byOperator: handover.cause == .operator, context)
         || handover.cause.movesUnhealthyGroup && peers.canKeep(handover.peer, context)
+        || peers.report(of: handover.peer, context)?.servesOn != nil
       if answer == .refuse || !isAble {
         let name = context.names[handover.peer]
         failOffer(to: handover.peer, because: "\(name) is not ready to take over", context, &outbox)
         return true
       }
     case .ready:
-      guard peers.offerer(context) == handover.peer, publicState == .backup || acceptsUnhealthy(context) else {
+      guard peers.offerer(context) == handover.peer, publicState == .backup || isHolding || acceptsUnhealthy(context)
+      else {
         return endHandover(&outbox)
       }
     case .refuse:
@@ -277,8 +279,10 @@ extension Group {
         context,
         &outbox
       )
-      if isDone { terms.noteAccepted(record.term) }
-      return isDone
+      guard isDone else { return false }
+      terms.noteAccepted(record.term)
+      noteHandover(by: record, context, &outbox)
+      return true
     }
     return false
   }
@@ -293,7 +297,7 @@ extension Group {
     if let quorum = quorum(context), needsMajority, alarms.wait(for: .vote, until: quorum.muteUntil, context) { return }
     // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
     let reason: Reason = reason(ofHandoverBy: master, record, context)
-    guard obtain(.hook, for: reason, context, &outbox),
+    guard isMaster || obtain(.hook, for: reason, context, &outbox),
       delivery.isIdle && peers.allSatisfy({ $0.record?.drain == nil })
         || delivery.prepare(for: master, DrainRules(self, context), &alarms, &operations, &outbox)
     else { return }

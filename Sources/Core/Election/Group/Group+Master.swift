@@ -15,12 +15,7 @@ extension Group {
       if case .handOver = next { return considerYielding(context, &outbox) }
       return considerSilentKernel(context, &outbox)
     case .holding(var holding):
-      let isFirst = holding.announcements.isFirst
-      if holding.announcements.takeDue(at: context.now) {
-        if settings.supports(.announce) { outbox.effects.append(.announce(group: id, servable, isFirst: isFirst)) }
-        state.enter(.holding(holding))
-      }
-      alarms.wait(for: .announcement, until: holding.announcements.next, context)
+      announceIfDue(&holding, context, &outbox)
       if let retryAt = holding.repairs.retryAt, !alarms.wait(for: .repair, until: retryAt, context) {
         state.updateHolding { $0.repairs.retryAt = nil }
         // A new configuration may not name them any more.
@@ -35,6 +30,21 @@ extension Group {
     }
   }
 
+  private mutating func announceIfDue(_ holding: inout Mastership.Holding, _ context: Context, _ outbox: inout Outbox) {
+    let (isFirst, former): (Bool, Reminders) = (holding.announcements.isFirst, holding.reminders)
+    let isAnnounced: Bool = settings.supports(.announce)
+    let isDue: Bool =
+      holding.announcements.takeDue(at: context.now)
+      || isAnnounced && holding.reminders.isDue(settings, &peers, context, &alarms, &outbox)
+    if isDue, isAnnounced {
+      outbox.effects.append(.announce(group: id, servable, isFirst: isFirst))
+      holding.reminders.noteAnnouncement(at: context.now)
+      _ = holding.reminders.isDue(settings, &peers, context, &alarms, &outbox)
+    }
+    if isDue || holding.reminders != former { state.enter(.holding(holding)) }
+    alarms.wait(for: .announcement, until: holding.announcements.next, context)
+  }
+
   mutating func announceAnew(_ context: Context) {
     let wanted = settings.delivery.announcement
     state.updateHolding { $0.announcements = Announcements(from: context.now, wanted) }
@@ -42,9 +52,9 @@ extension Group {
 
   /// Lets go because the agent was late for longer than its lease: a backup may hold the group by now.
   mutating func stepDown(because reason: Reason, at now: Instant, _ outbox: inout Outbox) {
-    endDrain(.aborted("the lease has ended"), at: now, &outbox)
+    if !delivery.suspendDrain(settings, &outbox) { endDrain(.aborted("the lease has ended"), at: now, &outbox) }
     guard isMaster else { return }
-    if needsLease { delivery.rideThrough.noteInterruption(settings, &outbox) }
+    if needsLease { noteInterruption(at: now, &outbox) }
     handovers.current = nil
     release(next: .backup(reason, hasYielded: false), &outbox)
   }
@@ -64,7 +74,7 @@ extension Group {
   private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
     let ineligibility = ineligibility(context)
     if let ineligibility, ineligibility.isImmediate || isDemoted {
-      if ineligibility.endsWithHiccup { delivery.rideThrough.noteInterruption(settings, &outbox) }
+      if ineligibility.endsWithHiccup { noteInterruption(at: context.now, &outbox) }
       handovers.current = nil
       release(next: .fault(ineligibility), &outbox)
       return true
@@ -100,6 +110,8 @@ extension Group {
     -> Bool
   {
     if let successor = urgentSuccessor(context) {
+      // The failure is shared, so this node's service may be back by the time that the successor's is.
+      if ineligibility.isOfProbe, peers.isRestarting(successor) { probes.recheck.hasWaited = true }
       if case .probeFailing = ineligibility, needsRecheck(before: successor, context),
         !probes.recheck.permitsMove(of: id, for: .failure, to: successor, health, peers, context, &alarms, &outbox)
       {
@@ -129,7 +141,7 @@ extension Group {
     guard let probe = probes.culprit, !probe.specification.kind.asksRole, context.peers[successor].knowsSharedFailures,
       settings.whenAllFail == .keep || awaitsFall
     else { return false }
-    return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall || peers.isRestarting(successor)
+    return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall
   }
 
   /// Whether the group stays here although this node's service is unhealthy: peers are heard, and each is ineligible or
@@ -139,7 +151,7 @@ extension Group {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
     // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
-    let isKept: Bool = state.mastership?.keptThough != nil || keeping.isEntitled
+    let isKept: Bool = state.mastership?.keptThough != nil || keeping.isEntitled || resumption.wasKeeping
     let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)
       && others.allSatisfy { node in
@@ -168,12 +180,13 @@ extension Group {
       guard let record = peers[node].record, record.term >= terms.current else { continue }
       switch record.handover {
       case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:
-        guard delivery.rideThrough.displaced == Displacement(node: context.ids[node], isBarred: false),
+        guard delivery.rideThrough.standsIn(for: context.ids[node]),
           peers.canSucceed(node, context), !isLessAble(node, context), isLossless(node, context)
         else { continue }
         return offer(to: node, cause: .hiccup, context, &outbox)
       case .request where record.handoverPeer == context.ids[context.here]:
-        guard !ignoresRanks, peers.canSucceed(node, context), let rank = peers.eligibleRank(of: node, context),
+        guard !ignoresRanks, handovers.lasting == nil, peers.canSucceed(node, context),
+          let rank = peers.eligibleRank(of: node, context),
           rank.outranks(master: own), isLossless(node, context),
           rank.lacking < own.lacking || isRechecked(node, context, &outbox)
         else { continue }
@@ -207,6 +220,12 @@ extension Group {
     probes.recheck.permitsMove(of: id, for: .weight, to: successor, health, peers, context, &alarms, &outbox)
   }
 
+  /// Whether a node has lost fewer points than this one. Otherwise a move there would only be a failback.
+  private func isHealthier(_ node: Int, _ context: Context) -> Bool {
+    let own: Int = (settings.priorities[context.here] ?? 0) - effectivePriority(context)
+    return peers[node].record.map { Int($0.priority) - Int($0.effectivePriority) < own } ?? false
+  }
+
   private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {
     reachability(context).isBehind(reachability(of: node, context))
   }
@@ -219,14 +238,15 @@ extension Group {
       if rank.lacking < own.lacking || delivery.sessions.givesWay(to: peers[successor].record, context, &alarms) {
         return offer(to: successor, cause: isBetterRouted(successor, context) ? .unrouted : .coverage, context, &outbox)
       }
-      return isLowered && rank.outranks(master: own) && isRechecked(successor, context, &outbox)
+      return isLowered && rank.outranks(master: own) && isHealthier(successor, context)
+        && isRechecked(successor, context, &outbox)
         && offer(to: successor, cause: .degraded, context, &outbox)
     }
     // Only a failing probe is worth the VIPs that a successor's configuration lacks, or its handicap.
     guard isLowered, let successor = peers.bestSuccessor(context),
       let rank = peers.eligibleRank(of: successor, context),
       rank.lacking <= own.lacking, rank.missingSessions <= own.missingSessions,
-      (rank.priority, rank.address) > (own.priority, own.address),
+      (rank.priority, rank.address) > (own.priority, own.address), isHealthier(successor, context),
       isRechecked(successor, context, &outbox)
     else { return false }
     return offer(to: successor, cause: .degraded, context, &outbox)

@@ -9,12 +9,12 @@ extension Group {
 
   /// Whether another node's claim takes precedence: the first claimant wins, or the higher-ranked if both claim.
   func isOutbid(_ context: Context) -> Bool {
-    // An unhealthy claimant withdraws as soon as it hears of a healthy node, unless it is master by then.
-    if publicState == .backup,
-      peers.indices.contains(where: { peers.canKeep($0, context) && peers[$0].record?.isClaiming == true })
-    {
-      return true
+    // An ineligible claimant withdraws as soon as it hears of an eligible node, unless it is master by then.
+    let hasKeeper: Bool = peers.indices.contains { node in
+      guard context.peers[node].isTwoWay, let record = peers[node].record, record.isClaiming else { return false }
+      return peers.canKeep(node, context) || record.resumes != nil && !record.isEligible && promotion.candidacy != nil
     }
+    if publicState == .backup, hasKeeper { return true }
     guard let rank = peers.bestClaimant(context) else { return false }
     return !isClaiming || rank > ownRank(context)
   }
@@ -42,8 +42,12 @@ extension Group {
       outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[context.here]))
     }
     terms.take(term)
-    let isTakeover: Bool = if case .handedOverBy = reason { false } else { true }
-    if isTakeover { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, context, &outbox) }
+    // A stand-in that has to leave passes its role on.
+    let mayStandIn: Bool =
+      if case .handedOverBy(_, let cause, _) = reason {
+        cause.isForced && delivery.rideThrough.hasSeenStandIn(at: context.now)
+      } else { true }
+    if mayStandIn { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, context, &outbox) }
     handovers.notePromotion()
     let operation: UInt64 = acquire(&outbox)
     delivery.rideThrough.notePromotion(because: reason, settings, context, &outbox)

@@ -64,6 +64,9 @@ extension Group {
     if !settings.hasSameAddresses(as: new) { peers.reset() }
     id = WireID(name: new.name)
     primary.outdate()
+    if isMaster { keeping.lastTerm = 0 }
+    resumption.stored = nil
+    if let lasting = handovers.lasting { outbox.effects.append(.keepHandover(group: id, lasting)) }
     addresses.departing = [:]
     state.updateHolding { $0.repairs.underWay = [:] }
     terms.hear(term, ofMaster: true)
@@ -113,7 +116,7 @@ extension Group {
     }
     if case (.vrrp, .vrrp) = (former, election) { return }
     // The other masters that anycast leaves behind are no split brain.
-    if case .anycast = former { state.updateMastership { $0.hasRival = true } }
+    if case .anycast = former { state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) } }
     if case .native(var native) = former { native.stopPinging(id, &outbox) }
     handovers.answer(.refused("the configuration has changed, and the group has another protocol"), &outbox)
     abandonMove()

@@ -40,7 +40,10 @@ extension Group {
     if isMaster, let stage = context.host.providerStages[id] { record.awaitsCloud = stage != .placed }
     record.role = primary.record(to: receiver)
     if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
-    record.holdsFailback = handovers.isPreemptionHeld && settings.preempt
+    record.holdsFailback = settings.preempt && isFailbackHeld(context)
+    record.resumes = precedence(context)
+    if isMaster { record.lastingSince = handovers.lasting?.term }
+    record.isFenced = isMaster && !needsLease && context.isGated
     record.isRestarting = probes.reprieves.isActive
     if ineligibility?.isOfProbe == true, mayKeep(context) { record.keeping = keeping }
     if damping.isActive, let end = dampedFailback(context) {
@@ -49,6 +52,9 @@ extension Group {
     // No closure: it would copy the whole group, for each of thousands.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
+      if isStandIn(node, context) {
+        record.servesOn = UnbrokenService(hadTraffic: context.peers[node].hadTraffic == true)
+      }
       record.grants = voting.grants(to: node)
       record.hearsMaster = peers.hasMaster(besides: node, context)
       record.findings = probes.findings(of: node, context)
@@ -103,6 +109,7 @@ extension Group {
       missing: master.map { missingAddresses(of: $0, context) } ?? [:],
       unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),
+      handoverEndsAt: master.flatMap { endOfLasting(on: $0, context) },
       drain: election.anycast?.overlap(settings) ?? delivery.drainStatus,
       forwardsTo: delivery.forwardsTo,
       announced: delivery.announced,
@@ -141,8 +148,8 @@ extension Group {
     return peers.indices.filter { node in
       let isHeld: Bool =
         node == context.here
-        ? handovers.isPreemptionHeld && settings.preempt
-        : context.peers[node].isAlive && peers[node].record?.holdsFailback == true
+        ? settings.preempt && isFailbackHeld(context)
+        : peers.report(of: node, context).map { $0.holdsFailback || isMaster && handovers.lasting != nil } == true
       guard isHeld, let own = rank(node) else { return false }
       return master.flatMap(rank).map { $0 < own } ?? true
     }

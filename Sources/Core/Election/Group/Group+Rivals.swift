@@ -11,20 +11,53 @@ extension Group {
   mutating func considerYielding(_ context: Context, _ outbox: inout Outbox) -> Bool {
     // Virtual routers settle that among themselves.
     guard case .native = election else { return false }
-    for rival in peers.masters(context) {
-      noteRival(rival, context, &outbox)
-      if let reason = reasonToYield(to: rival, context) {
-        if case .yieldedToSuccessor = reason { delivery.rideThrough.noteInterruption(settings, &outbox) }
-        handovers.current = nil
-        release(next: .backup(reason, hasYielded: true), &outbox)
-        return true
+    for rival in peers.servingMasters(context) {
+      // The report of an earlier master may have been queued while this agent was away. Its next one shows if it holds.
+      if peers[rival].record?.term ?? 0 < terms.current, !peers[rival].hasSpoken(since: since) {
+        peers.request.takesAnyReport = true
+        continue
       }
+      noteRival(rival, context, &outbox)
+      guard let reason = reasonToYield(to: rival, context) else { continue }
+      switch reason {
+      case .yieldedToSuccessor: noteInterruption(at: context.now, &outbox)
+      case .yieldedToOldMaster:
+        if drainsBack(to: rival, context) {
+          return handover == nil && offer(to: rival, cause: .hiccup, context, &outbox)
+        }
+        if delivery.rideThrough.handedOver(to: rival, settings, peers, context, &outbox) {
+          handovers.isPreemptionHeld = true
+        }
+      default: break
+      }
+      handovers.current = nil
+      release(next: .backup(reason, hasYielded: true), &outbox)
+      return true
     }
     return false
   }
 
+  /// Whether a node stands in for this master, and will yield once it hears that this one has never lost its lease.
+  func isStandIn(_ node: Int, _ context: Context) -> Bool {
+    (isHolding || isAcquiring) && context.peers[node].isAlive && context.peers[node].knowsIncumbency
+      && peers[node].record?.displaced == Displacement(node: context.ids[context.here], isBarred: false)
+      && !delivery.rideThrough.standsIn(for: context.ids[node])
+  }
+
+  /// Whether a stand-in yields by a handover, so that its connections are drained. Two masters wait for no hook.
+  private func drainsBack(to master: Int, _ context: Context) -> Bool {
+    if let handover { return handover.phase == .offer && handover.peer == master }
+    return isHolding && settings.delivery.link?.drain != nil && settings.hookTimeout == .zero
+      && peers[master].refusedUntil == nil && isLossless(master, context)
+  }
+
   /// A master that stays sees to it that terms and neighbours agree. Whether it has something to announce.
   mutating func considerRivals(_ context: Context, _ outbox: inout Outbox) -> Bool {
+    for rival in peers.masters(context) {
+      // A stand-in is about to yield.
+      if peers[rival].record?.servesOn != nil { return false }
+      if peers.offerer(context) == rival, handover == nil, isStandIn(rival, context) { answerOffers(context, &outbox) }
+    }
     let former = terms.current
     // The winner's term must stand above every term that anybody held, even if that was only heard of while this node
     // was adding the addresses.
@@ -34,21 +67,19 @@ extension Group {
     // other, and take turns with the neighbours.
     let highest: UInt64 = peers.highestOrphanedTerm(context)
     if highest > terms.current { raiseTerm(above: highest, context, &outbox) }
-    if case .master(let mastership) = state, mastership.hasRival, !addresses.isContested, peers.masters(context).isEmpty
-    {
-      state.updateMastership { $0.hasRival = false }
-      announceAnew(context)
-      return true
-    }
-    // A new term makes announcements due now.
-    return terms.current != former
+    // A master that may yet yield would draw clients away from their connections, so it waits until it is alone.
+    guard state.mastership?.hasRival == true, !addresses.isContested, !peers.knowsOtherMaster(of: settings, context)
+    else { return terms.current != former }
+    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (false, false) }
+    announceAnew(context)
+    return true
   }
 
   private mutating func noteRival(_ rival: Int, _ context: Context, _ outbox: inout Outbox) {
-    guard case .master(let mastership) = state, !mastership.hasRival else { return }
-    state.updateMastership { $0.hasRival = true }
+    guard state.mastership?.hasMetRival == false else { return }
+    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) }
     // It may be waiting for what this node says now.
-    if settings.keepsMaster { outbox.isDirty = true }
+    outbox.isDirty = true
     guard peers[rival].record?.isAnycast != true else { return }
     outbox.journal(.rivalSeen(group: settings.name, node: context.names[rival]))
   }
@@ -71,10 +102,22 @@ extension Group {
     case .yields?: return isDisplaced ? .yieldedToSuccessor(node: name) : .yieldedToRouted(node: name)
     case nil: break
     }
-    // The group returns by a handover, which can drain the successor's connections. Of two that have displaced each
-    // other, ranks decide.
+    let standsIn: Bool = delivery.rideThrough.standsIn(for: context.ids[rival]) && context.peers[rival].knowsIncumbency
+    if isStandIn(rival, context) {
+      let isUnfit: Bool = ineligibility(context).map { $0 != .holdDown } ?? false
+      return isUnfit && peers[rival].record?.isEligible == true ? .yieldedToSuccessor(node: name) : nil
+    }
+    if standsIn, peers[rival].record?.displaced != Displacement(node: context.ids[context.here], isBarred: false) {
+      return peers[rival].record?.servesOn == nil ? nil : .yieldedToOldMaster(node: name)
+    }
+    // A barred master yields. So does any beside an earlier release's stand-in, which hands the group back.
     if isDisplaced != (delivery.rideThrough.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
+    }
+    if let record = peers[rival].record, context.peers[rival].knowsIncumbency,
+      record.isEligible == (ineligibility(context) == nil), record.lastingSince != handovers.lasting?.term
+    {
+      return record.lastingSince ?? 0 > handovers.lasting?.term ?? 0 ? .yieldedToChosen(node: name) : nil
     }
     if isPreferred(rival, context) { return isJudged(by: rival, context) ? nil : .yielded(node: name) }
     return hasServedLonger(rival, context) ? .yieldedToIncumbent(node: name) : nil
@@ -123,7 +166,7 @@ extension Group {
     keepTerm(&outbox)
     outbox.isDirty = true
     // Another node was master, perhaps unheard, and neighbours may have cached its MAC address.
-    announceAnew(context)
+    state.updateMastership { $0.hasRival = true }
     repeatMasterHook()
   }
 }

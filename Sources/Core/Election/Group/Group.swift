@@ -28,6 +28,7 @@ package struct Group: Hashable, Codable, Sendable {
   var promotion = Promotion()
   var handovers = Handovers()
   var keeping = KeepingRecord()
+  var resumption = Resumption()
   var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
@@ -46,16 +47,27 @@ package struct Group: Hashable, Codable, Sendable {
     since = now
   }
 
+  /// Takes what an earlier incarnation knew.
+  mutating func remember(_ memory: Node.Memory) {
+    keeping.lastTerm = memory.masterTerms[id] ?? 0
+    handovers.lasting = memory.handovers[id]
+    (resumption.isChosen, resumption.stored) = (handovers.lasting != nil, memory.incumbencies[id])
+    if let role = memory.roles[id] { primary.remember(role) }
+    if let manual = memory.manual[id] { handovers.policy.remember(manual, terms) }
+    guard memory.wasKilled else { return }
+    delivery.rideThrough.noteRestart(settings)
+    resumption.noteKill(ofLastMaster: wasLastMaster)
+  }
+
   // MARK: Questions
 
-  /// Whether the operator moved the group away from here, so that this node does not take it back by preemption.
-  package var isPreemptionHeld: Bool { handovers.isPreemptionHeld }
+  /// Whether this node has the group by a manual handover.
+  package var isChosen: Bool { handovers.lasting != nil }
 
-  /// The node that has had too many hiccups to take the group from this one.
-  package var barred: WireID? { delivery.rideThrough.displaced.flatMap { $0.isBarred ? $0.node : nil } }
-
-  /// How long this node must be well before it asks for the group, after its recent losses.
-  package func dampingTime(at now: Instant) -> Duration { damping.time(at: now) }
+  /// How long a failback to this node waits after its recent losses, or one from it after the other's crashes.
+  package func dampingTime(at now: Instant) -> Duration {
+    delivery.rideThrough.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
+  }
 
   /// The node whose database was promoted after this node's.
   package var supersededBy: String? { primary.supersededBy }
@@ -103,13 +115,14 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// The addresses that are here for a drain.
   package var drained: [VirtualAddress] {
-    delivery.runningDrain?.kept.filter { addresses.availability.gaps[$0] == nil } ?? []
+    guard let drain = delivery.runningDrain, drain.isUnderLease else { return [] }
+    return drain.kept.filter { addresses.availability.gaps[$0] == nil }
   }
 
   var opensGateEarly: Bool { isAcquiring && delivery.opensGateEarly(settings.delivery) }
 
   /// Whether anything of the group is served here that ends with the lease.
-  var isUnderLease: Bool { needsLease || isDraining }
+  var isUnderLease: Bool { needsLease || delivery.runningDrain?.isUnderLease == true }
 
   /// Whether the kernel is adding the addresses.
   var isAcquiring: Bool {

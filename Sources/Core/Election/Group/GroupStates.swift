@@ -30,6 +30,8 @@ package struct Mastership: Hashable, Codable, Sendable {
   var waitsSince: Instant?
   /// Another node is master as well, or may have been: once none is, the addresses are announced anew.
   var hasRival = false
+  /// Whether that node has been heard as master, and the journal knows.
+  var hasMetRival = false
   /// The last run of the `master` hook; nil until the addresses have been here.
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.
@@ -48,6 +50,7 @@ package struct Mastership: Hashable, Codable, Sendable {
 
   package struct Holding: Hashable, Codable, Sendable {
     var announcements: Announcements
+    var reminders = Reminders()
     var repairs = Repairs()
     var conflicts = ConflictLog()
     /// With VRRP: whether an operator has asked to give the group up, and the hook that a planned release waits for.

@@ -42,6 +42,10 @@ package enum Reason: Hashable, Codable, Sendable {
   case yieldedToIncumbent(node: String)
   /// Two masters met, and the other one took over while this one was not heard.
   case yieldedToSuccessor(node: String)
+  /// Two masters met, and this one only stood in for the other.
+  case yieldedToOldMaster(node: String)
+  /// Two masters met, and the other one has the group by a manual handover.
+  case yieldedToChosen(node: String)
   /// Two masters met, and the other one's database was promoted later.
   case yieldedToPrimary(node: String)
   /// Two masters met, and the other one lacks fewer BGP sessions.
@@ -51,7 +55,7 @@ package enum Reason: Hashable, Codable, Sendable {
   /// This agent woke up later than its lease allows, or late in the middle of a takeover.
   case late(Duration)
   /// This host stood still for longer than its lease, and its clock with it.
-  case stoodStill(Duration)
+  case stoodStill
   /// The kernel had closed the gate before this agent renewed its lease.
   case leaseExpired
   /// No majority of the nodes lets this one have the group.
@@ -98,12 +102,14 @@ extension Reason: CustomStringConvertible {
     case .yielded(let node): "yielded to \(node), which is also master and ranks higher"
     case .yieldedToIncumbent(let node): "yielded to \(node), which is also master and has served longer"
     case .yieldedToSuccessor(let node): "yielded to \(node), which took over while this node was not heard"
+    case .yieldedToOldMaster(let node): "yielded to \(node), which has been master all along"
+    case .yieldedToChosen(let node): "yielded to \(node), which is also master, by a manual handover"
     case .yieldedToPrimary(let node): "yielded to \(node), which is also master and has the newer primary"
     case .yieldedToRouted(let node): "yielded to \(node), which is also master and has more of its BGP sessions"
     case .yieldedUnheard(let node):
       "yielded to \(node), which is also master and does not receive this node's heartbeats"
     case .late(let lateness): "the agent woke up \(lateness.readable) late, so a peer may have taken over"
-    case .stoodStill(let span): "this host was paused for \(span.readable), longer than its lease"
+    case .stoodStill: "this host was paused for longer than its lease"
     case .leaseExpired: "the lease expired before the agent renewed it"
     case .noMajority([], _): "no majority answered in time"
     case .noMajority(let missing, let count):
@@ -149,6 +155,8 @@ extension Reason: CustomStringConvertible {
     case .yieldedToSuccessor: 41
     case .yieldedToPrimary: 42
     case .yieldedToRouted: 43
+    case .yieldedToOldMaster: 44
+    case .yieldedToChosen: 45
     case .ineligible(let ineligibility):
       switch ineligibility {
       case .notParticipating: 20
@@ -195,7 +203,7 @@ extension Reason: CustomStringConvertible {
     case 8: "handed over to it"
     case 9: "handed over"
     case 10: "taken back"
-    case 11, 12, 18, 41, 42, 43: "yielded"
+    case 11, 12, 18, 41...45: "yielded"
     case 13: "woke up late"
     case 14: "recovered"
     case 15: "master died"

@@ -73,7 +73,7 @@ extension Group {
   func dampedFailback(_ context: Context) -> Instant? {
     guard publicState == .backup, let end = dampedUntil(context), context.now < end else { return nil }
     guard election.hasOneMaster else { return end }
-    guard settings.preempt, !handovers.isPreemptionHeld, let master = peers.incumbent(context),
+    guard settings.preempt, !isFailbackHeld(context), let master = peers.incumbent(context),
       let record = peers[master].record
     else { return nil }
     return Rank(record, address: context.addresses[master]) < ownRank(context) ? end : nil

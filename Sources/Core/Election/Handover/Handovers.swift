@@ -33,7 +33,8 @@ struct Handovers: Hashable, Codable, Sendable {
   /// The last live master that was seen, or the successor.
   var lastMaster: Int?
   private(set) var unaccepted: UnacceptedRelease?
-  /// Whether the operator moved the group away from here, so that this node does not take it back by preemption.
+  var lasting: LastingHandover?
+  /// Whether the operator moved the group from here to a VRRP router or an earlier release, which cannot carry that.
   var isPreemptionHeld: Bool = false
 
   /// How long an operator waits for a handover, apart from hooks that it waits for.

@@ -78,7 +78,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var hasStandIns: Bool = false
   /// A hash of the exact addresses, where there are too many spans for `addresses` to tell them.
   package var addressDigest: UInt64?
-  /// Whether the sender does not preempt, because an operator has moved the group away from it.
+  /// Whether the sender does not preempt, because of a manual handover.
   package var holdsFailback: Bool = false
   /// Whether the sender runs the group with `mode: anycast`, and so is master beside others.
   package var isAnycast: Bool = false
@@ -86,6 +86,14 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var displaced: Displacement?
   /// Whether the sender may have lost the group in a hiccup, and keeps its sockets until the move is final.
   package var awaitsReturn: Bool = false
+  /// The term in which the sender was master, if it asks to go first now that the group has none.
+  package var resumes: UInt64?
+  /// The term of the manual handover by which the sender is master.
+  package var lastingSince: UInt64?
+  /// Nil unless the receiver stands in for the sender, which has never lost its lease and stays master.
+  package var servesOn: UnbrokenService?
+  /// Whether the sender's gate is closed, so that it is master only until its kernel has removed the VIPs.
+  package var isFenced: Bool = false
   /// The round in which the sender asks its backups to probe afresh, before a move for a probe. Only a master says so.
   package var recheck: UInt32?
   /// The receiver's round in which the sender's probes have passed.
@@ -136,10 +144,18 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   }
 }
 
+/// What a master tells a node that has stood in for it needlessly.
+package struct UnbrokenService: Hashable, Codable, Sendable {
+  /// Whether the master is known to have received frames while it did not hear that node.
+  package let hadTraffic: Bool
+
+  package init(hadTraffic: Bool) { self.hadTraffic = hadTraffic }
+}
+
 /// The node from which a master has taken the group.
 package struct Displacement: Hashable, Codable, Sendable {
   package let node: WireID
-  /// Whether the node has had too many hiccups to get the group back. Otherwise the takeover is provisional.
+  /// Whether the node's agent has died too often for it to get the group back. Otherwise the takeover is provisional.
   package let isBarred: Bool
 
   package init(node: WireID, isBarred: Bool) { (self.node, self.isBarred) = (node, isBarred) }

@@ -72,6 +72,10 @@ extension GroupRecord {
     if displaced != nil { size += Self.blockSize + 5 }
     if awaitsCloud { size += Self.blockSize }
     if awaitsReturn { size += Self.blockSize }
+    if resumes != nil { size += Self.blockSize + 8 }
+    if lastingSince != nil { size += Self.blockSize + 8 }
+    if servesOn != nil { size += Self.blockSize + 1 }
+    if isFenced { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }
     if isRestarting { size += Self.blockSize }

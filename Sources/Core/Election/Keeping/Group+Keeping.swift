@@ -32,10 +32,6 @@ extension Group {
 
   /// Follows this node's right to the group, at the end of an evaluation.
   mutating func settleKeeping(_ context: Context, _ outbox: inout Outbox) {
-    if isMaster, keeping.lastTerm != terms.current, settings.movesWhileUnhealthy {
-      keeping.lastTerm = terms.current
-      outbox.effects.append(.keepMasterTerm(group: id, terms.current))
-    }
     guard isUnhealthyMember(context), !peers.hasEligibleNode(context) else { return keeping.isEntitled = false }
     let failing: UInt8? = probes.fault.map { Reason.ineligible($0).code }
     let isKept: Bool =
@@ -53,7 +49,7 @@ extension Group {
     let keepers: [Int] = peers.indices.filter { peers.canKeep($0, context) }
     let returned: Int? = keepers.first { node in
       peers[node].record?.handover == .request
-        && delivery.rideThrough.displaced == Displacement(node: context.ids[node], isBarred: false)
+        && delivery.rideThrough.standsIn(for: context.ids[node])
     }
     if let returned { return (returned, .hiccup) }
     guard ineligibility == .leaving else { return nil }
@@ -89,7 +85,8 @@ extension Group {
     } else if handover?.phase == .request {
       handovers.end(&outbox)
     }
-    guard mayKeep, master == nil, handover == nil, isNextToKeep(context),
+    guard master == nil, handover == nil, mayKeep && isNextToKeep(context) || resumesIneligible(context),
+      resumerEnds(context).map({ alarms.wait(for: .rankDelay, until: $0, context) }) != true,
       election.ping?.isBlocked != true, election.ping?.holdsBack != true,
       context.catchUpUntil.map({ alarms.wait(for: .catchUp, until: $0, context) }) != true
     else {
@@ -100,9 +97,10 @@ extension Group {
     // Every live node must have answered the claim, since any of them may have recovered.
     let everybody: Permit = .preVote(of: Set(peers.liveMembers(of: settings, context)))
     let reason: Reason = takeoverReason(context)
-    guard
-      promote(term: terms.next, because: reason, displacing: handovers.lastMaster, after: [everybody], context, &outbox)
-    else { return false }
+    let (term, former): (UInt64, Int?) = (terms.next, handovers.lastMaster)
+    guard promote(term: term, because: reason, displacing: former, after: [everybody, .hook], context, &outbox) else {
+      return false
+    }
     keeping.isEntitled = true
     return true
   }

@@ -27,7 +27,9 @@ package enum Effect: Hashable, Sendable {
   case renewLease(LeaseKind, until: Instant)
   /// Open the gate for these addresses, up to the end of the lease.
   case openGate([VirtualAddress], until: Instant)
-  /// Let only TCP and its ICMP errors through the open gate for these addresses, up to the end of the lease. Fails like
+  /// Have the gate's rules renew leases of this length from now on. Fails like `openGate`.
+  case retimeGate(Timing)
+  /// Open the gate for these addresses only for TCP and its ICMP errors, up to the end of the lease. Fails like
   /// `openGate`.
   case drainGate([VirtualAddress], until: Instant)
   /// Close the gate for these addresses. Without effect where it is closed; failing it only leaves work to the kernel.
@@ -46,6 +48,8 @@ package enum Effect: Hashable, Sendable {
   case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
   case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
+  /// Count the frames that these interfaces have received; answered by `Input.framesCounted`.
+  case countFrames(interfaces: Set<String>)
   /// Forward like this, in place of what was asked for before; answered by `Input.forwardingChanged` with the same
   /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
@@ -91,6 +95,10 @@ package enum Effect: Hashable, Sendable {
   case keepTerm(group: WireID, UInt64)
   /// Keep this for the next incarnation: the last term in which this node was master of a group.
   case keepMasterTerm(group: WireID, UInt64)
+  /// Keep this for the next incarnation: the manual handover by which this node has a group.
+  case keepHandover(group: WireID, LastingHandover?)
+  /// Keep this for the next incarnation: whether this node has a group.
+  case keepIncumbency(group: WireID, Incumbency?)
   /// Keep this for the next incarnation: the past of a group's database.
   case keepRole(group: WireID, RoleMemory)
   /// Keep this for the next incarnation: the `handover-only` list in force.
@@ -110,13 +118,13 @@ extension Effect {
   /// peers hearing of it.
   package var isUnderLease: Bool {
     switch self {
-    case .send, .renewLease, .openGate, .drainGate, .announceRoutes: true
+    case .send, .renewLease, .openGate, .drainGate, .retimeGate, .announceRoutes: true
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepManual, .keepMasterTerm:
+      .keepManual, .keepMasterTerm, .keepHandover, .keepIncumbency, .countFrames:
       false
     }
   }

@@ -73,6 +73,8 @@ package enum Event: Hashable, Sendable {
   case late(Duration)
   /// This host stood still, and its clock with it, as a peer's clock shows.
   case stoodStill(Duration, seenBy: String)
+  /// This node's lease has another length.
+  case timeoutChanged(TimeoutStatus)
   case leaseLost(LeaseLoss)
   /// This node has lost a group so often that it must be well for this long before it asks for it.
   case damped(group: String, losses: Int, for: Duration)

@@ -29,7 +29,7 @@ extension Effect {
   /// Beginning or renewing a lease counts too: changes are not joined across it.
   fileprivate var isGateChange: Bool {
     switch self {
-    case .openGate, .drainGate, .closeGate, .beginLease, .renewLease: true
+    case .openGate, .drainGate, .closeGate, .beginLease, .renewLease, .retimeGate: true
     default: false
     }
   }

@@ -18,7 +18,7 @@ struct HeartbeatSchedule: Hashable, Codable, Sendable {
   /// The intervals that this node and the others live by.
   var intervals: Intervals
 
-  init(keptInterval: Duration?) { intervals = Intervals(kept: keptInterval) }
+  init(_ interval: Duration, kept: Duration?) { intervals = Intervals(interval, kept: kept) }
 
   /// A report on groups is about to be sent. One after a change names a later time than one before it, even in the same
   /// turn: that is all that tells a peer which is which, when they come by different paths.

@@ -65,6 +65,12 @@ package enum Input: Hashable, Codable, Sendable {
   case handover(request: UInt64, group: WireID, to: String?)
   /// The same, and the node's database is declared the true primary; this node's when none is named.
   case forcedHandover(request: UInt64, group: WireID, to: String?)
+  /// A manual handover to this node is not to suspend failback any longer.
+  case endManualHandover(group: WireID)
+  /// Faults are injected on purpose until then, and say nothing of the hosts; nil when that is over.
+  case drill(until: Instant?)
+  /// `Effect.countFrames` is done; nil when the kernel does not say.
+  case framesCounted(UInt64?)
   /// The operator turns maintenance on, up to some time or without end, or off.
   case maintenance(on: Bool, until: Instant?)
   /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes

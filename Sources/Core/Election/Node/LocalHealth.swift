@@ -19,12 +19,23 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   var lastAbsence: Absence?
   /// This agent was late, and its timer has not fired since.
   var isNoted = false
+  /// A pause of this host whose length is not known yet.
+  var standstill: Standstill?
+  /// The time of the present or last drill.
+  private var drill: ClosedRange<Instant>?
   /// How many absences in a row have interrupted a hold-down.
   fileprivate var restarts = 0
 
   /// So often an absence restarts the hold-down and failure detection. After that they only pause, or an agent that is
   /// late again and again would never take over.
   private static let mostRestarts: Int = 2
+
+  func isDrilled(at time: Instant) -> Bool { drill?.contains(time) ?? false }
+
+  mutating func noteDrill(until end: Instant?, at now: Instant) {
+    guard end != nil || isDrilled(at: now) else { return }
+    drill = (isDrilled(at: now) ? drill?.lowerBound ?? now : now)...max(end ?? now, now)
+  }
 
   /// Begins or prolongs the hold-down.
   ///
@@ -56,6 +67,7 @@ extension Node {
       health.catchUpUntil = turn.now + Timing.catchUp
     }
     host.note(lateness: lateness)
+    if lateness > Timing.catchUp, !health.isNoted { note(Stall(.lateness, length: lateness, end: turn.now)) }
     if lateness > Absence.shortest { health.lastAbsence = Absence(length: lateness, until: turn.now) }
     guard lateness > timing.interval || isOver else { return }
     if health.isNoted {
@@ -73,22 +85,6 @@ extension Node {
     updateAll(&turn) { group, context, outbox in
       if isLost(group) { group.stepDown(because: .late(lateness), at: context.now, &outbox) }
     }
-  }
-
-  /// Notices that this host itself has stood still, and its clock with it, which only the others' clocks can show. Its
-  /// kernel did not count the lease meanwhile. So whatever it holds is let go before anything is said.
-  ///
-  /// A faulty peer may claim the same. One claim costs a failover at most. A node that has just lost its lease several
-  /// times believes none for a while.
-  mutating func noticeStandstill(shownBy heartbeat: Heartbeat, of peer: Int, _ turn: inout Turn) {
-    guard let span = sessions[peer].standstill(shownBy: heartbeat, lease: timing.lease, at: turn.now) else { return }
-    // The others' clocks will show the same once more.
-    for index in sessions.indices { sessions[index].forgetClock() }
-    guard groups.contains(where: \.isUnderLease), health.leaseLosses.isPaid(at: turn.now) else { return }
-    turn.outbox.journal(.stoodStill(span, seenBy: settingsIndex.members.names[sessions[peer].node]))
-    holdDown(at: turn.now)
-    health.leaseLosses.note(at: turn.now)
-    updateAll(&turn) { $0.stepDown(because: .stoodStill(span), at: $1.now, &$2) }
   }
 
   /// When the node whose service was probed has been away of late. A stall of this host delays its probes of the peers

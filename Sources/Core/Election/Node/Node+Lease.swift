@@ -10,7 +10,7 @@ extension Node {
     let isNeeded = counters.contains(.needsLease)
     guard isNeeded != lease.isRunning else { return }
     if isNeeded {
-      lease.begin(at: turn.now, timing)
+      lease.begin(at: turn.now, leaseTiming)
       turn.outbox.effects.append(.beginLease(.node, until: lease.ends ?? turn.now))
     } else {
       lease.end(.node)
@@ -46,9 +46,10 @@ extension Node {
     lease.renew(.node, until: turn.now + Timing(interval: rhythm).heldLease)
     guard lease.isRunning else { return }
     turn.outbox.effects.append(.renewLease(.node, until: lease.ends ?? turn.now))
-    guard lease.isRefreshDue(at: turn.now, every: addressLifetime.refresh) else { return }
+    let lifetime: AddressLifetime = addressLifetime
+    guard lease.isRefreshDue(at: turn.now, every: lifetime.refresh) else { return }
     let held = groups.indices.flatMap { groups.ask($0) { $0.isHolding ? $0.servable : $0.drained } }
-    let next = lease.takeRefresh(of: held.count, atOnce: addressLifetime.atOnce, at: turn.now)
+    let next = lease.takeRefresh(of: held.count, atOnce: lifetime.atOnce, at: turn.now)
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }
 

@@ -34,6 +34,7 @@ extension Node {
     }
     noticeStandstill(shownBy: heartbeat, of: index, &turn)
     let before = PeerStatus(sessions[index])
+    let lastHeard: Instant? = sessions[index].lastHeard
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
     // After a stall the heartbeat may have been queued, so its round trip would measure the stall.
@@ -61,6 +62,7 @@ extension Node {
       schedule.repeats = Self.repeatsOfAdmission
       sendAll(to: index, response: heartbeat.challenge, &turn)
     case .accepted(let isNewest):
+      if isPrompt, let lastHeard { noteSilence(of: index, since: lastHeard, wasDead: !before.isAlive, at: turn.now) }
       if heartbeat.challenge != 0 {
         send([], to: index, path: Int(heartbeat.path), response: heartbeat.challenge, &turn)
       }

@@ -20,14 +20,7 @@ extension Node {
       }
       return session.moved(to: node, in: new)
     }
-    if new.timing != old.timing, schedule.next != nil {
-      schedule.intervals.change = IntervalChange(
-        from: schedule.intervals.change,
-        old.timing.interval,
-        to: new.timing.interval,
-        at: turn.now
-      )
-    }
+    schedule.intervals.adaptive.excuseStalls(after: turn.now)
     if new.timing != old.timing || new.interval != old.interval, schedule.next != nil { schedule.next = turn.now }
     reconfigureGroups(from: old.groups, formerPositions, &turn)
     // Groups have other positions now, and all of them are reported anyway.

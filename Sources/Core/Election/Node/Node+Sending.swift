@@ -27,7 +27,6 @@ extension Node {
   mutating func sendHeartbeat(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     schedule.isMute = false
     if !turn.changed.isEmpty { schedule.repeats = max(schedule.repeats, Self.repeatsOfChange) }
-    if let change = schedule.intervals.change, turn.now >= change.until { schedule.intervals.change = nil }
     let pace: Duration = pace
     let spoken = sessions.indices.filter { !isLeftAlone(sessions[$0], at: turn.now) }
     var interval = pace
@@ -43,7 +42,7 @@ extension Node {
       sessions[index].spokenAt = turn.now
       let needsProof = sessions[index].bootID == nil || sessions[index].isChallenged(at: turn.now)
       // Voters answer a master at once; but for those whose vote it does not need.
-      let isAsked = counters.contains(.needsGrants) && needsVote(of: sessions[index])
+      let isAsked = awaitsEchoes || counters.contains(.needsGrants) && needsVote(of: sessions[index])
       let question = isAsked ? generator.nonce() : 0
       let challenge = needsProof ? sessions[index].admissionChallenge(at: turn.now, using: &generator) : question
       sendAll(to: index, challenge: challenge, &turn)
@@ -51,6 +50,7 @@ extension Node {
     }
     renewLease(&turn)
     expectAnswers(&turn)
+    watchTraffic(&turn)
   }
 
   /// Reports to all peers at once on groups that changed.
@@ -185,7 +185,7 @@ extension Node {
       challenge: 0,
       response: 0,
       loss: 0,
-      interval: UInt32(clamping: (schedule.intervals.change?.longest ?? settings.timing.interval).nanoseconds / 1000),
+      interval: UInt32(clamping: schedule.intervals.own.announced.nanoseconds / 1000),
       flags: [],
       version: .current,
       fingerprint: settingsIndex.fingerprint,

@@ -58,21 +58,13 @@ package struct Node: Hashable, Codable, Sendable {
         at: now
       )
     }
-    for index in groups.indices where memory.wasKilled {
-      groups[index].delivery.rideThrough.noteRestart(settings.groups[index])
-    }
-    for index in groups.indices {
-      groups[index].keeping.lastTerm = memory.masterTerms[groups[index].id] ?? 0
-      if let role = memory.roles[groups[index].id] { groups[index].primary.remember(role) }
-      let terms: Terms = groups[index].terms
-      if let manual = memory.manual[groups[index].id] { groups[index].handovers.policy.remember(manual, terms) }
-    }
+    for index in groups.indices { groups[index].remember(memory) }
     counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
     removed = Removed(terms: memory.terms)
     maintenance = memory.maintenance
     quorumState = QuorumState(voters: memory.voters)
-    schedule = HeartbeatSchedule(keptInterval: memory.interval)
+    schedule = HeartbeatSchedule(settings.timing.interval, kept: memory.interval)
     links = HostLinks(at: now)
   }
 
@@ -91,11 +83,14 @@ package struct Node: Hashable, Codable, Sendable {
   package var hasLeft: Bool { shutdown == .done }
   /// When a stop is over at the latest; nil unless one is under way.
   package var stopDeadline: Instant? { if case .under(let deadline, _) = shutdown { deadline } else { nil } }
-  /// The time spans of the interval that this node lives by.
-  package var timing: Timing { Timing(interval: schedule.intervals.change?.shortest ?? settings.timing.interval) }
+  /// The time spans of the configured timeout, or of a shorter one that is still in force.
+  package var timing: Timing { Timing(interval: min(schedule.intervals.own.leased, settings.timing.interval)) }
   /// Whether any group is on its way to another node or from there.
   package var isMoving: Bool { counters.contains(.isMoving) }
-  package var addressLifetime: AddressLifetime { settingsIndex.addressLifetime }
+  package var addressLifetime: AddressLifetime {
+    let interval: Duration = max(schedule.intervals.own.leased, settings.timing.interval)
+    return AddressLifetime(interval: interval, isGated: settings.isGated, addresses: settingsIndex.addressCount)
+  }
   /// The position of a group; nil when it is not configured (any more).
   package func index(of id: WireID) -> Int? { settingsIndex.groups[id] }
 
@@ -168,6 +163,8 @@ package struct Node: Hashable, Codable, Sendable {
     settleQuorumLease(&turn)
     settleClaims(&turn)
     concludeShutdown(&turn)
+    settleStandstill(&turn)
+    if !hasLeft { settleTimeout(&turn) }
     keepInterval(&turn)
     seal(&turn)
     if let violation { turn.outbox.journal(.defect(violation)) }
@@ -222,6 +219,9 @@ package struct Node: Hashable, Codable, Sendable {
     case .sendEmpty(let node): sendEmpty(to: node, &turn)
     case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
     case .forcedHandover(let request, let id, let target): hand(id, over: target, request, isForced: true, &turn)
+    case .endManualHandover(let id): update(id, &turn) { group, _, outbox in group.setLasting(nil, &outbox) }
+    case .drill(let end): health.noteDrill(until: end, at: turn.now)
+    case .framesCounted(let count): for index in sessions.indices { sessions[index].traffic.counted(count) }
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news):
@@ -315,7 +315,8 @@ package struct Node: Hashable, Codable, Sendable {
       prependDelay: settings.bgp?.prependDelay,
       probedGroups: probedGroups,
       host: host,
-      hooks: hooks.window
+      hooks: hooks.window,
+      isDrilled: health.isDrilled(at: now)
     )
   }
 

@@ -47,8 +47,12 @@ extension Node {
     package var voters: Set<String>?
     /// Whether it was killed on this running kernel, so that the connections that it served may still be open.
     package var wasKilled = false
-    /// The last term in which this node was master of each group that can move while all nodes are unhealthy.
+    /// The last term in which this node was master of each group.
     package var masterTerms: [WireID: UInt64] = [:]
+    /// The manual handovers by which it had groups.
+    package var handovers: [WireID: LastingHandover] = [:]
+    /// The groups that it had when it ended.
+    package var incumbencies: [WireID: Incumbency] = [:]
     /// The past of each group's database.
     package var roles: [WireID: RoleMemory] = [:]
     /// Each group's `handover-only` list in force.

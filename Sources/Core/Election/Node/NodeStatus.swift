@@ -15,6 +15,8 @@ package struct NodeStatus: Sendable {
   package let host: HostFacts
   /// When the lease ends; nil when nothing is held.
   package let leaseEnds: Instant?
+  package let timeout: TimeoutStatus
+  package let addressLifetime: AddressLifetime
   /// When a stop is over at the latest; nil unless the agent is stopping.
   package let stopDeadline: Instant?
   /// How often the agent was late by more than an interval.
@@ -65,6 +67,8 @@ package struct GroupStatus: Sendable {
   package let unserved: AddressSpans
   /// The positions of the nodes that would preempt but for a manual handover.
   package let heldFailbacks: [Int]
+  /// While the master has the group by a manual handover, the position of the node to which a handover ends that.
+  package let handoverEndsAt: Int?
   /// This node's drain, until its VIPs are removed; nil when there is none.
   package let drain: DrainStatus?
   /// The names of the nodes that this one forwards to.
@@ -107,6 +111,8 @@ extension Node {
       maintenance: maintenance,
       host: host,
       leaseEnds: lease.isRunning ? lease.ends : nil,
+      timeout: timeout,
+      addressLifetime: addressLifetime,
       stopDeadline: stopDeadline,
       timesLate: health.timesLate,
       rejected: rejected,

@@ -9,8 +9,6 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
   package let groups: [WireID: Int]
   let clusterID: UInt64
   package let fingerprint: UInt64
-  /// How long the kernel keeps an address that is not refreshed.
-  package let addressLifetime: AddressLifetime
   /// How many virtual addresses all groups have.
   let addressCount: Int
   /// Whether any group needs a majority.
@@ -19,6 +17,9 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
   let pacing: Duration
   /// Whether this node takes part in no group, and has a vote at most.
   let servesNothing: Bool
+  /// How long stalls can make the timeout.
+  let longestTimeout: Duration
+  let longestRideThrough: Duration
 
   init(_ settings: ClusterSettings, fingerprint: UInt64) {
     members = Members(settings)
@@ -26,10 +27,11 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
     groups = Dictionary(positions, uniquingKeysWith: { first, _ in first })
     clusterID = settings.clusterID
     self.fingerprint = fingerprint
-    addressLifetime = settings.addressLifetime
     addressCount = settings.addressCount
     hasQuorum = settings.hasQuorum
     pacing = settings.pacing
     servesNothing = !settings.serves(settings.here)
+    longestTimeout = AdaptiveTimeout.limit(of: settings)
+    longestRideThrough = settings.groups.reduce(.zero) { max($0, $1.rideThrough) }
   }
 }

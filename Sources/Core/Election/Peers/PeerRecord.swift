@@ -12,6 +12,8 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   private(set) var answered: Instant?
   /// Since when it has served as master, by this node's clock, as far as it has ever said so.
   private(set) var masterSince: Instant?
+  /// When it began to say that it goes first; nil while it does not.
+  private(set) var resumesSince: Instant?
   /// The fingerprint of the configuration under which it last spoke of the group in its present incarnation.
   private var spokenUnder: UInt64?
   /// Whether its agent restarted since it was last seen to be master.
@@ -91,6 +93,7 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     if new.masterSince != record?.masterSince { self.masterSince = masterSince ?? self.masterSince }
     // The cause of its refusal is gone.
     if new.isEligible, record?.isEligible == false { refusedUntil = nil }
+    resumesSince = new.resumes == nil ? nil : record?.resumes == nil ? said : resumesSince
     record = new
     if new.state == .master { hasRestarted = false }
   }

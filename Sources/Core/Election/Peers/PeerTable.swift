@@ -53,6 +53,11 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     members(of: settings, context).filter { !context.peers[$0].isAlive }
   }
 
+  /// When a member that is still silent was last declared dead.
+  func latestSilence(in settings: GroupSettings, _ context: Context) -> Instant? {
+    indices.lazy.compactMap { settings.priorities[$0] == nil ? nil : context.peers[$0].silentSince }.max()
+  }
+
   /// The rank of a node; nil when it is not alive, has not reported, or is ineligible.
   func eligibleRank(of node: Int, _ context: Context) -> Rank? {
     guard let record = report(of: node, context), record.isEligible else { return nil }
@@ -92,6 +97,9 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
   }
 
+  /// Those of them whose gate is open.
+  func servingMasters(_ context: Context) -> [Int] { masters(context).filter { peers[$0].record?.isFenced != true } }
+
   /// The one of some nodes that reports the highest term.
   func newest(of nodes: [Int]) -> Int? { nodes.max { peers[$0].record?.term ?? 0 < peers[$1].record?.term ?? 0 } }
 
@@ -112,6 +120,21 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
       if peers[node].record?.state == .master, peers[node].record?.term ?? 0 >= term { return true }
     }
     return false
+  }
+
+  /// Whether another node is master, or a live node hears one that has not been heard here yet.
+  func knowsOtherMaster(of settings: GroupSettings, _ context: Context) -> Bool {
+    // A witness speaks seldom, so what it has heard may be long over.
+    knowsOtherMaster(among: liveMembers(of: settings, context), context)
+  }
+
+  func knowsOtherMaster(among nodes: [Int], _ context: Context) -> Bool {
+    nodes.contains { report(of: $0, context).map { $0.state == .master || $0.hearsMaster } ?? false }
+  }
+
+  /// Whether a live node is master by a manual handover.
+  func hasChosenMaster(_ context: Context) -> Bool {
+    indices.contains { peers[$0].record?.lastingSince != nil && context.peers[$0].isAlive }
   }
 
   /// The highest term that live nodes report which neither are master nor hear another one.

@@ -118,7 +118,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   ) {
     if isActive {
       role = presentRole(health)
-      if isHolding, role == .primary, memory.tenure != nil { memory.hasServed = true }
+      if isHolding, role == .primary, memory.tenure != nil { (memory.hasServed, memory.isUnproven) = (true, false) }
       if marks, isAnswering != nil { reviewMark(in: group, isHolding: isHolding, peers, context, &outbox) }
     }
     if memory != kept { outbox.effects.append(.keepRole(group: id, memory)) }
@@ -191,9 +191,10 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     outbox.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
   }
 
-  /// Whether this server was a replica, and has restarted as primary beside one that serves.
+  /// Whether this server has turned up as a primary beside one that serves, by a restart or at first sight.
   private func isImpostor(beside node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
-    guard memory.isRoleByRestart, memory.tenure != nil, let report = peers.report(of: node, context),
+    guard memory.isRoleByRestart || memory.isUnproven, memory.tenure != nil,
+      let report = peers.report(of: node, context),
       report.state == .master, let theirs = report.role, theirs.role == .primary, theirs.supersededBy == nil
     else { return false }
     return record(to: context.names[node])?.proof(over: theirs) == nil

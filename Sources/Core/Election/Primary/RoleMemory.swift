@@ -22,6 +22,8 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   /// Whether a restart, and no decision, gave the server its present role: a replica's as primary, or that of a primary
   /// with writes of its own as replica.
   package var isRoleByRestart = false
+  /// Whether the server was a primary when this node first saw it, and has not had the VIPs since.
+  package var isUnproven: Bool = false
   /// Redis' history before the last restart in the present tenure.
   var formerHistory: RoleEvidence.History?
 
@@ -41,11 +43,12 @@ package struct RoleMemory: Hashable, Codable, Sendable {
         isRoleByRestart = evidence.keepsOwnWrites && !evidence.isSameInstance(as: earlier)
       }
       (tenure, isForced, superseded, supersededBy) = (nil, false, [:], nil)
-      (hasServed, formerHistory) = (false, nil)
+      (hasServed, isUnproven, formerHistory) = (false, false, nil)
     } else if isPromotion {
       begin(fresh, isForced: false)
     } else if tenure == nil {
-      (tenure, isRoleByRestart) = (fresh, earlier?.role == .replica)
+      // A probe without evidence cannot tell a replica from a failure, so its first success may be a promotion.
+      (tenure, isRoleByRestart, isUnproven) = (fresh, earlier?.role == .replica, earlier == nil && evidence != nil)
     } else if let history = earlier?.history, history != last?.history {
       formerHistory = history
     }
@@ -60,6 +63,6 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   /// Begins a tenure after all that are known.
   mutating func begin(_ fresh: UInt32, isForced: Bool) {
     (tenure, self.isForced, superseded, supersededBy) = (fresh, isForced, known, nil)
-    (hasServed, isRoleByRestart, formerHistory) = (false, false, nil)
+    (hasServed, isRoleByRestart, isUnproven, formerHistory) = (false, false, false, nil)
   }
 }

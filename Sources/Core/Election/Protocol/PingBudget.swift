@@ -10,6 +10,8 @@ struct PingBudget: Hashable, Codable, Sendable {
   private var scouts: [WireID] = []
   private var nextSlot = Instant(nanoseconds: .min)
   private var latency: Duration = .zero
+  /// How long the first answer of a node took that has never been heard, so that no round trip to it is known.
+  private var firstAnswer: Duration = .zero
   /// When an echo was last answered for any group, and when that last blocked a takeover.
   private(set) var echoedAt: Instant?
   private(set) var blockedAt: Instant?
@@ -45,12 +47,17 @@ struct PingBudget: Hashable, Codable, Sendable {
     if isBlocking { blockedAt = now }
   }
 
-  /// Records that an echo request has just been sent to a suspect master.
-  mutating func expectEcho(_ context: Context) { echoDue = context.now + context.roundTrip * 5 / 4 }
+  /// Records that an echo request has just been sent to a suspect or unheard master.
+  ///
+  /// - Parameter resolution: The time from the first question to the answer by ARP or neighbour discovery.
+  mutating func expectEcho(after resolution: Duration, _ context: Context) {
+    firstAnswer = context.suspects.isEmpty ? min(resolution, context.timing.detectionTime()) : .zero
+    echoDue = context.now + max(context.roundTrip, firstAnswer) * 5 / 4
+  }
 
   /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since
   /// the reply to an earlier request answers the latest question.
   func timeout(_ context: Context) -> Duration {
-    max(Timing.pingTimeout, context.roundTrip * 3, min(latency * 3, context.timing.detectionTime()))
+    max(Timing.pingTimeout, max(context.roundTrip, firstAnswer) * 3, min(latency * 3, context.timing.detectionTime()))
   }
 }

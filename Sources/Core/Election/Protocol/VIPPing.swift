@@ -65,7 +65,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   mutating func hear(_ answer: VIPAnswer, _ context: Context, _ budget: inout PingBudget) {
     guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
     let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)
-    if stage == .early, answers[index].resolved == nil { budget.expectEcho(context) }
+    if stage == .early, answers[index].resolved == nil { budget.expectEcho(after: context.now - startedAt, context) }
     answers[index].resolved = max(answers[index].resolved ?? asked, asked)
     guard answer.kind == .echoed else { return }
     answers[index].echoed = max(answers[index].echoed ?? asked, asked)

@@ -19,7 +19,7 @@ extension Node {
   private var isIdle: Bool { settingsIndex.servesNothing && !lease.isRunning && sessions.allSatisfy(\.isTwoWay) }
 
   /// The longest time between two of this node's heartbeats that its peers reckon with.
-  var rhythm: Duration { max(timing.interval, isIdle ? Timing.demandInterval : .zero) }
+  var rhythm: Duration { max(leaseTiming.interval, isIdle ? Timing.demandInterval : .zero) }
 
   /// The time between two of its regular heartbeats. With a timeout, that is shorter.
   var pace: Duration { max(sendingInterval, isIdle ? Timing.demandInterval : .zero) }
@@ -32,7 +32,7 @@ extension Node {
     guard session.isOnDemand, session.isTwoWay, !session.isChallenged(at: now), schedule.repeats == 0,
       let spokenAt = session.spokenAt, now + pace <= spokenAt + Timing.demandInterval
     else { return false }
-    return !counters.contains(.needsGrants) || !needsVote(of: session)
+    return !awaitsEchoes && (!counters.contains(.needsGrants) || !needsVote(of: session))
   }
 
   /// Whether a master needs a voter's answer to each heartbeat: not where those that are heard anyway are a majority

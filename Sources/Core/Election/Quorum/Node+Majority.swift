@@ -47,7 +47,7 @@ extension Node {
       counters.contains(.needsGrants) ? grantedUntil(at: turn.now).map { min($0, lease.ends ?? $0) } : lease.ends
     guard let end = end ?? (isNew ? turn.now : nil), lease.quorumEnds.map({ $0 < end }) ?? true else { return }
     lease.renew(.quorum, until: end)
-    if isNew || end >= quorumState.sentAt + timing.heldLease { quorumState.askAt = nil }
+    if isNew || end >= quorumState.sentAt + leaseTiming.heldLease { quorumState.askAt = nil }
     turn.outbox.effects.append(isNew ? .beginLease(.quorum, until: end) : .renewLease(.quorum, until: end))
   }
 
@@ -86,7 +86,7 @@ extension Node {
     var missing = (needed ?? settings.majority) - (support.nodes.contains(settings.here) ? 1 : 0)
     for hearer in hearers where support.nodes.contains(hearer.node) {
       missing -= 1
-      if missing == 0 { return hearer.heardUs + timing.heldLease }
+      if missing == 0 { return hearer.heardUs + leaseTiming.heldLease }
     }
     return nil
   }
@@ -100,7 +100,7 @@ extension Node {
     if support.nodes.contains(settings.here) { return end }
     // A node that has just started has no vote of its own.
     let other = hearers.first { support.nodes.contains($0.node) }
-    return other.map { min($0.heardUs + timing.heldLease, end) }
+    return other.map { min($0.heardUs + leaseTiming.heldLease, end) }
   }
 
   private typealias Hearer = (node: Int, heardUs: Instant)
@@ -146,7 +146,7 @@ extension Node {
   /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The
   /// voters' files may not have them.
   private mutating func dropUnsupported(_ turn: inout Turn) {
-    guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, timing.heldLease / 8) else { return }
+    guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, leaseTiming.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)
     let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
     guard ending.count < supports.count else { return }
@@ -162,7 +162,7 @@ extension Node {
   /// - Parameter support: The group's votes, if the reason concerns one group.
   func noMajority(at now: Instant, _ support: Support? = nil) -> Reason {
     let missing = sessions.filter {
-      ($0.heardUs ?? .init(nanoseconds: 0)) + timing.heldLease <= now || support?.nodes.contains($0.node) == false
+      ($0.heardUs ?? .init(nanoseconds: 0)) + leaseTiming.heldLease <= now || support?.nodes.contains($0.node) == false
     }
     let names = (missing.map(\.node) + (quorumState.hasOtherVoters(settingsIndex.members) ? [settings.here] : [])).map {
       settingsIndex.members.names[$0]

@@ -68,7 +68,7 @@ extension VoteStatus {
     guard context.peers[node].isTwoWay else { return .silent }
     guard let record = peers[node].record, record.votes else { return .unaware }
     guard record.grants, let heardUs = quorum.answered[node] else { return .withheld }
-    let end: Instant = heardUs + context.timing.heldLease
+    let end: Instant = heardUs + quorum.voteTiming.timing.heldLease
     return .granted(until: context.now < end ? end : nil)
   }
 }

@@ -51,7 +51,7 @@ extension Node {
     // An arbiter that is too slow in any case is not asked ever earlier: holding its vote delays a failover.
     let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
     return VoteTiming(
-      timing: timing,
+      timing: leaseTiming,
       interval: sendingInterval,
       shortestInterval: reportingTime * 4,
       roundTrip: sessions.reduce(.zero) { $1.isAlive ? max($0, $1.longestRoundTrip) : $0 },

@@ -180,7 +180,7 @@ struct Voting: Hashable, Codable, Sendable {
   /// earlier request, it may have promised to another node since.
   func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
     // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
-    let lease: Duration = context.timing.heldLease
+    let lease: Duration = quorum.voteTiming.timing.heldLease
     let oldest: Instant = context.now - quorum.voteTiming.oldestVote
     let latest: Instant = max(start, oldest, quorum.quorumLeaseEnds.map { $0 - lease } ?? start)
     let heard: [Int] = peers.indices.filter { context.peers[$0].isTwoWay }

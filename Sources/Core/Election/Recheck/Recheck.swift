@@ -43,7 +43,7 @@ struct Recheck: Hashable, Codable, Sendable {
   private var round: UInt32 = 0
   /// When a weighted probe last failed on decisive evidence.
   private var crashedAt: Instant?
-  /// Whether this node has been an unhealthy master without a successor, since its probes last passed.
+  /// Whether this node has been an unhealthy master without a healthy successor, since its probes last passed.
   var hasWaited: Bool = false
 
   /// How long the master of a crashed service waits for the results, beside two round trips.

@@ -72,6 +72,9 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// When we sent the last heartbeat that the peer has heard in its present incarnation, as far as it has said so as a
   /// voter.
   package private(set) var heardUs: Instant?
+  /// The same whether or not it has a vote for us.
+  private(set) var echoed: Instant?
+  var traffic = TrafficWatch()
   /// The peer's clock as seen from ours; nil before it was heard.
   private var clockLead: ClockLead?
 
@@ -200,7 +203,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     bootID = newBootID
     lastReported = .min
     admission = Admission()
-    (clockLead, heardUs) = (nil, nil)
+    (clockLead, heardUs, echoed) = (nil, nil, nil)
     report?.writtenAt = .min
     for index in paths.indices { paths[index].peerRestarted() }
   }
@@ -218,14 +221,15 @@ package struct PeerSession: Hashable, Codable, Sendable {
       && (isAlive || !clockLead.isOlder(heartbeat, than: timing.lease, at: now))
   }
 
-  /// For how long this host has stood still, if a heartbeat of the known incarnation shows that it was for longer than
-  /// a lease: the peer's clock has leapt ahead of ours, which no delay can do.
-  func standstill(shownBy heartbeat: Heartbeat, lease: Duration, at now: Instant) -> Duration? {
-    guard heartbeat.bootID == bootID, let span = clockLead?.standstill(shownBy: heartbeat, at: now), span > lease else {
-      return nil
-    }
-    return span
+  /// For how long at least this host has stood still, if a heartbeat of the known incarnation shows that: the peer's
+  /// clock has leapt ahead of ours, which no delay can do.
+  func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration? {
+    guard heartbeat.bootID == bootID, let span = clockLead?.standstill(shownBy: heartbeat, at: now) else { return nil }
+    return span > Timing.catchUp ? span : nil
   }
+
+  /// How far our clock is ahead of the peer's, at most.
+  var lead: Duration? { clockLead?.least }
 
   /// By which share the peer's clock runs faster than ours; nil while that cannot be told.
   package var clockDrift: Double? { clockLead?.rates?.drift }
@@ -274,8 +278,10 @@ package struct PeerSession: Hashable, Codable, Sendable {
     if let lastHeard, now - lastHeard > Absence.shortest { lastGap = Absence(length: now - lastHeard, until: now) }
     liveness = .alive(lastHeard: now)
     clockLead = ClockLead(after: clockLead, heartbeat, isAnswer: heartbeat.receiverBootID == ownBootID, at: now)
-    if heartbeat.receiverBootID == ownBootID, heartbeat.echo != 0, !heartbeat.flags.contains(.withholds) {
-      heardUs = max(heardUs ?? .init(nanoseconds: 0), Instant(nanoseconds: heartbeat.echo))
+    if heartbeat.receiverBootID == ownBootID, heartbeat.echo != 0 {
+      let echo = Instant(nanoseconds: heartbeat.echo)
+      echoed = max(echoed ?? echo, echo)
+      if !heartbeat.flags.contains(.withholds) { heardUs = max(heardUs ?? echo, echo) }
     }
     if !heartbeat.groups.isEmpty { lastReported = max(lastReported, heartbeat.sentAt) }
     // Paths differ in delay: an older heartbeat never overrules a newer one.

@@ -20,6 +20,13 @@ package struct PeerStatus: Hashable, Sendable {
   var knowsRechecks: Bool { knowsRideThrough }
   /// Whether its version probes afresh for any failure, and takes a group while all nodes are unhealthy.
   let knowsSharedFailures: Bool
+  /// Whether its version lets the last master resume, yields as a stand-in, and carries a manual handover. That came
+  /// with the same release.
+  var knowsIncumbency: Bool { knowsSharedFailures }
+  /// When it was declared dead for its silence.
+  let silentSince: Instant?
+  /// Whether this host received any frame during its last silence; nil if that is not known.
+  let hadTraffic: Bool?
   /// The evidence for its death, if it was alive before.
   package let death: Death?
 
@@ -37,10 +44,12 @@ package struct PeerStatus: Hashable, Sendable {
     knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
     knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
     knowsSharedFailures = session.report.map { $0.version >= Version(0, 4, 0) } ?? false
+    hadTraffic = session.traffic.hasReceived
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
-      self.death = nil
+      (self.death, silentSince) = (nil, nil)
       return
     }
+    silentSince = if case .silence = death { since } else { nil }
     self.death =
       switch death {
       case .silence(let challenges): .silence(since - lastHeard, challenges: challenges)
@@ -52,6 +61,7 @@ package struct PeerStatus: Hashable, Sendable {
   private init() {
     (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
     (knowsDrains, knowsRideThrough, knowsSharedFailures) = (false, false, false)
+    (silentSince, hadTraffic) = (nil, nil)
   }
 
   /// The placeholder for this node, which has no session with itself.

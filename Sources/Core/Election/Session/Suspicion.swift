@@ -139,7 +139,7 @@ extension PeerSession {
         return .dead(silence: silence, challenges: suspicion.challengesSent)
       }
       suspicion.challengesSent += 1
-      suspicion.nextChallenge = now + timing.challengeSpacing
+      suspicion.nextChallenge = now + timing.challengeSpacing(failure: challengeFailure)
       if suspicion.enoughSince == nil,
         suspicion.challengesSent >= Timing.challengesNeeded(failure: challengeFailure)
       {

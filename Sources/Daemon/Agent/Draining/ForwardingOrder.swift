@@ -28,7 +28,7 @@ struct ForwardingOrder: Sendable {
 
   /// - Parameters:
   ///   - group: Nil when a reload has removed it.
-  ///   - hasConnections: Whether this host has live connections, from a drain of its own or from before a hiccup.
+  ///   - hasConnections: Whether this host has live connections, as master, from a drain or from before a hiccup.
   ///   - responders: The nodes whose version answers a `TransitProbe`.
   init(
     _ forwarding: Forwarding,

@@ -136,7 +136,7 @@ final class HostDrains: HostService {
       settings: driver.settings,
       ports: ports,
       // Any other sockets are leftovers.
-      hasConnections: isAwaited || !draining.isDisjoint(with: forwarding.addresses),
+      hasConnections: isAwaited || driver.holds(request.group) || !draining.isDisjoint(with: forwarding.addresses),
       responders: Set(responders.map { driver.settings.nodes[$0.node].name })
     )
     forwarder.forward(order, operation: request.operation, for: driver.bound)

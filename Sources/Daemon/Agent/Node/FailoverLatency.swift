@@ -41,7 +41,7 @@ struct FailoverLatency: Sendable {
   private mutating func note(_ step: RideThroughStep, of group: WireID) {
     switch step {
     case .began: provisional[group] = []
-    case .returned: provisional[group] = nil
+    case .returned, .cutOff: provisional[group] = nil
     case .final: for span in provisional.removeValue(forKey: group) ?? [] { failovers.note(span) }
     }
   }

@@ -74,16 +74,17 @@ final class HostEffects {
     defer { providers.follow(effect, for: driver) }
     defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {
-    // The runner keeps the one, and the driver answers the other.
-    case .limit, .answer: break
-    // `NodeEffects` does these, for a witness too.
-    case .send, .keepTerm, .keepMasterTerm, .keepRole, .keepManual, .keepInterval, .keepVoters, .keepMaintenance: break
+    // The runner keeps the limit, and the driver answers. `NodeEffects` does the rest, for a witness too.
+    case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepManual, .keepInterval, .keepVoters,
+      .keepMaintenance, .keepHandover, .keepIncumbency:
+      break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
     case .beat(let until, let isHolding): return beat(until: until, isHolding: isHolding, for: driver)
     case .beginLease(let kind, let until): return lease.begin(kind, until: until)
     case .renewLease(let kind, let until): return lease.renew(kind, until: until)
     case .openGate(let addresses, let until): return lease.open(addresses, until: until)
+    case .retimeGate(let timing): return lease.retime(timing, until: driver.leaseEnds)
     case .closeGate(let addresses): lease.close(addresses)
     case .drainGate(let addresses, _): return lease.drain(addresses)
     case .drainAddresses(let group, let operation, let addresses):
@@ -93,6 +94,7 @@ final class HostEffects {
       drains.count(addresses, (group, operation), for: driver)
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
+    case .countFrames(let interfaces): countFrames(on: interfaces, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
     case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)
@@ -134,6 +136,12 @@ final class HostEffects {
       lease.leave(isClean: network.present.isEmpty)
     }
     return nil
+  }
+
+  private func countFrames(on interfaces: Set<String>, for driver: NodeDriver) {
+    kernel.countFrames(on: interfaces) { [bound = driver.bound] count in
+      bound.execute { $0.handle(.framesCounted(count)) }
+    }
   }
 
   func readPending(into driver: NodeDriver) {

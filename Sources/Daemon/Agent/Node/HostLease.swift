@@ -96,10 +96,11 @@ final class HostLease {
     }
   }
 
-  /// Lets only TCP through for addresses that are open; nil when that was done.
+  /// Lets only TCP through, also for addresses that a lapse has closed; nil when that was done.
   func drain(_ addresses: [VirtualAddress]) -> LeaseLoss? {
     guard gate != nil else { return .refused("a drain needs the lease gate") }
-    let open: [VirtualAddress] = addresses.filter(held.contains)
+    let open: [VirtualAddress] = addresses.filter(guarded.contains)
+    held.formUnion(open)
     draining.formUnion(open)
     guard let end = ends.node else { return .expired }
     // A gate that another program has removed stops nothing, so it is put back before the successor gets the addresses.
@@ -130,14 +131,24 @@ final class HostLease {
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func reconfigure(_ addresses: GuardedAddresses, until: Instant?) -> LeaseLoss? {
     let loss: LeaseLoss? = until.flatMap { beginFirstQuorumLease(for: addresses, until: $0) }
-    let hasTimeouts: Bool = configured.timeouts != nil
+    let timeouts: RenewalTimeouts? = configured.timeouts
     // A drain may be under way, or about to begin, under the former configuration.
     let mayDrain: Bool = configured.mayDrain || addresses.mayDrain
     configured = addresses
     configured.mayDrain = mayDrain
-    if !hasTimeouts { configured.timeouts = nil }
+    // They follow the lease in force, which `retime` tells.
+    configured.timeouts = timeouts
     others = gate.map(OtherGates.init)
     return guardAnew(until: until) ?? loss
+  }
+
+  /// Has packets renew a lease of another length.
+  ///
+  /// - Parameter until: When the running lease ends; nil when nothing is held.
+  func retime(_ timing: Timing, until: Instant?) -> LeaseLoss? {
+    guard configured.timeouts != nil else { return nil }
+    configured.timeouts = RenewalTimeouts(longest: timing.gateTime, tick: LeaseGate.tick)
+    return guardAnew(until: until)
   }
 
   /// Keeps what is held open between the new rules, which ask for a quorum lease, and the node's beginning one. It ends

@@ -29,6 +29,7 @@ final class Kernel: Sendable {
 
   private let services = Mutex(KnownServices())
   private let counting: ServiceCounting
+  /// Started when it is first needed.
   private let reader = NIOThreadPool(numberOfThreads: 1)
 
   private struct KnownServices: Sendable {
@@ -301,12 +302,18 @@ final class Kernel: Sendable {
 
   /// Reads the IPVS counters. The completion runs on a thread that may block.
   func serviceCounters(_ completion: @escaping @Sendable (Result<[ServiceCounters], SystemError>) -> Void) {
-    // Only a host with services has this thread.
     reader.start()
     reader.submit { [self] _ in
       let known = services.withLock { $0.groups }.flatMap(\.services)
       completion(Result { () throws(SystemError) in try counting.counters(of: Set(known.map(\.traffic))) })
     }
+  }
+
+  /// Counts the frames that some interfaces have received, without holding up a takeover. The completion gets nil if
+  /// the kernel does not say, on a thread that may block.
+  func countFrames(on interfaces: Set<String>, _ completion: @escaping @Sendable (UInt64?) -> Void) {
+    reader.start()
+    reader.submit { _ in completion(FrameCounters.received(on: interfaces)) }
   }
 
   // MARK: On the calling thread

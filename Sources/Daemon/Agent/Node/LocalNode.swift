@@ -193,12 +193,20 @@ struct NodeHandle: NodeAccess {
 
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) { node.execute { completion($0.snapshot) } }
 
+  func noteDrill(for span: Duration?) {
+    node.execute { $0.driver.handle(.drill(until: span.map { BootClock.now + $0 })) }
+  }
+
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) {
     node.execute { $0.driver.capture(completion) }
   }
 
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void) {
     node.execute { $0.driver.handover(of: group, to: target, isForced: isForced, answer: answer) }
+  }
+
+  func resumeFailback(of group: String) {
+    node.execute { $0.driver.handle(.endManualHandover(group: WireID(name: group))) }
   }
 
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void) {

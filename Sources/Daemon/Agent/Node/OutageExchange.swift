@@ -65,7 +65,7 @@ final class OutageExchange {
       isServedElsewhere: { driver.isServedElsewhere(WireID(name: $0)) },
       health: { driver.health(of: WireID(name: $0)) }
     )
-    if !ledger.found.isEmpty || !ledger.unrouted.isEmpty { setTimer(for: driver) }
+    if !ledger.found.isEmpty || !ledger.unrouted.isEmpty || ledger.hasDoubts { setTimer(for: driver) }
   }
 
   func note(routed families: Set<IPAddress.Family>, for driver: NodeDriver) {
@@ -140,6 +140,8 @@ final class OutageExchange {
       return driver.holds(id) && driver.settings(of: id)?.delivery.isAnycast == true
     }
     review(shared, for: driver)
+    ledger.confirm(unless: driver.mayBeCutOff)
+    if ledger.hasDoubts { setTimer(for: driver) }
     publish(for: driver)
     for peer in driver.settings.peers {
       // Heartbeats that are full of groups would never have room.

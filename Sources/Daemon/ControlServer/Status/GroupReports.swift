@@ -59,6 +59,7 @@ extension Snapshot {
       HandoverOnlyReport(nodes: $0.nodes, differing: $0.differing, unaware: $0.unaware)
     }
     report.drainMilliseconds = (group.settings.delivery.drainOrOverlap ?? .zero).nanoseconds / 1_000_000
+    report.manualHandover = group.handoverEndsAt.map { GroupReport.ManualHandover(failbackTo: settings.nodes[$0].name) }
     report.rideThrough = rideThrough(of: group)
     report.primaries = group.primaries?.primaries.map { settings.nodes[$0].name }
     report.primaryConflict = group.primaries?.isCritical

@@ -37,7 +37,9 @@ struct HostAccount {
       Int($0.id)
     }
     let lateness: Duration? = session == nil ? snapshot.node.host.worstLateness : host?.worstLateness
-    let lease: Duration = (session?.timing ?? snapshot.settings.timing).heldLease
+    let timeout: Duration = session?.timing.lease ?? snapshot.node.timeout.length
+    let lease: Duration = timeout.scaled(by: 1 - Timing.drift)
+    if session == nil || session?.report != nil { report.timeoutMilliseconds = TimeoutReport.rounded(timeout) }
     report.lateness = lateness.map {
       LatenessReport(worst: $0, tolerated: max(lease - snapshot.settings.interval, .zero))
     }

@@ -60,8 +60,13 @@ extension StatsReport {
       services: services
     )
     rideThroughs = status.groups.filter { $0.rideThrough != nil }.map { group in
-      let count: (returned: UInt64, final: UInt64) = tally.rideThroughs[group.name] ?? (0, 0)
-      return RideThroughStats(group: group.name, returned: count.returned, final: count.final)
+      let count: Tally.Outcomes? = tally.rideThroughs[group.name]
+      return RideThroughStats(
+        group: group.name,
+        returned: count?.returned ?? 0,
+        cutOff: count?.cutOff ?? 0,
+        final: count?.final ?? 0
+      )
     }
   }
 }

@@ -90,13 +90,22 @@ package struct Snapshot: Sendable {
     )
   }
 
+  var timeout: TimeoutReport {
+    var report = TimeoutReport(node.timeout.length, shortest: node.timeout.shortest)
+    guard let stall: Stall = node.timeout.cause else { return report }
+    report.cause = stall.sentence
+    report.causeKind = TimeoutReport.CauseKind(rawValue: stall.word)
+    report.until = wallClock(stall.end + AdaptiveTimeout.memory)
+    return report
+  }
+
   private var lease: LeaseReport {
     LeaseReport(
       remainingMilliseconds: node.leaseEnds.map(milliseconds),
       gate: gate.report,
       gateProblem: gate.problem,
       renewalProblem: renewalProblem,
-      addressLifetimeSeconds: Int(settings.addressLifetime.valid.components.seconds),
+      addressLifetimeSeconds: Int(node.addressLifetime.valid.components.seconds),
       guardian: guardian.map(Int.init),
       agent: Int(getpid()),
       timesLate: node.timesLate

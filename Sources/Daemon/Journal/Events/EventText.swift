@@ -35,6 +35,7 @@ extension Event {
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
     case .probeWeighs: .info
+    case .timeoutChanged(let timeout): timeout.cause == nil ? .info : .notice
     case .movePending(_, let move): move == nil ? .info : .warning
     case .rideThrough(_, _, let step): step == .final(.barred) ? .warning : .notice
     case .primary(_, let news): news.level
@@ -66,7 +67,7 @@ extension Event {
     case .primary(let group, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
-      .stoodStill, .leaseLost, .reconfigured, .defect:
+      .stoodStill, .timeoutChanged, .leaseLost, .reconfigured, .defect:
       nil
     case .damped(let group, _, _): group
     }
@@ -94,6 +95,7 @@ extension Event {
     case .linkChanged: "link"
     case .maintenance: "maintenance"
     case .late, .stoodStill: "late"
+    case .timeoutChanged: "timeout"
     case .leaseLost: "lease"
     case .damped: "lapse"
     case .arbiterDisputed: "arbiter"
@@ -158,6 +160,7 @@ extension Event {
     case .late(let lateness): "the agent woke up \(lateness.readable) late"
     case .stoodStill(let span, let node):
       "this host and its clock were paused for \(span.readable) (VM pause or suspend), according to the clock of \(node)"
+    case .timeoutChanged(let timeout): timeout.sentence
     case .leaseLost(let loss): loss.sentence
     case .damped(let group, let losses, let time):
       "\(group): lost \(losses) times in a row, so failback waits until this node has been well for \(time.readable)"
@@ -224,6 +227,7 @@ extension Event {
     case .late(let lateness): ["latenessMicroseconds": "\(lateness.nanoseconds / 1000)"]
     case .stoodStill(let span, let node):
       ["latenessMicroseconds": "\(span.nanoseconds / 1000)", "node": node]
+    case .timeoutChanged(let timeout): timeout.fields
     case .leaseLost(.expired): ["cause": "expired"]
     case .leaseLost(.quorumExpired): ["cause": "mandate"]
     case .leaseLost(.refused(let cause)): ["cause": cause]

@@ -12,6 +12,8 @@ extension RideThroughStep {
     case .returned(let time):
       "hiccup ridden through: \(node) has the group back\(time.map { " after \($0.readable)" } ?? ""), "
         + "and its connections go on"
+    case .cutOff(let time):
+      "this node was cut off, and stood in for \(time.readable) where no client could reach it; \(node) has served all along"
     case .final(let cause): "the failover is final: \(cause.sentence(about: node))"
     }
   }
@@ -23,6 +25,7 @@ extension RideThroughStep {
     case .returned(nil): ["node": node, "phase": "returned"]
     case .returned(let time?):
       ["node": node, "phase": "returned", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
+    case .cutOff(let time): ["node": node, "phase": "cut-off", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
     case .final(let cause): ["node": node, "phase": "final", "cause": cause.rawValue]
     }
   }
@@ -36,8 +39,8 @@ extension RideThroughStep.Cause {
     case .moved: "this node has let go of the group, or is in maintenance"
     case .reloaded: "a reload has changed the group"
     case .barred:
-      "\(node) has had more than \(HiccupLimit.mostReturns) hiccups within \(HiccupLimit.window.readable), "
-        + "and does not preempt until it has had none for \(HiccupLimit.probation.readable)"
+      "the agent on \(node) has died \(CrashLimit.deaths) times within \(CrashLimit.window.readable), "
+        + "and does not preempt until it has run for that long"
     }
   }
 }

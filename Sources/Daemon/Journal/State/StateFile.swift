@@ -4,6 +4,7 @@
 import Base
 import ConfigFile
 import Control
+import Election
 import FoundationEssentials
 import Glibc
 import Logging
@@ -15,6 +16,10 @@ package struct StateFile: Codable, Equatable {
   var terms: [String: UInt64] = [:]
   /// The last term in which this node was master, by group name.
   var masterTerms: [String: UInt64]?
+  /// The manual handovers by which this node has groups, by group name.
+  var handovers: [String: Handover]?
+  /// The groups that this node has, by name.
+  var incumbencies: [String: Incumbency]?
   var isInMaintenance = false
   /// When maintenance ends, by the wall clock: the boot clock does not outlive the host's boot.
   var maintenanceUntil: Timestamp?
@@ -43,6 +48,11 @@ package struct StateFile: Codable, Equatable {
     package var address: String
     package var prefixLength: Int
     package var interface: String
+  }
+
+  struct Handover: Codable, Hashable {
+    var term: UInt64
+    var priorities: UInt64
   }
 
   /// An agent, and the boot of its host: the same file may be on two hosts, of which one is a copy.

@@ -56,6 +56,8 @@ package final class StateStore: Sendable {
       state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.handoverOnly = state.file.handoverOnly?.filter { names.contains($0.key) }
       state.file.masterTerms = state.file.masterTerms?.filter { names.contains($0.key) }
+      state.file.handovers = state.file.handovers?.filter { names.contains($0.key) }
+      state.file.incumbencies = state.file.incumbencies?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
       state.lastServed.configure(
         local: settings.node.name,
@@ -81,6 +83,26 @@ package final class StateStore: Sendable {
       guard let name = state.groups[group] else { return false }
       if state.file.masterTerms == nil { state.file.masterTerms = [:] }
       return state.file.masterTerms?.updateValue(term, forKey: name) != term
+    }
+  }
+
+  /// Keeps the manual handover by which this node has a group.
+  package func keepHandover(_ handover: LastingHandover?, of group: WireID) {
+    change(at: .afterMoves) { state in
+      guard let name = state.groups[group] else { return false }
+      var all: [String: StateFile.Handover] = state.file.handovers ?? [:]
+      all[name] = handover.map { StateFile.Handover(term: $0.term, priorities: $0.priorities) }
+      return exchange(&state.file.handovers, with: all) != all
+    }
+  }
+
+  /// Keeps whether this node has a group.
+  package func keepIncumbency(_ incumbency: Incumbency?, of group: WireID) {
+    change(at: .afterMoves) { state in
+      guard let name = state.groups[group] else { return false }
+      var all: [String: Incumbency] = state.file.incumbencies ?? [:]
+      all[name] = incumbency
+      return exchange(&state.file.incumbencies, with: all) != all
     }
   }
 
@@ -113,9 +135,9 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Keeps the longest interval by which a node is known to live.
+  /// Keeps the longest interval by which a node is known to live. That node's lease is about to grow.
   package func keepInterval(_ interval: Duration) {
-    change(at: .soon) { state in
+    change(at: .now) { state in
       state.file.longestIntervalMicroseconds = interval.nanoseconds / 1000
       return true
     }
@@ -208,6 +230,10 @@ extension StateFile {
       voters: voters.map(Set.init)
     )
     for (group, term) in masterTerms ?? [:] { memory.masterTerms[WireID(name: group)] = term }
+    for (group, incumbency) in incumbencies ?? [:] { memory.incumbencies[WireID(name: group)] = incumbency }
+    for (group, stored) in handovers ?? [:] {
+      memory.handovers[WireID(name: group)] = LastingHandover(term: stored.term, priorities: stored.priorities)
+    }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
     for (group, list) in handoverOnly ?? [:] { memory.manual[WireID(name: group)] = list.record }
     return memory

@@ -18,6 +18,7 @@ struct StoredRole: Codable, Equatable {
   private var supersededBy: String?
   private var served: Bool?
   private var byRestart: Bool?
+  private var unproven: Bool?
 
   init(_ memory: RoleMemory) {
     (role, instance) = (memory.last?.role.rawValue, memory.last?.instance)
@@ -28,7 +29,7 @@ struct StoredRole: Codable, Equatable {
     }
     (tenure, forced, supersededBy) = (memory.tenure, memory.isForced, memory.supersededBy)
     (known, supersedes) = (memory.known, memory.superseded)
-    (served, byRestart) = (memory.hasServed, memory.isRoleByRestart)
+    (served, byRestart, unproven) = (memory.hasServed, memory.isRoleByRestart, memory.isUnproven)
   }
 
   var memory: RoleMemory {
@@ -42,6 +43,7 @@ struct StoredRole: Codable, Equatable {
     (memory.tenure, memory.isForced, memory.supersededBy) = (tenure, forced ?? false, supersededBy)
     (memory.known, memory.superseded) = (known ?? [:], supersedes ?? [:])
     (memory.hasServed, memory.isRoleByRestart) = (served ?? false, byRestart ?? false)
+    memory.isUnproven = unproven ?? false
     return memory
   }
 }

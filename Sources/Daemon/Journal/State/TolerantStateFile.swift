@@ -12,7 +12,7 @@ struct TolerantStateFile: Decodable {
 
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
-      routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms
+      routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies
   }
 
   init(from decoder: any Decoder) throws {
@@ -46,6 +46,8 @@ struct TolerantStateFile: Decodable {
     if file.handoverOnly?.count != lists?.count { damaged.append(Field.handoverOnly.rawValue) }
     file.lastServed = take([String: LastServed.Entry].self, .lastServed, from: fields)
     file.masterTerms = take([String: UInt64].self, .masterTerms, from: fields)
+    file.incumbencies = take([String: Incumbency].self, .incumbencies, from: fields)
+    file.handovers = take([String: StateFile.Handover].self, .handovers, from: fields)
     damaged.sort()
   }
 

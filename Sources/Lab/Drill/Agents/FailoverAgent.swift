@@ -96,6 +96,11 @@ package struct ClusterPlan: Hashable, Sendable {
     self.interval = interval
   }
 
+  /// Keeps the timeout at its shortest, in whole milliseconds, so that one fault does not lengthen it for the next.
+  package mutating func fixTimeout() {
+    timeout = .milliseconds((Timing(interval: interval).lease.nanoseconds + 999_999) / 1_000_000)
+  }
+
   /// The name of a group, from 0.
   static func groupName(_ number: Int) -> String { number == 0 ? "web" : "web\(number)" }
 

@@ -145,6 +145,7 @@ struct CampaignLab {
   private mutating func settledBench() throws(DrillError) -> Bench {
     if let bench { return bench }
     var plan = ClusterPlan(interval: campaign.interval)
+    plan.fixTimeout()
     plan.probes = false
     plan.preempt = campaign.preempt
     plan.realtime = campaign.realtime

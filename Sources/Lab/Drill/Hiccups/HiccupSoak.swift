@@ -1,6 +1,7 @@
 // The hiccups that a busy machine causes by itself. Nothing is injected, and the hosts have no precedence over other programs.
 
 import Base
+import Control
 import Settings
 import Testbed
 
@@ -22,7 +23,7 @@ package struct HiccupSoak: Sendable {
     self.duration = duration
   }
 
-  /// Runs for the whole time, and narrates each hiccup.
+  /// Runs for the whole time, and narrates each hiccup and each change of a timeout.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
@@ -35,9 +36,12 @@ package struct HiccupSoak: Sendable {
     narrate("hiccups: \(connections.count) connections stay open for \(duration.readable)")
     let end: Instant = MonotonicClock.now + duration
     var (told, broken): (Set<Substring>, Int) = ([], 0)
+    var timeouts: [TimeoutReport] = []
     while MonotonicClock.now < end {
       MonotonicClock.sleep(until: min(MonotonicClock.now + Self.period, end))
-      for event in lab.rideThroughEvents.map(\.line) where told.insert(event).inserted { narrate("hiccups: \(event)") }
+      if let timeout = (try? agent.client(of: bench.alpha).status())?.timeout { timeouts.append(timeout) }
+      let events: [LoggedEvent] = lab.rideThroughEvents + bench.lab.hosts.flatMap { timeoutEvents(on: $0) }
+      for event in events.map(\.line) where told.insert(event).inserted { narrate("hiccups: \(event)") }
       guard connections.ends.count > broken else { continue }
       broken = connections.ends.count
       narrate((["hiccups: \(broken) connections are broken"] + bench.logTails(lines: 40)).joined(separator: "\n"))
@@ -54,6 +58,26 @@ package struct HiccupSoak: Sendable {
         "finished": Double(ends.finished), "broken": Double(connections.count - ends.finished),
         "riddenThrough": Double(lab.returns), "final": Double(lab.finalMoves), "terms": Double(terms),
       ]
+    )
+    return [finding] + adaptation(timeouts, changes: timeoutEvents(on: bench.alpha))
+  }
+
+  private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching("timeout") }
+
+  /// The price of patience: how often and how much later a death of alpha would have been noticed. Empty for a release
+  /// that reports no timeout.
+  private func adaptation(_ samples: [TimeoutReport], changes: [LoggedEvent]) -> [Finding] {
+    guard let shortest: Int64 = samples.first?.shortestMilliseconds else { return [] }
+    let percent: Int = samples.count(where: { $0.milliseconds > shortest }) * 100 / samples.count
+    let lengths: [Int64] = changes.compactMap { $0["timeoutMilliseconds"] }.compactMap { Int64($0) }
+    let longest: Int64 = lengths.max() ?? shortest
+    let finding = Finding(
+      subject: "alpha's timeout",
+      measured:
+        "longer than \(shortest) ms for \(percent) % of the time, at most \(longest) ms; changes: \(changes.count)",
+      budget: "",
+      passed: nil,
+      figures: ["longerPercent": Double(percent), "longest": Double(longest), "changes": Double(changes.count)]
     )
     return [finding]
   }

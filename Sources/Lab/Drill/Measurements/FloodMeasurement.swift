@@ -27,6 +27,7 @@ package struct FloodMeasurement: Sendable {
     for interval in Self.intervals {
       for realtime in [false, true] {
         var plan = ClusterPlan(interval: interval)
+        plan.fixTimeout()
         (plan.realtime, plan.probes) = (realtime, false)
         for kind in kinds {
           narrate("flood: \(kind.rawValue), heartbeats every \(interval.readable)\(realtime ? ", realtime" : "")")

@@ -50,7 +50,9 @@ package struct RenewalMeasurement: Sendable {
       """,
       to: path
     )
-    let bench: Bench = try settledBench(agent, interval, workspace)
+    var plan = ClusterPlan(interval: interval)
+    plan.fixTimeout()
+    let bench: Bench = try settledBench(agent, plan, workspace)
     defer { bench.tearDown() }
     let nft: [String] = ["ip", "netns", "exec", bench.alpha.namespace, "timeout", "20", "nft"]
     let before: Int = lostLeases(bench)
@@ -82,7 +84,7 @@ package struct RenewalMeasurement: Sendable {
     _ narrate: (String) -> Void
   ) throws(DrillError) -> Finding {
     narrate("renewal: \(name) is idle for \(duration.readable)")
-    let bench: Bench = try settledBench(agent, interval, workspace)
+    let bench: Bench = try settledBench(agent, ClusterPlan(interval: interval), workspace)
     defer { bench.tearDown() }
     let uses: [ResourceUse] = ResourceUse.measure(on: bench, for: duration)
     let parts: [String] = uses.map { "\($0.role) \(ResourceUse.hundredths($0.processorPercent)) %" }
@@ -95,10 +97,10 @@ package struct RenewalMeasurement: Sendable {
     )
   }
 
-  private func settledBench(_ agent: any FailoverAgent, _ interval: Duration, _ workspace: Workspace) throws(DrillError)
+  private func settledBench(_ agent: any FailoverAgent, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError)
     -> Bench
   {
-    var plan = ClusterPlan(interval: interval)
+    var plan: ClusterPlan = plan
     plan.probes = false
     let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     do throws(DrillError) {

@@ -59,6 +59,8 @@ final class AnswerCheck {
   private static let moment: Int64 = 50_000_000
   /// When each pair of hosts was last seen to be strangers to each other, by the file of one of them.
   private var strangersAt: [Set<Int>: Int64] = [:]
+  /// When a cut was last found between two hosts that both answer.
+  private var cutAt: [Set<Int>: Int64] = [:]
   /// When nothing could last get through between each pair of hosts, as far as that mattered.
   private var partedAt: [Set<Int>: Int64] = [:]
   /// When the clocks' rates last differed by more than the lease reckons with, before one was set.
@@ -194,8 +196,10 @@ final class AnswerCheck {
     let needsMajority = isUnderQuorum(group, world)
     for a in needsMajority ? [] : lineage(of: one, group, world) {
       for b in lineage(of: other, group, world) where a != b {
-        if isCut(from: a, to: b, world) { return "\(Plan.names[a]) is cut from \(Plan.names[b])" }
-        if isCut(from: b, to: a, world) { return "\(Plan.names[b]) is cut from \(Plan.names[a])" }
+        if let (from, to) = [(a, b), (b, a)].first(where: { isCut(from: $0, to: $1, world) }) {
+          cutAt[[one, other]] = world.now
+          return "\(Plan.names[from]) is cut from \(Plan.names[to])"
+        }
         if areStrangers(a, b, world) { return "\(Plan.names[a]) and \(Plan.names[b]) are strangers by a file" }
       }
     }
@@ -213,6 +217,13 @@ final class AnswerCheck {
       let isNew = since - host.wokeAt <= promise.nanoseconds && world.now < patience
       if needsMajority ? world.now <= host.wokeAt + permission.nanoseconds : isNew {
         return "\(Plan.names[index]) has just woken up"
+      }
+      // A master that stalls as a cut heals cannot yield, and answers until its lease ends.
+      if let healed = cutAt[[one, other]], healed >= since,
+        host.agent?.isStopped == true || world.now < host.lastUnattended + settling(world),
+        world.now < healed + world.checks.wire.patience(in: healed...world.now, world).nanoseconds
+      {
+        return "\(Plan.names[index]) has stalled under a longer timeout"
       }
       if !needsMajority, world.now < min(host.floodEnds + settling(world), patience) {
         return "\(Plan.names[index]) is flooded"

@@ -15,6 +15,8 @@ final class HiccupCheck {
   private var holds: [Place<VirtualAddress>: Int64] = [:]
   /// The groups whose sockets an agent keeps, and whether it has seen another master meanwhile.
   private var kept: [Place<String>: Bool] = [:]
+  /// The VIPs that an agent keeps for a drain, also while its lease has lapsed.
+  private var draining: Set<Place<VirtualAddress>> = []
   /// By the group's position: the host that answered at the mark, and what has ended its connections since.
   private var owners: [Int: Int] = [:]
   private var harm: [Int: String] = [:]
@@ -38,7 +40,12 @@ final class HiccupCheck {
     case .journal(.masterSeen(let group, let node, _)) where node != Plan.names[host]:
       let place = Place(host: host, subject: group)
       if kept[place] == nil { abort(group, host, world) } else { kept[place] = true }
-    case .closeGate, .removeAddresses, .announce: look(world)
+    case .drainAddresses(_, _, let addresses): draining.formUnion(addresses.map { Place(host: host, subject: $0) })
+    case .addAddresses(_, _, let addresses): draining.subtract(addresses.map { Place(host: host, subject: $0) })
+    case .removeAddresses(_, _, let addresses):
+      draining.subtract(addresses.map { Place(host: host, subject: $0) })
+      look(world)
+    case .closeGate, .announce: look(world)
     default: break
     }
   }
@@ -57,7 +64,7 @@ final class HiccupCheck {
 
   private func abort(_ name: String, _ host: Int, _ world: World) {
     guard let group = world.plan.position(of: name) else { return }
-    if !world.draining(group: group).contains(host) {
+    if !world.addresses(of: group).contains(where: { draining.contains(Place(host: host, subject: $0)) }) {
       world.judge.history?.abortConnections(of: group, on: host, world)
     }
     guard owners[group] == host, harm[group] == nil else { return }

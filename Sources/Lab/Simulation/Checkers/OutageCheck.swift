@@ -37,7 +37,7 @@ final class OutageCheck {
     let bound: Duration
     var longest: Duration = .zero
     var silentSince: Int64?
-    /// Whether another host has answered since; it may have handed the group back by now.
+    /// Whether another host has answered since, or this one has resumed. The group may have moved again by now.
     var hasMoved = false
   }
 
@@ -68,6 +68,7 @@ final class OutageCheck {
       } else if let since = trial.silentSince {
         trials[number]?.longest = max(trial.longest, .nanoseconds(world.now - since))
         trials[number]?.silentSince = nil
+        trials[number]?.hasMoved = true
       }
     }
   }
@@ -99,14 +100,17 @@ final class OutageCheck {
     let promise = world.arbiter.hasHolder(of: Plan.groupName(group)) ? Arbiter.longestPromise : .zero
     // A host that is still there answers the first pings, so one more is waited for.
     let ping: Duration = world.plan.pingsVIP && command != .powerOff(host) ? Timing.pingTimeout : .zero
+    let printed: Duration =
+      report.groups[group].outage.upperBound + world.checks.wire.patience(in: world.now...world.now, world)
     switch command {
     case .powerOff, .pause(_, nil):
-      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise + ping
+      let outage = printed + answerTime(world) + promise + ping
       begin(group, host, command, within: outage, world)
     case .crash where world.hosts[host].guardian?.isStopped == false:
-      begin(group, host, command, within: asking, world)
+      // An agent that is back before `before-promote` has ended goes first, and runs its own.
+      begin(group, host, command, within: asking + (world.plan.hasHooks ? world.timing.rankDelay : .zero), world)
     case .crash:
-      let outage = report.groups[group].outage.upperBound + answerTime(world) + promise + ping
+      let outage = printed + answerTime(world) + promise + ping
       begin(group, host, command, within: outage, world)
     case .stop:
       begin(group, host, command, within: asking * 2, silentFor: answerTime(world), world)

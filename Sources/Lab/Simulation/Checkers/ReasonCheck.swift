@@ -162,7 +162,8 @@ final class ReasonCheck {
         return "that one was never ready"
       }
       return nil
-    case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard:
+    case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard,
+      .yieldedToOldMaster, .yieldedToChosen:
       guard let other, words.heardMaster.contains(WireLog.PeerKey(host: host, group: group, other: other)) else {
         return "it has never heard that it is"
       }
@@ -273,7 +274,7 @@ extension Reason {
     case .masterDead(let node, _, _), .masterDied(let node), .masterReleased(let node), .masterRestarted(let node),
       .handedOverBy(let node, _, _), .handedOverTo(let node, _, _), .successorFailed(let node), .yielded(let node),
       .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToPrimary(let node),
-      .yieldedToRouted(let node), .yieldedUnheard(let node),
+      .yieldedToRouted(let node), .yieldedUnheard(let node), .yieldedToOldMaster(let node), .yieldedToChosen(let node),
       .masterSilent(let node, _), .tookPrecedence(let node):
       node
     case .givenUp, .joined, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,

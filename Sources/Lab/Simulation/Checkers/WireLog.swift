@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Settings
 
 /// The record of what was said.
 final class WireLog {
@@ -44,6 +45,8 @@ final class WireLog {
   private(set) var obituaries: [Int: Int64] = [:]
   /// The peers that each agent has declared dead by their silence, and the figures that it reported.
   private(set) var verdicts: [[Int: (silence: Duration, challenges: Int)]]
+  /// Each change of the interval that a host announces.
+  private(set) var intervals: [[(time: Int64, interval: Duration)]]
   /// When each host last got the command to stop, and when its services and links last changed.
   private(set) var stoppedAt: [Int64]
   private(set) var serviceChangedAt: [Int64]
@@ -51,6 +54,7 @@ final class WireLog {
 
   init(hosts: Int) {
     verdicts = Array(repeating: [:], count: hosts)
+    intervals = Array(repeating: [], count: hosts)
     stoppedAt = Array(repeating: .min / 2, count: hosts)
     (serviceChangedAt, linkChangedAt) = (stoppedAt, stoppedAt)
   }
@@ -71,6 +75,8 @@ final class WireLog {
 
   /// A host puts something onto the wire.
   func said(_ heartbeat: Heartbeat, _ host: Int, _ world: World) {
+    let interval: Duration = .microseconds(Int64(heartbeat.interval))
+    if interval != intervals[host].last?.interval { intervals[host].append((world.now, interval)) }
     if heartbeat.flags.contains(.leaving) { sentShutdownNotice[host] = world.now }
     for record in heartbeat.groups {
       if record.state == .master {
@@ -87,6 +93,16 @@ final class WireLog {
         releases[peerKey] = Release(term: record.term, cause: record.cause)
       }
     }
+  }
+
+  /// By how much stalls had lengthened any host's timeout in a period. The manual allows no more than 3 s in all.
+  func patience(in period: ClosedRange<Int64>, _ world: World) -> Duration {
+    let announced: [Duration] = intervals.flatMap { changes -> [Duration] in
+      let first: Int = changes.lastIndex { $0.time <= period.lowerBound } ?? 0
+      return changes[first...].prefix { $0.time <= period.upperBound }.map(\.interval)
+    }
+    let longest: Duration = min(Timing(interval: announced.max() ?? .zero).lease, .seconds(3))
+    return world.plan.beats > 1 || world.plan.isTimeoutFixed ? .zero : max(longest - world.timing.lease, .zero)
   }
 
   func obituary(_ host: Int, _ world: World) { obituaries[host] = world.now }

@@ -58,7 +58,9 @@ struct Availability {
         let end: Int64 = group.moments.dropFirst(position + 1).first?.time ?? gap.upperBound
         guard end > time, let ready = earliest(moment, time) else { continue }
         let start: Int64 = max(gap.lowerBound, edges.filter { $0 < end }.max() ?? .min, ready)
-        if end > start + takeover.nanoseconds {
+        // The detection time is proportional to the timeout.
+        let factor: Double = world.timing.detectionTime() / world.timing.lease
+        if end > start + (takeover + world.checks.wire.patience(in: gap, world).scaled(by: factor)).nanoseconds {
           return "from \(gap.lowerBound.inSeconds) to \(gap.upperBound.inSeconds)"
         }
       }

@@ -9,11 +9,15 @@ extension Incident {
     let drainers: [Int] = world.draining(group: group.index)
     let unhealthy: Int = members.count { world.hosts[$0].service(of: group.index, at: world.now) != .well }
     let recently: Int64 = world.now - Duration.seconds(1).nanoseconds
-    let others: [Incident] = world.judge.history?.incidents.filter { $0.host != host && $0.order == nil } ?? []
+    let recent: [Incident] =
+      world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
+      ?? []
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
+      .brief: fault.span <= plan.interval * 5,
       .repeated: fault.times > 1,
-      .overlapping: others.contains { !$0.kind.isHarmless && $0.ended ?? .max > recently },
+      .overlapping: recent.contains { $0.host != host },
+      .relapse: recent.contains { $0.host == host },
       .master: host == group.lastServer,
       .standby: host != group.lastServer && members.contains(host),
       .witness: !members.contains(host),

@@ -50,10 +50,12 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
 /// A fact about a fault, the cluster that it hits, or the state that the cluster is in then.
 package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
   package enum Fact: String, Hashable, Sendable, CaseIterable {
-    // The fault. A long one outlasts the default ride-through.
-    case long, repeated
+    // The fault. A long one outlasts the default ride-through, and a brief one no more than five intervals.
+    case long, brief, repeated
     /// It begins while another host still has a fault of its own, or has only just recovered.
     case overlapping
+    /// It begins while the same host still has an earlier fault, or has only just recovered.
+    case relapse
     // Its victim. With `shared`, all hosts have the fault.
     case master, standby, witness, drainer, shared
     case masterLast = "master-last"

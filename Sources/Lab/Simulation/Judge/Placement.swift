@@ -74,7 +74,9 @@ struct Placement {
   }
 
   private func reset(_ symptom: Finding.Symptom, on host: Int) -> Finding? {
-    group.resets.first { $0.host == host && $0.time < horizon }.map {
+    // A service that crashes has closed its connections itself.
+    let crash: Int64? = history.incidents.first { $0.host == host && $0.kind == .crash && group.index == 0 }?.began
+    return group.resets.first { $0.host == host && $0.time < min(horizon, crash ?? .max) }.map {
       Finding(symptom, "a connection to \(group.name) on \(Plan.names[host]) is reset at \($0.time.inSeconds)")
     }
   }

@@ -72,8 +72,11 @@ struct Truthfulness {
     for (began, host, outage) in group.outages {
       let (start, end): (Int64, Int64) = (max(began, history.began), began + (outage.length ?? .zero).nanoseconds)
       guard end >= history.began else { continue }
-      let isOfService: Bool = outage.cause.text.hasPrefix("probe ")
-      let slack: Int64 = (world.timing.detectionTime() + (isOfService ? attempt : .zero)).nanoseconds
+      let isOfService: Bool =
+        outage.cause.text.hasPrefix("probe ")
+        || history.incidents.contains { $0.kind.service != nil && $0.host == host && (start...end).contains($0.began) }
+      let detection: Duration = world.timing.detectionTime() + world.checks.wire.patience(in: start...end, world)
+      let slack: Int64 = (detection + (isOfService ? attempt : .zero)).nanoseconds
       let seen: Int64 = downtimes.map { max(min($0.upperBound, end) - max($0.lowerBound, start), 0) }.reduce(0, +)
       // A handover through routers leaves clients no gap, and is reported with its few milliseconds all the same.
       let isUnseen: Bool =
@@ -93,8 +96,11 @@ struct Truthfulness {
   private var falseSplitBrain: Finding? {
     let overlaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.answering.count > 1 }
     let memory: Int64 = world.checks.answers.settling(world)
+    // A second master may be heard, and its rival yield, before its kernel has added the VIPs.
+    let adding: Int64 = Duration.milliseconds(1).nanoseconds
     return group.splitBrains.first { report in
       !overlaps.contains { $0.overlaps(report.time - memory...report.time + memory) }
+        && !group.promotions.contains { (report.time - adding...report.time).contains($0.time) }
     }
     .map { Finding(.falseSplitBrain, "\(Plan.names[$0.host]) reports two masters at \($0.time.inSeconds)") }
   }

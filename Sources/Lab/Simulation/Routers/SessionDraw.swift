@@ -10,8 +10,10 @@ struct SessionDraw {
 
   private var plan: Plan { scenario.plan }
   private var others: [Int] { Array(1..<plan.nodes) }
-  /// Enough for a takeover, or to end a split brain.
+  /// Enough to end a split brain.
   private var settling: Duration { plan.interval * 6 + .milliseconds(500) }
+  /// Enough for a takeover after a storm, which may have raised the timeout to its maximum.
+  private var takeover: Duration { settling + min(plan.interval * 30, .seconds(3)) }
 
   /// Completes a storm.
   static func complete(_ storm: Scenario) -> Scenario {
@@ -96,12 +98,12 @@ struct SessionDraw {
   private mutating func addPulledCable() {
     let host: Int = dice.number(0...1)
     for path in 0..<plan.paths { add(.link(host, interface: "eth\(path)", isUp: false)) }
-    add(.advance(settling), .expect(.answering(group: 0, [1 - host])))
+    add(.advance(takeover), .expect(.answering(group: 0, [1 - host])))
     if host == 1 { add(.expect(.quiet)) }
   }
 
   private mutating func split() {
-    add(.cut([0], others, path: nil, bothWays: true), .advance(settling))
+    add(.cut([0], others, path: nil, bothWays: true), .advance(takeover))
     wait(upTo: .seconds(6))
   }
 

@@ -25,7 +25,8 @@ extension World {
       voters: hosts[host].voters
     )
     (memory.roles, memory.manual) = (hosts[host].roles, hosts[host].manual)
-    memory.masterTerms = hosts[host].masterTerms
+    (memory.masterTerms, memory.handovers) = (hosts[host].masterTerms, hosts[host].handovers)
+    memory.incumbencies = hosts[host].incumbencies
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(
       settings: settings,
@@ -40,6 +41,7 @@ extension World {
     hosts[host].agent = agent
     // The gate of an earlier incarnation is replaced by a closed one; addresses that no group mentions any more are removed.
     hosts[host].kernel.gate.end()
+    hosts[host].forwarder.removeAll()
     let known = settings.groups.flatMap(\.virtualAddresses)
     hosts[host].kernel.remove(hosts[host].kernel.entries.map(\.address).filter { !known.contains($0) })
     note("the agent starts", of: host)
@@ -135,10 +137,18 @@ extension World {
     agent.leaseEnds = agent.node.lease.isRunning ? agent.node.lease.ends : nil
     let effects = agent.node.handle(input, at: time, using: &hosts[host].nodeDice)
     checks.nodes.look(at: host, after: input, effects, self)
+    if agent.outages.hasDoubts { collectOutages(of: host) }
     agent.runner = EffectRunner(effects)
     perform(host, incarnation)
     guard hosts[host].agent?.incarnation == incarnation else { return }
     setTimer(of: host)
+  }
+
+  /// The network is never idle, so every host that is connected receives frames.
+  func countFrames(_ host: Int) {
+    guard let incarnation = hosts[host].agent?.incarnation else { return }
+    if isLinked(host) { hosts[host].frames += 1 }
+    schedule(.input(.framesCounted(hosts[host].frames), host: host, incarnation: incarnation), in: .microseconds(100))
   }
 
   // MARK: Time

@@ -75,7 +75,13 @@ extension World {
         gate.renew(kind, until: until, clock, at: now, by: timeouts)
       }?.of(kind)
     case .openGate(let addresses, let until): return renewGate(of: host, until: until) { $0.open(addresses) }
-    case .drainGate(let addresses, let until): return renewGate(of: host, until: until) { $0.drain(addresses) }
+    case .drainGate(let addresses, let until):
+      return renewGate(of: host, until: until) {
+        $0.open(addresses)
+        $0.drain(addresses)
+      }
+    case .retimeGate(let timing): hosts[host].agent?.gateTiming = timing
+    case .countFrames: countFrames(host)
     case .closeGate(let addresses): closeGate(for: addresses, host)
     case .announceRoutes(let group, let addresses, let term, _):
       announceRoutes(to: addresses, of: group, term: term, host)
@@ -94,8 +100,6 @@ extension World {
     case .stopForwarding(let group): stopForwarding(group, host)
     // `HiccupCheck` follows the first two, and no client connects while there is no master.
     case .holdClients, .keepSockets, .refuseClients: break
-    case .keepManual(let group, let record): hosts[host].manual[group] = record
-    case .keepRole(let group, let memory): hosts[host].roles[group] = memory
     case .claimVotes(let claims):
       hosts[host].agent?.claimant.claim(claims)
       pursueClaims(host)
@@ -113,14 +117,28 @@ extension World {
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
-    case .keepTerm(let group, let term): hosts[host].terms[group] = term
-    case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
-    case .keepInterval(let interval): hosts[host].longestInterval = interval
-    case .keepVoters(let names): hosts[host].voters = Set(names)
-    case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
+    case .keepManual, .keepRole, .keepTerm, .keepMasterTerm, .keepHandover, .keepInterval, .keepVoters,
+      .keepMaintenance, .keepIncumbency:
+      store(effect, host)
     case .left: leave(host)
     }
     return nil
+  }
+
+  /// Writes the state file.
+  private func store(_ effect: Effect, _ host: Int) {
+    switch effect {
+    case .keepManual(let group, let record): hosts[host].manual[group] = record
+    case .keepRole(let group, let memory): hosts[host].roles[group] = memory
+    case .keepTerm(let group, let term): hosts[host].terms[group] = term
+    case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
+    case .keepHandover(let group, let handover): hosts[host].handovers[group] = handover
+    case .keepIncumbency(let group, let incumbency): hosts[host].incumbencies[group] = incumbency
+    case .keepInterval(let interval): hosts[host].longestInterval = interval
+    case .keepVoters(let names): hosts[host].voters = Set(names)
+    case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
+    default: break
+    }
   }
 
   /// An agent removes its gate and ends in order.
@@ -203,7 +221,7 @@ extension World {
   }
 
   private func renewalTimeouts(of host: Int) -> RenewalTimeouts? {
-    guard let timing = hosts[host].agent?.node.settings.timing else { return nil }
+    guard let timing = hosts[host].agent.map({ $0.gateTiming ?? $0.node.settings.timing }) else { return nil }
     return RenewalTimeouts(longest: timing.gateTime, tick: Timing.kernelTick)
   }
 
@@ -351,7 +369,8 @@ extension Command.EffectKind {
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepManual, .keepMasterTerm:
+        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepManual, .keepMasterTerm, .keepHandover, .retimeGate,
+        .countFrames, .keepIncumbency:
         .keep
       case .answer: .answer
       }
@@ -362,7 +381,9 @@ extension Effect {
   /// Whether nothing that happens to the agent can come right before or after it.
   fileprivate var isBookkeeping: Bool {
     switch self {
-    case .limit, .allowAddresses, .beat, .notifyHook, .keepMasterTerm: true
+    case .limit, .allowAddresses, .beat, .notifyHook, .keepMasterTerm, .keepHandover, .keepIncumbency, .retimeGate,
+      .countFrames:
+      true
     default: false
     }
   }

@@ -118,7 +118,7 @@ extension World {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
     let first: Int = plan.best
-    guard first != master, !isPreemptionHeld(by: first, of: group) else { return nil }
+    guard first != master, !isChosen(master, for: group) else { return nil }
     return "\(names([master])) answers for \(Plan.groupName(group)), though \(names([first])) is better and well"
   }
 
@@ -157,9 +157,9 @@ extension World {
     host.agent?.node.groups.first { plan.position(of: $0.settings.name) == group }
   }
 
-  /// A node does not preempt after an operator has moved the group away from it.
-  private func isPreemptionHeld(by host: Int, of group: Int) -> Bool {
-    judge.operators.hasAsked(for: group) && self.group(group, on: hosts[host])?.isPreemptionHeld == true
+  /// No node preempts a master that has the group by a manual handover.
+  private func isChosen(_ host: Int, for group: Int) -> Bool {
+    judge.operators.hasAsked(for: group) && self.group(group, on: hosts[host])?.isChosen == true
   }
 
   private func names(_ hosts: [Int]) -> String {

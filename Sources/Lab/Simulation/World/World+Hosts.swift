@@ -27,8 +27,9 @@ extension World {
   }
 
   private func gone(_ host: Int, _ end: End, noticedIn span: Duration) {
+    // The table outlives a killed agent, until the next one starts.
+    if hosts[host].agent?.hasLeft == true { hosts[host].forwarder.removeAll() }
     hosts[host].agent = nil
-    hosts[host].forwarder.removeAll()
     endSpeaker(of: host)
     (hosts[host].end, hosts[host].hooksEnd) = (end, now)
     hosts[host].lastUnattended = now

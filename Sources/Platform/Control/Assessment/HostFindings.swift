@@ -12,6 +12,8 @@ extension StatusReport {
     for member in nodes { list.add(.warning, missingKeyNote(member)) }
     list.add(.warning, safetyProblem)
     list.add(.notice, mixedVersions)
+    list.add(.notice, longerTimeout)
+    for peer in nodes where !peer.isHere { list.add(.notice, longerTimeout(ofMaster: peer)) }
     list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
     list.add(.warning, journal?.note)
     list.add(.warning, bgp?.problem.map { "the BGP speaker is not running: \($0)" })
@@ -115,6 +117,24 @@ extension StatusReport {
         + "add it to the key file of \(lacking.name), and reload there"
     }
     return nil
+  }
+
+  private var longerTimeout: String? {
+    guard let timeout, let cause = timeout.cause else { return nil }
+    let length: String = Duration.milliseconds(timeout.milliseconds).readable
+    let shortest: String = Duration.milliseconds(timeout.shortestMilliseconds).readable
+    let end: String? = timeout.until.map { "; it shortens after \(max($0 - time, .zero).readable) without a stall" }
+    return "the timeout of \(node) is \(length) instead of \(shortest), because \(cause)\(end ?? "")"
+  }
+
+  /// A master's timeout is the failover time. Heartbeats do not say whether it was configured or has grown.
+  private func longerTimeout(ofMaster peer: NodeReport) -> String? {
+    guard let timeout, let announced = peer.timeoutMilliseconds, announced > timeout.shortestMilliseconds,
+      peer.state == .alive, !isOfWitness,
+      groups.contains(where: { $0.electedMaster == peer.name && $0.safety != "vrrp" })
+    else { return nil }
+    return "master \(peer.name) has a timeout of \(Duration.milliseconds(announced).readable), "
+      + "so a failover takes that long if it falls silent"
   }
 
   private var mixedVersions: String? {

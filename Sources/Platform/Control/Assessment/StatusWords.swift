@@ -45,12 +45,14 @@ extension GroupReport {
 
   /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
   package var failbackNotes: [String] {
-    if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] }
-    return nodes.filter { $0.failbackHeld == true }.map { node in
-      let way: String =
-        safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
-      return "failback to \(node.node) is held after a manual handover; \(way) moves it back"
+    let note = { (node: String) -> String in
+      let way: String = safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node)`"
+      return "failback to \(node) is held after a manual handover; \(way) moves it back"
     }
+    let lasting: [String]? = manualHandover.map { [note($0.failbackTo)] }
+    if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] + (lasting ?? []) }
+    // A handover to any other node would be a manual one again.
+    return lasting ?? nodes.filter { $0.failbackHeld == true }.map { note($0.node) }
   }
 
   /// That a node has lost the group too often to get it back yet, and how to end that.

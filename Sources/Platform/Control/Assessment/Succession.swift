@@ -179,7 +179,12 @@ extension StatusReport {
     guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
     guard group.standbys.first?.unrouted ?? 0 == 0 else { return nil }
     let other = nodes.first { $0.name == (master == node ? next : master) }
+    guard var detection: Double = other?.detectionMilliseconds else { return nil }
+    // The standby waits for this master's timeout, not for its own.
+    if master == node, let own = timeout?.milliseconds, let theirs = other?.timeoutMilliseconds {
+      detection += Double(own) - Double(theirs)
+    }
     // To the next 10 ms, so that it stays the same while the network is as it is.
-    return other?.detectionMilliseconds.map { .milliseconds(Int64(($0 / 10).rounded(.up)) * 10) }
+    return .milliseconds(Int64((detection / 10).rounded(.up)) * 10)
   }
 }

@@ -39,6 +39,20 @@ extension Metrics {
     Definition("baton_heartbeat_interval_seconds", .gauge, "The time between two heartbeats.") {
       [.init(value: $0.status.intervalMilliseconds / 1_000)]
     },
+    Definition("baton_heartbeat_timeout_seconds", .gauge, "How long this node may be silent before its groups move.") {
+      $0.status.timeout.map { [.init(value: Double($0.milliseconds) / 1_000)] } ?? []
+    },
+    Definition(
+      "baton_heartbeat_timeout_lengthened",
+      .gauge,
+      "Whether a stall has lengthened the timeout, for each cause.",
+      labels: ["cause"]
+    ) { stats in
+      guard let timeout: TimeoutReport = stats.status.timeout else { return [] }
+      return TimeoutReport.CauseKind.allCases.filter { $0 != .unknown }.map {
+        .init($0.rawValue, value: timeout.causeKind == $0)
+      }
+    },
     Definition("baton_loop_lateness_seconds", .histogram, "How late the timers of the heartbeat loop fired.") {
       [.init(spans: .init($0.lateness))]
     },

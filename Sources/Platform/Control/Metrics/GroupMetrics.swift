@@ -124,11 +124,14 @@ extension Metrics {
     Definition(
       "baton_group_ride_throughs_total",
       .counter,
-      "Provisional takeovers by this node: `returned` to the old master after a hiccup, or `final` as a failover.",
+      "Provisional takeovers by this node: `returned` after a hiccup, `cut-off` if the master served on, or `final`.",
       labels: ["group", "outcome"]
     ) {
       ($0.rideThroughs ?? []).flatMap {
-        [.init($0.group, "returned", value: $0.returned), .init($0.group, "final", value: $0.final)]
+        [
+          .init($0.group, "returned", value: $0.returned), .init($0.group, "cut-off", value: $0.cutOff ?? 0),
+          .init($0.group, "final", value: $0.final),
+        ]
       }
     },
     Definition(

@@ -25,6 +25,14 @@ package struct GroupReport: Codable, Hashable, Sendable {
     package static var standIn: Mode { .failover }
   }
 
+  /// The manual handover by which the master has the group.
+  package struct ManualHandover: Codable, Hashable, Sendable {
+    /// The node to which a handover ends it.
+    package var failbackTo: String
+
+    package init(failbackTo: String) { self.failbackTo = failbackTo }
+  }
+
   package var name: String
   /// The reporting node's own state.
   package var state: State
@@ -83,6 +91,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var stopObstacle: StopObstacle? = nil
   /// The configured `drain`, or 0; nil from a daemon before 0.3.0.
   @Nullable package var drainMilliseconds: Int64? = nil
+  /// Nil without one, and where the master cannot carry one: with VRRP, and before 0.4.0.
+  @Nullable package var manualHandover: ManualHandover? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.

@@ -18,12 +18,39 @@ package struct LatenessReport: Codable, Hashable, Sendable {
   package var isClose: Bool { worstMilliseconds * 2 >= toleratedMilliseconds }
 }
 
+/// How long the reporting node may be silent before its groups move.
+package struct TimeoutReport: Codable, Hashable, Sendable {
+  /// The kinds of stall that lengthen a timeout.
+  package enum CauseKind: String, LenientWord, CaseIterable {
+    case late, paused, silence, unknown
+
+    package static var standIn: CauseKind { .unknown }
+  }
+
+  /// The timeout in force.
+  package var milliseconds: Int64
+  /// The configured one, or 1.75 intervals.
+  package var shortestMilliseconds: Int64
+  /// The stall that has lengthened it, in words. This and the next two are nil unless one has.
+  @Nullable package var cause: String? = nil
+  @Nullable package var causeKind: CauseKind? = nil
+  /// When that stall stops counting.
+  @Nullable package var until: Timestamp? = nil
+
+  package init(_ length: Duration, shortest: Duration) {
+    (milliseconds, shortestMilliseconds) = (Self.rounded(length), Self.rounded(shortest))
+  }
+
+  /// A timeout travels as an interval, so it may be a microsecond off.
+  package static func rounded(_ timeout: Duration) -> Int64 { (timeout.nanoseconds + 500_000) / 1_000_000 }
+}
+
 package struct RideThroughReport: Codable, Hashable, Sendable {
   /// How long a takeover is provisional.
   package var limitMilliseconds: Int64
   /// The old master, while the present takeover is provisional.
   @Nullable package var provisionalFor: String?
-  /// The node that has had too many hiccups to get the group back.
+  /// The node that does not get the group back, since its agent has died three times in five minutes.
   @Nullable package var barred: String?
 
   package init(limit: Duration, provisionalFor: String?, barred: String?) {
@@ -39,16 +66,19 @@ package struct RideThroughStats: Codable, Hashable, Sendable {
   package var group: String
   /// Hiccups that were ridden through.
   package var returned: UInt64
+  /// Takeovers while this node was cut off, and the master went on serving.
+  @Nullable package var cutOff: UInt64? = nil
   /// Failovers.
   package var final: UInt64
 
-  package init(group: String, returned: UInt64, final: UInt64) {
+  package init(group: String, returned: UInt64, cutOff: UInt64, final: UInt64) {
     (self.group, self.returned, self.final) = (group, returned, final)
+    self.cutOff = cutOff
   }
 }
 
 extension GroupReport {
-  /// That the takeover is provisional, or that a node has lost the group through its hiccups.
+  /// That the takeover is provisional, or that a node has lost the group through its crashes.
   package var rideThroughNotes: [String] {
     guard let rideThrough else { return [] }
     if let node = rideThrough.provisionalFor {
@@ -57,6 +87,9 @@ extension GroupReport {
       ]
     }
     guard let node = rideThrough.barred else { return [] }
-    return ["failback to \(node) is held after repeated hiccups; `baton handover \(name) --to \(node)` moves it back"]
+    return [
+      "failback to \(node) is held because its agent has died repeatedly; "
+        + "`baton handover \(name) --to \(node)` moves it back"
+    ]
   }
 }

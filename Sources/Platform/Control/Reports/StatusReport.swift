@@ -48,6 +48,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   @Nullable package var safeToStop: Bool? = nil
   /// Set where four or more nodes leave `safety` to its default.
   @Nullable package var safetyProblem: String? = nil
+  /// Nil from a daemon before 0.4.0.
+  @Nullable package var timeout: TimeoutReport? = nil
 
   package init(
     time: Timestamp,
@@ -180,6 +182,8 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var lateness: LatenessReport? = nil
   /// The interfaces on which it answers ARP but no echo request; nil when there is none, or it is not alive.
   @Nullable package var unansweredEchoes: [String]? = nil
+  /// The timeout that it announces, or has in force if it is the reporting node; nil before it was heard.
+  @Nullable package var timeoutMilliseconds: Int64? = nil
 
   /// A node that lists so many keys may have more.
   package static let mostKeys: Int = 16

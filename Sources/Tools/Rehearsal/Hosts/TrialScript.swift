@@ -62,11 +62,14 @@ struct TrialScript {
 
   /// Takes each group back once this node is fit for it. A group is left alone after it has been back or has moved on,
   /// since an operator may have moved it. A `before-` hook may fence a host, so it gets a single attempt.
+  /// Taking a group back is a manual handover, which is ended again unless the master had the group by one.
   var handBack: String {
     let standby: String = if case .handover(let standby) = trial.action { standby } else { "" }
+    let chosen: [String] = trial.returning.filter { node.groups[$0]?.hasManualHandover == true }
     return #"""
       home=\#(words([trial.master])) standby=\#(words([standby])) away=(\#(words(trial.returning)))
-      declare -A holder attempts
+      declare -A holder attempts chosen
+      for group in \#(words(chosen)); do chosen[$group]=x; done
       keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
       settle() {
         status=$(baton status --json -- "$1" 2>/dev/null) || return
@@ -82,7 +85,12 @@ struct TrialScript {
       }
       for ((round = 0; round < \#(trial.returnTime.components.seconds) && ${#away[@]}; round++)); do
         [[ $round == 0 && $standby ]] || sleep 1
-        for index in "${!away[@]}"; do if settle "${away[index]}"; then unset "away[index]"; fi; done
+        for index in "${!away[@]}"; do
+          group=${away[index]}
+          settle "$group" || continue
+          unset "away[index]"
+          [[ -z ${attempts[$group]} || ${chosen[$group]} ]] || baton handover --resume-failback -- "$group" 2>/dev/null
+        done
       done
       """#
   }

@@ -100,9 +100,12 @@ struct DrillPlanner {
     return hooks.contains { configured?.hooks[$0] != nil || reported.contains($0.rawValue) }
   }
 
-  /// The holds that a return leaves. Status shows them only once a lower-ranked node is master.
+  /// The holds that a return leaves if either node is older than 0.4.0. Status shows them only once a lower-ranked node
+  /// is master.
   func heldFailbacks(after trial: Trial) -> [String] {
-    guard case .handover(let standby) = trial.action else { return [] }
+    guard case .handover(let standby) = trial.action,
+      [standby, trial.master].contains(where: { view.nodes[$0]?.carriesHandovers != true })
+    else { return [] }
     return groups.filter { $0.preempt && trial.groups.contains($0.name) }.compactMap { (group: GroupSettings) in
       let lower: String = standbys(of: group).drop { $0 != standby }.dropFirst().joined(separator: " or ")
       guard !lower.isEmpty else { return nil }
@@ -145,8 +148,10 @@ struct DrillPlanner {
     guard let state = view[node, group.name] else { return nil }
     let start: String = "a fault on \(node) would"
     if state.stopObstacle == .noMajority { return "\(start) leave \(group.name) without a majority" }
-    // A new agent forgets the hold, and takes the group.
-    if state.holdsFailback { return "\(start) end the held failback of \(group.name); hand it back first" }
+    // Unless the master carries the hold, a new agent forgets it, and takes the group.
+    if state.holdsFailback, !state.hasManualHandover {
+      return "\(start) end the held failback of \(group.name); hand it back first"
+    }
     // The service may be a synchronous replica, or have a vote in the database's own election.
     for case .unit(let name) in options.faults
     where versions(of: group).flatMap(\.probes).contains(where: \.kind.asksRole) {
@@ -181,7 +186,10 @@ struct DrillPlanner {
     var trial = Trial(action: action, master: master, groups: drilled.map(\.name), others: others.map(\.name))
     trial.returning = all.filter { !$0.delivery.isAnycast }.map(\.name)
     trial.addresses = all.flatMap(\.clientAddresses)
-    let detection: Duration = settings[master]?.timing.detectionTime() ?? .zero
+    let timing: Timing? = settings[master].map {
+      Timing(interval: $0.timing.interval, timeout: view.nodes[master]?.timeout)
+    }
+    let detection: Duration = timing?.detectionTime() ?? .zero
     let startup: Duration = settings[master]?.startupDelay ?? .zero
     trial.moveTime = .seconds(10) + detection * 2
     trial.moveTime += longest { $0.hooks.values.map(\.timeout).reduce($0.rideThrough, +) }

@@ -12,7 +12,9 @@ struct NodeView: Sendable {
     var standbys: [String] = []
     var stopObstacle: StopObstacle?
     var holdsFailback: Bool = false
-    /// The node that may not preempt after too many hiccups.
+    /// Whether the master carries a manual handover.
+    var hasManualHandover: Bool = false
+    /// The node that may not preempt after too many crashes.
     var barred: String?
     /// Whether a hook runs, the cloud has yet to follow, or a takeover is provisional.
     var isBusy: Bool = false
@@ -34,7 +36,12 @@ struct NodeView: Sendable {
   var agent: Int?
   var guardian: Int?
   var addressLifetimeSeconds: Int = 0
+  /// The timeout in force; nil before 0.4.0.
+  var timeout: Duration?
   var groups: [String: Group] = [:]
+
+  /// Whether it carries a manual handover as master. That came with the same release as the report of the timeout.
+  var carriesHandovers: Bool { timeout != nil }
 }
 
 extension NodeView {
@@ -43,6 +50,7 @@ extension NodeView {
     fingerprint = status.configuration
     problems = status.findings.filter { $0.severity > .notice }.map(\.line)
     addressLifetimeSeconds = status.lease?.addressLifetimeSeconds ?? 0
+    timeout = status.timeout.map { Duration.milliseconds($0.milliseconds) }
     for group in status.withStopVerdict.groups {
       let hooks: [HookReport] = group.hooks ?? []
       let runsHook: Bool = hooks.contains { $0.runningSince != nil || $0.waiting > 0 }
@@ -54,6 +62,7 @@ extension NodeView {
         standbys: group.successors.map(\.node),
         stopObstacle: group.stopObstacle,
         holdsFailback: group.member(status.node)?.failbackHeld == true,
+        hasManualHandover: group.manualHandover != nil,
         barred: group.rideThrough?.barred,
         isBusy: runsHook || group.provider?.moving == true || group.rideThrough?.provisionalFor != nil,
         forecast: status.takeoverTime(of: group),

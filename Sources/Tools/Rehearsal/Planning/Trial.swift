@@ -81,6 +81,12 @@ struct Trial: Hashable, Sendable {
 
   var fault: Fault? { if case .fault(let fault) = action { fault } else { nil } }
 
+  /// The times are not compared. They follow the master's timeout, and have room for any change that a stall makes.
+  func hasSameEffect(as other: Trial) -> Bool {
+    (action, master, groups, others, returning, addresses)
+      == (other.action, other.master, other.groups, other.others, other.returning, other.addresses)
+  }
+
   /// How long the master waits for the drill once the action is done.
   var holdTime: Duration { moveTime + followTime + .seconds(10) }
 

@@ -53,6 +53,7 @@ package struct DrillRun {
     _ report: inout DrillReport
   ) throws(RolloutError) {
     var number: Int = 0
+    var named: Set<String> = []
     for trial in plan.trials where report.failure == nil {
       let own: [ClientTarget] = Array(
         targets.filter { trial.groups.contains($0.group) }.prefix(ClientTarget.mostAtOnce)
@@ -60,10 +61,12 @@ package struct DrillRun {
       let runner = TrialRunner(site: site, trial: trial, groups: plan.groups, targets: own, budget: options.budget)
       awaitCalm(before: trial)
       try checkHosts(for: [trial])
+      // Before every trial, since an agent that the last one has restarted does not know that faults are on purpose.
       let unmarked: [String] = site.mark(trial.groups + trial.others, for: trial.deadline + .seconds(15))
-      if number == 0, !unmarked.isEmpty {
+        .filter { named.insert($0).inserted }
+      if !unmarked.isEmpty {
         console.say(
-          "The journal on \(unmarked.joined(separator: ", ")) cannot mark this drill, and counts its outages as real."
+          "This drill cannot be marked on \(unmarked.joined(separator: ", ")), where its faults count as real."
         )
       }
       report.steps += try runner.run(
@@ -108,7 +111,7 @@ package struct DrillRun {
       localNode: site.localNode
     )
     let isReloaded: Bool = view.nodes.contains { $0.value.fingerprint != first.view.nodes[$0.key]?.fingerprint }
-    guard try planner.plan().trials.contains(trial), !isReloaded, view.drainTime == nil else {
+    guard try planner.plan().trials.contains(where: trial.hasSameEffect), !isReloaded, view.drainTime == nil else {
       throw RolloutError(
         .failed,
         "the cluster has changed since the plan was made",

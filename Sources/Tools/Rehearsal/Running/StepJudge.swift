@@ -193,7 +193,7 @@ struct StepJudge {
     } else if readings.contains(where: { $0.target.kind == .ping && $0.outage < half }) {
       reason = "pings returned sooner, so the service was probably not ready"
     } else if let forecast, forecast > half {
-      reason = "detecting the failure takes up to \(forecast.readable), which `heartbeat` sets"
+      reason = "detecting the failure takes up to \(forecast.readable), which follows from the heartbeat timeout"
     } else {
       reason = "a host was busy, or the network was slow to follow the announcement"
     }

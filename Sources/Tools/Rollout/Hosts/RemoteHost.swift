@@ -33,6 +33,8 @@ package protocol RemoteHost: AnyObject {
   func daemon(at place: Place) throws(RolloutError) -> DaemonState?
   /// Has the daemon try a probe once.
   func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer
+  /// Has a group handed over to this host's node.
+  func take(_ group: String, at place: Place) throws(RolloutError) -> HostAnswer
   func canReload(_ place: Place) throws(RolloutError) -> Bool
   func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer
   /// What the daemon has logged since the last order.

@@ -176,6 +176,10 @@ final class ShellHost: RemoteHost {
     try answer([#"baton probe --runtime-directory "$1" -- "$2""#], [place.runtimeDirectory, "\(group)/\(name)"])
   }
 
+  func take(_ group: String, at place: Place) throws(RolloutError) -> HostAnswer {
+    try answer([#"baton handover --runtime-directory "$1" --to "$2" -- "$3""#], [place.runtimeDirectory, node, group])
+  }
+
   func canReload(_ place: Place) throws(RolloutError) -> Bool {
     try answer([#"systemctl show --property=CanReload "$1""#], [place.unit]).lines.contains("CanReload=yes")
   }

@@ -19,6 +19,28 @@ enum UndoScript {
   ]
   static let disarm: [String] = [#"rm -f "$lock.undo""#]
 
+  /// Repeats manual handovers, each with a single attempt once the node is eligible. A node that still is master without
+  /// one is about to be preempted, so that is awaited.
+  static func handBack(_ groups: [String], to node: String) -> String {
+    #"""
+    node=\#(ShellSession.quote(node))
+    keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
+    for group in \#(groups.map(ShellSession.quote).joined(separator: " ")); do
+      for ((try = 0; try < 30; try++)); do
+        sleep 1
+        status=$(baton status --json -- "$group" 2>/dev/null) || continue
+        case $(keys 2 master) in
+          "master:$node,") [[ -z $(keys 4 failbackTo) ]] || break; continue ;;
+          master:null,) continue ;;
+        esac
+        [[ $(keys 6 'eligible|node') == *"eligible:true,node:$node,"* ]] || continue
+        baton handover --to "$node" -- "$group" || echo "the manual handover of $group has ended"
+        break
+      done
+    done
+    """#
+  }
+
   static func text(of undo: Undo) -> String {
     let encoded = { (bytes: [UInt8]?) -> String in Data(bytes ?? []).base64EncodedString() }
     return #"""
@@ -59,6 +81,7 @@ enum UndoScript {
         sleep 0.1
         put "$old" "$record"
         [ "$disk" = "$old" ] || put "$disk" "$file"
+      \#(handBack(undo.handedOver, to: undo.node))
       fi
       echo "the unconfirmed step of baton apply is undone"
       """#

@@ -29,6 +29,11 @@ package struct DaemonState: Hashable, Sendable {
     var isAnycast: Bool = false
     /// How many of its VIPs this host cannot use.
     var lacking: Int = 0
+    /// Whether the master carries a manual handover.
+    var hasManualHandover: Bool = false
+    var preempts: Bool = true
+    /// The configured ones, by node.
+    var priorities: [String: Int] = [:]
   }
 
   var cluster: String
@@ -45,6 +50,9 @@ package struct DaemonState: Hashable, Sendable {
   var sessions: [String: BGPSessionReport] = [:]
   /// The interface of each configured VIP.
   var addresses: [String: String] = [:]
+
+  /// The groups that this node has by a manual handover.
+  var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
 
   /// Why the VIPs would go down if this node stopped now; nil if they would not.
   var obstacleToLeaving: String? {
@@ -89,7 +97,10 @@ extension DaemonState {
         present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
         hasQuorum: group.safety == "quorum",
         isAnycast: group.isAnycast,
-        lacking: group.member(report.node)?.lacking ?? 0
+        lacking: group.member(report.node)?.lacking ?? 0,
+        hasManualHandover: group.manualHandover != nil,
+        preempts: group.preempt,
+        priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first }
       )
       for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }
     }

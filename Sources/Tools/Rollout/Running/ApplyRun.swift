@@ -122,7 +122,9 @@ package struct ApplyRun {
         let order: [String] = before.running.map(\.node).reversed()
         rounds[0].steps.sort { order.firstIndex(of: $0.node) ?? 0 < order.firstIndex(of: $1.node) ?? 0 }
       }
-      try StepRunner(fleet: fleet, console: console, options: options, before: cluster, isRollback: true).run(rounds)
+      let runner = StepRunner(fleet: fleet, console: console, options: options, before: cluster, isRollback: true)
+      try runner.run(rounds)
+      for host in before.running { try runner.restoreHandovers(to: host) }
     } catch {
       result.details += ["the old file could not be put back everywhere: \(error.message)"] + error.details
       notes[0] = "`baton status` shows the hosts that differ; `baton apply` with either file makes them equal"

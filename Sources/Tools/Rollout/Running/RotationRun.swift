@@ -39,7 +39,12 @@ package struct RotationRun {
       var failure: RolloutError = error
       for step in steps {
         console.say("  \(step.text)")
-        do throws(RolloutError) { try runner.perform(step) } catch { failure.details.append(error.message) }
+        do throws(RolloutError) {
+          try runner.perform(step)
+          if step.action != .reload { try runner.restoreHandovers(to: step.host) }
+        } catch {
+          failure.details.append(error.message)
+        }
       }
       throw failure.with(hint: error.hint ?? "remove the cause, and run the same command again")
     }

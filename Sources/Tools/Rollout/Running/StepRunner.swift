@@ -153,6 +153,39 @@ struct StepRunner {
       throw failure
     }
     if let file = step.file { _ = try host.write(file.bytes(for: step.host), to: place.recordPath, access: .rootOnly) }
+    if step.action != .reload, !isRollback { try restoreHandovers(to: step.host) }
+  }
+
+  /// A master that stops ends its manual handover, and so do other priorities. This repeats it where the priorities are
+  /// still, or again, the same. A failure is only reported, since another file would not mend it.
+  ///
+  /// - Parameter found: The host as it was before the run.
+  func restoreHandovers(to found: HostState) throws(RolloutError) {
+    for name in found.daemon?.handedOver ?? [] {
+      let priorities: [String: Int]? = found.daemon?.groups[name]?.priorities
+      do throws(RolloutError) {
+        try wait { () throws(RolloutError) in try takeBack(name, under: priorities, to: found) }
+      } catch {
+        guard error.kind == .failed else { throw error }
+        let cause: String = ([error.message] + error.details).joined(separator: "; ")
+        console.say("  the manual handover has ended: \(cause); run `baton handover \(name) --to \(found.node)`")
+      }
+    }
+  }
+
+  /// Returns what is still awaited. A `before-` hook may fence a host, so there is a single attempt.
+  private func takeBack(_ name: String, under priorities: [String: Int]?, to found: HostState) throws(RolloutError)
+    -> String?
+  {
+    let host: any RemoteHost = try fleet.host(found.node)
+    guard let group = try host.daemon(at: found.place)?.groups[name], group.preempts, group.priorities == priorities
+    else { return nil }
+    if group.master == found.node { return group.hasManualHandover ? nil : "the failback of \(name) is not held" }
+    guard group.master != nil, group.isEligible == true else { return "\(found.node) cannot take \(name) back yet" }
+    let answer: HostAnswer = try host.take(name, at: found.place)
+    guard answer.isSuccess else { throw RolloutError(.failed, "cannot hand \(name) back", details: answer.lines) }
+    console.say("  \(name) is back on \(found.node), by a manual handover as before")
+    return nil
   }
 
   private func activate(_ step: Step, _ verification: StepVerification) throws(RolloutError) {

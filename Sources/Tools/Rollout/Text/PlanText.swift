@@ -141,16 +141,27 @@ struct PlanText {
     guard Self.ranking(group, new).contains(master) else {
       return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
     }
-    // A node that already outranked the master has not preempted it, as after a handover.
+    let isHandedOver: Bool = group.preempt && cluster.hosts[master]?.daemon?.handedOver.contains(group.name) == true
+    let staysHandedOver: Bool = isHandedOver && Self.priorities(group, new) == Self.priorities(former, old)
+    if isHandedOver, !staysHandedOver, let best = ranking.first, best != master {
+      return "\(group.name) moves from \(master) to \(best): other priorities end the manual handover"
+    }
+    // A node that already outranked the master has not preempted it, as after a handover by an earlier release.
     let formerlyBetter: ArraySlice<String> = Self.ranking(former, old).prefix { $0 != master }
-    if group.preempt, let best = ranking.first, best != master,
+    if group.preempt, !staysHandedOver, let best = ranking.first, best != master,
       starting.contains(best) || !formerlyBetter.contains(best)
     {
       return "\(group.name) moves from \(master) to \(best), which has the higher priority"
     }
     guard actions.contains(where: { $0.node == master && [.restart, .stop].contains($0.action) }) else { return nil }
-    let returns: Bool = group.preempt && ranking.first == master
+    let returns: Bool = staysHandedOver || group.preempt && ranking.first == master
     return "\(group.name) moves from \(master) to \(successor) while \(master) restarts" + (returns ? ", and back" : "")
+  }
+
+  private static func priorities(_ group: GroupSettings, _ settings: ClusterSettings) -> [String: Int] {
+    var found: [String: Int] = [:]
+    for (node, priority) in zip(settings.nodes, group.priorities) { found[node.name] = priority }
+    return found
   }
 
   /// The nodes of a group, the preferred one first.

@@ -17,6 +17,10 @@ struct SmallCluster {
     var forwardingFailure: String?
     var answersForwarding: Bool = true
     var isDown: Bool = false
+    /// It runs, and no heartbeat gets to it or from it.
+    var isCut: Bool = false
+    /// The frames that it has received.
+    var frames: UInt64 = 0
     /// Its heartbeats are those of 0.1.0.
     var isOld: Bool = false
     /// What each probe finds when it runs afresh.
@@ -85,6 +89,39 @@ struct SmallCluster {
     return nil
   }
 
+  /// Some hosts do not run for a while, and then all have a second to recover.
+  mutating func stall(_ stalled: Int..., for span: Duration) {
+    for host in stalled { hosts[host].isDown = true }
+    run(for: span)
+    for host in stalled { hosts[host].isDown = false }
+    run(for: .seconds(1))
+  }
+
+  mutating func cut(_ host: Int, for span: Duration) {
+    hosts[host].isCut = true
+    run(for: span)
+    hosts[host].isCut = false
+    run(for: .seconds(1))
+  }
+
+  /// Replaces a host's agent by one that knows what this one has had kept.
+  mutating func restart(_ host: Int, wasKilled: Bool) {
+    var memory = Node.Memory()
+    for effect in hosts[host].effects {
+      switch effect {
+      case .keepTerm(let group, let term): memory.terms[group] = term
+      case .keepMasterTerm(let group, let term): memory.masterTerms[group] = term
+      case .keepIncumbency(let group, let incumbency): memory.incumbencies[group] = incumbency
+      case .keepHandover(let group, let handover): memory.handovers[group] = handover
+      default: break
+      }
+    }
+    memory.wasKilled = wasKilled
+    let former: Node = hosts[host].node
+    hosts[host].node = Node(settings: former.settings, bootID: former.bootID + 100, memory: memory, at: now)
+    tell(host, .start)
+  }
+
   mutating func forgetEffects() { for host in hosts.indices { hosts[host].effects = [] } }
 
   mutating func run(for span: Duration) {
@@ -107,7 +144,10 @@ struct SmallCluster {
   private mutating func perform(_ effect: Effect, on host: Int) {
     hosts[host].effects.append(effect)
     switch effect {
-    case .send(var heartbeat, let peer):
+    case .countFrames:
+      if !hosts[host].isCut { hosts[host].frames += 1 }
+      inputs.append((host, .framesCounted(hosts[host].frames)))
+    case .send(var heartbeat, let peer) where !hosts[host].isCut && !hosts[peer].isCut:
       if hosts[host].isOld { heartbeat.version = Version(0, 1, 0) }
       if hosts[peer].isOld { for index in heartbeat.groups.indices { heartbeat.groups[index].drain = nil } }
       for index in heartbeat.groups.indices where heartbeat.groups[index].hasStandIns {

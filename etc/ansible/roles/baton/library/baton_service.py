@@ -18,6 +18,7 @@ description:
   - Restarts it if the program was replaced, or if the daemon says that the change needs a restart.
   - Fails if the daemon refuses the change for any other reason. A restart would take the risk that it has refused.
   - Before a restart, the other hosts must be able to serve each group without this one.
+  - After a restart, takes back the groups that this host had by a manual handover, unless their priorities have changed.
 options:
   witness:
     description: Whether this host is a witness.
@@ -134,6 +135,16 @@ class Service:
                 "that it could before; `baton status` says why"
             )
 
+    def take_back(self, group: str, priorities: dict, here: str) -> None:
+        """Repeats the manual handover that the restart has ended. A `before-` hook may fence a host, so it asks only once."""
+        self.wait(self.module.params["patience"], lambda status: named(group, status).get("master", True))
+        now = named(group, self.status() or {"groups": []})
+        if not now or not now["preempt"] or priorities_of(now) != priorities or now["master"] == here:
+            return
+        failed, _, errors = self.module.run_command(["baton", "handover", *self.socket, "--to", here, "--", group])
+        if failed:
+            self.module.warn(f"the manual handover has ended: {errors.strip()}; run `baton handover {group} --to {here}`")
+
     def refusals(self, *options: str) -> list:
         """The files that are not in force after `baton reload`."""
         _, output, errors = self.module.run_command(["baton", "reload", "--json", *options, *self.socket])
@@ -191,12 +202,25 @@ class Service:
             return action
         if not self.module.check_mode:
             self.restart(self.status() or status)
+            for group in status["groups"]:
+                if group.get("manualHandover") and group["master"] == status["node"]:
+                    self.take_back(group["name"], priorities_of(group), status["node"])
         return "restarted"
 
 
 def heard(status: dict) -> set:
     """The nodes that are alive."""
     return {node["name"] for node in status["nodes"] if node["state"] == "alive"}
+
+
+def named(name: str, status: dict) -> dict:
+    """The report of a group; empty if there is no such group."""
+    return next((group for group in status["groups"] if group["name"] == name), {})
+
+
+def priorities_of(group: dict) -> dict:
+    """The configured priorities, by node."""
+    return {node["node"]: node["priority"] for node in group["nodes"]}
 
 
 def able_here(status):

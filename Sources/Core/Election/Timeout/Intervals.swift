@@ -6,10 +6,10 @@
 import Base
 import Settings
 
-/// What a node knows of intervals beside its own.
+/// What a node knows of its own interval, and of the others'.
 struct Intervals: Hashable, Codable, Sendable {
-  /// The change of the own interval that is under way; nil when there is none.
-  var change: IntervalChange?
+  var own: OwnInterval
+  var adaptive = AdaptiveTimeout()
   /// What an earlier incarnation knew, while it matters.
   private(set) var former: Former?
   /// The interval that is kept for the next incarnation.
@@ -23,37 +23,21 @@ struct Intervals: Hashable, Codable, Sendable {
     let until: Instant
   }
 
-  init(kept: Duration?) { self.kept = kept }
+  init(_ interval: Duration, kept: Duration?) { (own, self.kept) = (OwnInterval(interval), kept) }
 
   /// Reckons with a longer interval that an earlier incarnation knew of.
-  mutating func start(_ own: Duration, at now: Instant) {
-    guard let kept, kept > own, ClusterSettings.intervalRange.contains(kept) else { return }
+  mutating func start(_ interval: Duration, at now: Instant) {
+    own = OwnInterval(interval)
+    adaptive.excuseStalls(after: now)
+    guard let kept, kept > interval, ClusterSettings.intervalRange.contains(kept) else { return }
     former = Former(interval: kept, until: now + Timing(interval: kept).detectionTime())
-  }
-}
-
-/// A change of the heartbeat interval. Peers judge a node by the interval that they have heard of, and its lease may
-/// still be the longer one, or they may not have heard of the longer one yet. So for a while the node says the longer
-/// one and lives by the shorter one.
-struct IntervalChange: Hashable, Codable, Sendable {
-  /// The interval that the node uses and advertises.
-  let shortest: Duration
-  let longest: Duration
-  /// The end: the lease of the longer one has run out by then, and so many heartbeats that say it do not get lost
-  /// unless there is a partition.
-  let until: Instant
-
-  init(from former: IntervalChange?, _ old: Duration, to new: Duration, at now: Instant) {
-    shortest = min(former?.shortest ?? old, new)
-    longest = max(former?.longest ?? old, new)
-    until = now + max(longest * 2, shortest * 8)
   }
 }
 
 extension Node {
   /// The longest interval by which this node, or one whose lease may still run, is known to live.
   func longestInterval(at now: Instant) -> Duration {
-    var longest = schedule.intervals.change?.longest ?? settings.timing.interval
+    var longest = schedule.intervals.own.announced
     if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
     for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
     return longest
@@ -64,6 +48,7 @@ extension Node {
     let longest = longestInterval(at: turn.now)
     guard longest != schedule.intervals.kept else { return }
     schedule.intervals.kept = longest
-    turn.outbox.effects.append(.keepInterval(longest))
+    // The write is to start before the echo that lets a peer lengthen its lease.
+    turn.outbox.effects.insert(.keepInterval(longest), at: 0)
   }
 }
