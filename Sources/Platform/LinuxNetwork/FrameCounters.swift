@@ -6,8 +6,21 @@ package enum FrameCounters {
   /// The sum for some interfaces of the calling thread's network namespace; nil if any of them is unknown. `lo` does not
   /// count, since it receives also on a host that is cut off.
   package static func received(on interfaces: Set<String>) -> UInt64? {
-    guard let file = try? FileContent(path: "/proc/thread-self/net/dev", limit: 16 << 20) else { return nil }
-    return received(on: interfaces, in: String(decoding: file.bytes, as: UTF8.self))
+    guard let table = read("dev"), let all = received(on: interfaces, in: table) else { return nil }
+    // A switch sends IPv6 multicasts of its own, also to a port that it has cut off.
+    return interfaces.subtracting(["lo"]).reduce(all) { $0 &- multicasts(on: $1) }
+  }
+
+  private static func multicasts(on interface: String) -> UInt64 {
+    let line: Substring? = read("dev_snmp6/\(interface)")?.split(separator: "\n").first {
+      $0.hasPrefix("Ip6InMcastPkts")
+    }
+    return line?.split(whereSeparator: \.isWhitespace).last.flatMap { UInt64($0) } ?? 0
+  }
+
+  private static func read(_ name: String) -> String? {
+    let file = try? FileContent(path: "/proc/thread-self/net/\(name)", limit: 16 << 20)
+    return file.map { String(decoding: $0.bytes, as: UTF8.self) }
   }
 
   /// The same from the text of /proc/net/dev, whose lines begin with name, bytes and packets.
