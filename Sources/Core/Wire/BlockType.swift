@@ -1,7 +1,7 @@
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
 enum BlockType: UInt8, CaseIterable {
-  /// What the sender reports on one group. In a heartbeat, as often as needed; all others but `arbiter` and `host` are
-  /// in a group.
+  /// The sender's report on one group. A heartbeat has one for each group that it covers. All other blocks except
+  /// `arbiter` and `host` are nested in one.
   case group = 1
   /// The phase of a handover.
   case handover = 2

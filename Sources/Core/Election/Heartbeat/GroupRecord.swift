@@ -144,7 +144,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   }
 }
 
-/// What a master tells a node that has stood in for it needlessly.
+/// Tells a provisional successor that the old master has never lost its lease, so the successor must yield.
 package struct UnbrokenService: Hashable, Codable, Sendable {
   /// Whether the master is known to have received frames while it did not hear that node.
   package let hadTraffic: Bool

@@ -11,7 +11,7 @@ package enum Incumbency: String, Hashable, Codable, Sendable {
   case keeping
 }
 
-/// What a node knows of the end of its last mastership.
+/// Records how this node's last mastership ended, which decides whether it may resume.
 struct Resumption: Hashable, Codable, Sendable {
   /// Whether a lapse, a lost link or the death of the agent has ended it, in this boot.
   var isInterrupted: Bool = false
@@ -26,7 +26,7 @@ struct Resumption: Hashable, Codable, Sendable {
   fileprivate var isTold: Bool = false
   /// Whether this agent follows a killed one, and no master has stood in for it since.
   fileprivate var isUninvited: Bool = false
-  /// What the state file has, for the agent that follows a killed one.
+  /// The value in the state file. After a kill, the next agent reads it to learn whether this node was master.
   var stored: Incumbency?
 
   /// A host that cannot keep its lease for so long would keep the others waiting for ever.

@@ -6,7 +6,7 @@
 import Base
 import Settings
 
-/// What a node knows of its own interval, and of the others'.
+/// This node's heartbeat interval, and the longest one that it must allow for on any node.
 struct Intervals: Hashable, Codable, Sendable {
   var own: OwnInterval
   var adaptive = AdaptiveTimeout()
