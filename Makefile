@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-setups measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -100,6 +100,12 @@ measure-balancing: $(if $(PACKAGE),,deb)
 measure-damping: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies drill
 	Tests/System/Damping/run $(PROGRAMS) $(DURATION:%=--seconds %)
+
+# Measures five common set-ups under keepalived, imported, imported with --fast and from `baton init`, in ten minutes. PROGRAMS and CASES
+# are as above.
+measure-setups: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/install-dependencies setups
+	Tests/System/Setups/run $(PROGRAMS) "$(CASES)"
 
 # Counts broken connections and moves on hosts that stall, beside the previous release and keepalived: five minutes of injected stalls
 # (CASES=sigstop), and an hour beside whatever else runs (CASES=load). LOAD=COMMAND is repeated during that hour, LOGS=DIRECTORY keeps
