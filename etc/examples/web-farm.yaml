@@ -14,6 +14,7 @@ groups:
     # The address that clients ask for, and the servers' way back.
     virtual-addresses: [192.0.2.10/24 on eth0, 10.0.0.1/24 on eth1]
     priority: { alpha: 200, beta: 100 }
+    preempt-delay: 15m            # a rebooted host learns of a connection only when it carries traffic
 
     services:
       http:

@@ -31,7 +31,7 @@ private func weights(_ values: Int...) -> String {
 
 private func hasUselessWeight(priority: String, weights: String, more: String = "") -> Bool {
   complaints(about: file(priority: priority, more: more, probes: weights)).contains {
-    $0.contains("this weight can never")
+    $0.contains("this weight cannot move")
   }
 }
 
@@ -65,12 +65,12 @@ func `a weight is useless when the holder still outranks everybody`(priority: St
 @Test func `useless weights are each reported with what they would need`() {
   #expect(
     complaints(about: file(probes: weights(-60, -30))) == [
-      "baton.yaml:10:47: warning: this weight can never cause a failover, even together with all other weights of the "
-        + "group: `alpha` would keep 110 and `beta` has only 100; make the weights add up to -100, or bring the "
-        + "priorities closer together",
-      "baton.yaml:10:86: warning: this weight can never cause a failover, even together with all other weights of the "
-        + "group: `alpha` would keep 110 and `beta` has only 100; make the weights add up to -100, or bring the "
-        + "priorities closer together",
+      "baton.yaml:10:47: warning: this weight cannot move the group away from `alpha`, even together with all "
+        + "other weights of the group: `alpha` would keep 110 and `beta` has only 100; make the weights add up to "
+        + "-100, or bring the priorities closer together",
+      "baton.yaml:10:86: warning: this weight cannot move the group away from `alpha`, even together with all "
+        + "other weights of the group: `alpha` would keep 110 and `beta` has only 100; make the weights add up to "
+        + "-100, or bring the priorities closer together",
     ]
   )
 }
@@ -79,8 +79,8 @@ func `a weight is useless when the holder still outranks everybody`(priority: St
   let lines = complaints(about: file(priority: "{ alpha: 1, beta: 200 }", probes: weights(-254)))
   #expect(
     lines == [
-      "baton.yaml:10:47: warning: this weight can never cause a failover: `beta` would keep 1 and `alpha` has only 1; "
-        + "raise the priority of `alpha`"
+      "baton.yaml:10:47: warning: this weight cannot move the group away from `beta`: `beta` would keep 1 and "
+        + "`alpha` has only 1; raise the priority of `alpha`"
     ]
   )
 }

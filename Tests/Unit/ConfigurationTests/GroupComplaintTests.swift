@@ -280,7 +280,7 @@ private let badProbes: [BadFile] = [
     "weight: -120",
     "weight: -60",
     """
-    18:61: warning: this weight can never cause a failover: `alpha` would keep 140 and `beta` has only 100; \
+    18:61: warning: this weight cannot move the group away from `alpha`: `alpha` would keep 140 and `beta` has only 100; \
     write `weight: -100`, or bring the priorities closer together
     """
   ),

@@ -265,6 +265,34 @@ private func `hosts tell each other of connections where the file says so`(
   #expect(settings.resources.count == (interface == nil ? 1 : 2))
 }
 
+@Test(arguments: [
+  ("connection-sync: eth1", "", "", true), ("connection-sync: eth1", "preempt: true", "", true),
+  ("connection-sync: eth1", "preempt: false", "", false), ("connection-sync: eth1", "preempt-delay: 15m", "", false),
+  ("connection-sync: eth1", "handover-only: [alpha]", "", false), ("connection-sync: eth1", "", "/udp", false),
+  ("", "", "", false),
+])
+private func `a failback that would break synced connections is warned of`(
+  top: String,
+  setting: String,
+  transport: String,
+  isWarned: Bool
+) throws {
+  let text = """
+    cluster: farm
+    key-file: key
+    \(top)
+    nodes: { alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 } }
+    groups:
+      web:
+        virtual-addresses: [192.0.2.10/24 on eth0]
+        priority: { alpha: 200, beta: 100 }
+        services: { web: { port: 53\(transport), servers: [10.0.0.11] } }
+        \(setting)
+    """
+  let found = try parse(text).warnings.filter { $0.message.contains("`alpha` takes group `web` back") }
+  #expect(found.map { $0.suggestion?.contains("`preempt: false`") } == (isWarned ? [true] : []))
+}
+
 @Test func `a host asks the servers of the groups that it may hold`() throws {
   let settings = try parse(file("      web: { port: 80, servers: [10.0.0.11, 10.0.0.12] }")).settings
   let questions = settings.questions.filter { $0.server != nil }

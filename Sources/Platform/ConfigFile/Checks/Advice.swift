@@ -26,6 +26,7 @@ struct Advice {
       adviseOnRanking(group, values, ranking)
       if !values.followsPrimary { adviseOnWeights(group, values, ranking) }
       adviseOnVRRP(group)
+      adviseOnFailback(group, values, ranking)
       if let delay = group.preemptDelay, !group.preempt {
         diagnostics.warning(
           at: delay.position,
@@ -117,6 +118,22 @@ struct Advice {
     }
   }
 
+  /// IPVS syncs a connection only when a packet of it passes, and a node that starts cannot ask for the table.
+  private func adviseOnFailback(_ group: DraftGroup, _ values: GroupSettings, _ ranking: [Candidate]) {
+    let hasConnections: Bool = values.services.flatMap(\.traffic).contains {
+      if case .port(_, _, .udp) = $0 { false } else { true }
+    }
+    guard draft.connectionSync != nil, hasConnections, !values.keepsMaster,
+      let first: Candidate = ranking.dropLast().first(where: { !values.handoverOnly.contains($0.node) })
+    else { return }
+    diagnostics.warning(
+      at: group.preemptPosition ?? group.name.position,
+      "after a reboot, \(quoted(first.node)) takes group \(quoted(group.name.value)) back at once and breaks its idle "
+        + "connections, because `connection-sync` replicates a connection only when it carries traffic",
+      "write `preempt: false`, or a `preempt-delay` that is longer than connections stay idle, such as `15m`"
+    )
+  }
+
   private func wayOut(_ first: Candidate, _ second: Candidate, isOnlyWeight: Bool) -> String {
     guard let needed = (1...254).first(where: { second.outranks(first.lowered(by: $0)) }) else {
       return "raise the priority of \(quoted(second.node))"
@@ -137,7 +154,8 @@ struct Advice {
       let all = total == weight ? "" : ", even together with all other weights of the group"
       diagnostics.warning(
         at: position,
-        "this weight can never cause a failover\(all): \(quoted(first.node)) would keep "
+        // It does move the group away from a lower-ranked master, as after a manual handover.
+        "this weight cannot move the group away from \(quoted(first.node))\(all): \(quoted(first.node)) would keep "
           + "\(first.lowered(by: total).priority) and \(quoted(second.node)) has only \(second.priority)",
         wayOut(first, second, isOnlyWeight: total == weight)
       )
