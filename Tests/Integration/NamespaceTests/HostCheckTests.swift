@@ -36,7 +36,9 @@ extension BatonTests {
       arguments: [
         Mistake(
           command: "ip address add \(Lab.virtualAddress)/24 dev eth0",
-          words: ["`\(Lab.virtualAddress)` by itself, on `eth0`", "ip address del \(Lab.virtualAddress)/24 dev eth0"],
+          words: [
+            "`\(Lab.virtualAddress)` by itself, on `eth0`", "if it is the host's own address, choose another VIP",
+          ],
           hazard: "unusableAddress"
         ),
         Mistake(
@@ -60,7 +62,7 @@ extension BatonTests {
           command:
             "nft 'add table inet firewalld; add chain inet firewalld filter_INPUT { type filter hook input priority 10; }; "
             + "add rule inet firewalld filter_INPUT reject'",
-          words: ["firewall-cmd --permanent --add-port=7112/udp"]
+          words: ["`firewall-cmd --add-port=7112/udp` and `firewall-cmd --permanent --add-port=7112/udp`"]
         ),
         Mistake(
           command: "nft 'add table ip mine; add chain ip mine out { type filter hook output priority 0; }; "
@@ -199,7 +201,7 @@ extension BatonTests {
         plan.nodeAddresses = [[alpha.addresses[0], "10.77.0.21"], [pair.beta.addresses[0], "10.77.0.22"]]
         try pair.write(plan, on: alpha)
         try pair.ip(alpha.namespace, "address", "add", "10.77.0.21/24", "dev", "eth1")
-        _ = try Tool.run(["ip", "netns", "exec", alpha.namespace, "sysctl", "-qw", "net.ipv4.conf.eth1.rp_filter=1"])
+        _ = try Tool.run(["ip", "netns", "exec", alpha.namespace, "sysctl", "-qw", "net.ipv4.conf.all.rp_filter=1"])
         let result = try pair.check(on: alpha)
         #expect(result.output.contains("heartbeats from `beta` to 10.77.0.21 are dropped"), "\(result)")
         #expect(result.output.contains("run `sysctl net/ipv4/conf/eth1/rp_filter=2`"), "\(result)")

@@ -29,7 +29,8 @@ struct VirtualIPv6 {
       throw Errno(
         code: error.code,
         detail:
-          "IPv6 is off on \(name), and batond may not switch it on; run `sysctl net.ipv6.conf.default.disable_ipv6=0`"
+          "IPv6 is off on \(name), and batond may not switch it on; run `sysctl net.ipv6.conf.default.disable_ipv6=0`, "
+          + "which enables IPv6 on every interface that is created afterwards"
       )
     }
   }

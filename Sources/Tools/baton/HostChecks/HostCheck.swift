@@ -84,7 +84,7 @@ package struct HostCheck {
         position: .wholeFile,
         severity: settings.node.isWitness ? .warning : .error,
         message: "there is no group \(quoted(group)) in \(GroupDatabase.systemPath), which `control` names",
-        suggestion: "run `groupadd --system \(group)`, or choose another group"
+        suggestion: "run `groupadd --system \(shellWord(group))`, or choose another group"
       )
     ]
   }
@@ -194,8 +194,9 @@ package struct HostCheck {
           at: virtual.address,
           "this host has \(quoted("\(virtual.address)")) by itself, on \(quoted(own.interface)): Baton did not add it, and cannot use it as a VIP of "
             + "group \(quoted(group.name)) until it is removed",
-          "remove it from the host's own configuration, or stop the program that adds it; "
-            + "`ip address del \(own.address)/\(own.prefixLength) dev \(own.interface)` removes it for now"
+          // No command is named: the address may carry this ssh session, or the clients of a running keepalived.
+          "if it is the host's own address, choose another VIP; otherwise stop the program that adds it when Baton is to "
+            + "take over, or remove it from the host's network configuration"
         ).causing(.unusable(virtual))
       }
     }

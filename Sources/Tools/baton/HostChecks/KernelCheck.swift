@@ -56,7 +56,9 @@ extension HostCheck {
   /// How to allow heartbeats permanently in the firewall tool that owns the chain; it would wipe foreign rules.
   private func opening(in obstacle: PacketFilter.Obstacle) -> String {
     if obstacle.table.hasSuffix(" firewalld") {
-      return "run `firewall-cmd --permanent --add-port=\(settings.port)/udp`, then `firewall-cmd --reload`"
+      // A reload would discard the rules that are not permanent.
+      let option: String = "--add-port=\(settings.port)/udp"
+      return "run `firewall-cmd \(option)` and `firewall-cmd --permanent \(option)`"
     }
     let ufw = try? FileContent(path: "/etc/ufw/ufw.conf", limit: 4096)
     if obstacle.table.hasSuffix(" filter"), String(decoding: ufw?.bytes ?? [], as: UTF8.self).contains("\nENABLED=yes")
@@ -84,15 +86,15 @@ extension HostCheck {
   func returnPaths() -> [Diagnostic] {
     pairs.compactMap { own, peer, hazard in
       let holder = network.interfaces.first { $0.value.contains { $0.address == own } }
-      guard own.family == .v4, let interface = holder?.key, let setting = setting("rp_filter", interface),
-        setting.value == 1, let route = try? Route.find(to: peer.address, through: nil, from: own),
+      guard own.family == .v4, let interface = holder?.key, setting("rp_filter", interface)?.value == 1,
+        let route = try? Route.find(to: peer.address, through: nil, from: own),
         route.interface != Int32(bitPattern: if_nametoindex(interface))
       else { return nil }
       return warning(
         at: own,
         "heartbeats from \(quoted(peer.name)) to \(own) are dropped: they arrive on \(quoted(interface)), the return route uses "
           + "another interface, and `rp_filter` is 1",
-        "run `sysctl \(setting.name)=2`, or put each path in its own subnet"
+        "\(Self.advice(toSet: "rp_filter", to: 2, on: interface)), or put each path in its own subnet"
       ).causing(hazard)
     }
   }
@@ -109,7 +111,7 @@ extension HostCheck {
             at: virtual.address,
             "ARP requests for \(virtual.address) on \(quoted(virtual.interface)) get no reply: `arp_ignore` is "
               + "\(ignore.value)",
-            "run `sysctl \(ignore.name)=1`"
+            Self.advice(toSet: "arp_ignore", to: 1, on: ignore.scope)
           ).causing(group.delivery.link == nil ? nil : .unusable(virtual))
         }
         guard group.delivery.isDirectReturn, let announce = setting("arp_announce", virtual.interface),
@@ -121,18 +123,24 @@ extension HostCheck {
           at: virtual.address,
           "as a real server, this host would send ARP requests with the VIP \(virtual.address) as their source: "
             + "`arp_announce` is \(announce.value)",
-          "run `sysctl \(announce.name)=2`"
+          Self.advice(toSet: "arp_announce", to: 2, on: virtual.interface)
         )
       }
     }
   }
 
+  /// The command that changes an IPv4 setting. To raise a value, the interface's own suffices.
+  static func advice(toSet name: String, to value: Int, on scope: String) -> String {
+    "run `sysctl \(shellWord("net/ipv4/conf/\(scope)/\(name)=\(value)"))`"
+      + (scope == "all" ? ", after you have set the present value on each other interface that needs it" : "")
+  }
+
   /// A setting of an interface in IPv4. The greater one counts of its own value and that for all interfaces.
-  func setting(_ name: String, _ interface: String) -> (name: String, value: Int)? {
-    let values = ["all", interface].compactMap { scope -> (name: String, value: Int)? in
+  func setting(_ name: String, _ interface: String) -> (scope: String, value: Int)? {
+    let values = ["all", interface].compactMap { scope -> (scope: String, value: Int)? in
       let path = "net/ipv4/conf/\(scope)/\(name)"
       guard let file = try? FileContent(path: "/proc/sys/" + path, limit: 64) else { return nil }
-      return Int(String(decoding: file.bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)).map { (path, $0) }
+      return Int(String(decoding: file.bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)).map { (scope, $0) }
     }
     return values.count == 2 ? values.max { $0.value < $1.value } : nil
   }

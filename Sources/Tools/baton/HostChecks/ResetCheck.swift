@@ -37,7 +37,7 @@ enum ResetCheck {
     return (
       "`nf_conntrack_tcp_loose` is 0, so this host's firewall takes the packets of a moved connection for invalid; if it drops "
         + "them, clients hang after a move to this host",
-      "run `sysctl net.netfilter.nf_conntrack_tcp_loose=1`, \(optOut)"
+      "run `sysctl net.netfilter.nf_conntrack_tcp_loose=1` unless the firewall uses SYNPROXY, \(optOut)"
     )
   }
 }

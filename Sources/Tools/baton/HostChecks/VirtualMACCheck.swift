@@ -40,7 +40,7 @@ extension HostCheck {
       return warning(
         at: virtual.address,
         "ARP does not resolve \(virtual.address) to its virtual MAC: `arp_filter` is \(filter.value) for all interfaces",
-        "run `sysctl \(filter.name)=0`, and set it per interface"
+        Self.advice(toSet: "arp_filter", to: 0, on: "all")
       )
     }
   }

@@ -1,0 +1,11 @@
+// Quotes users' text for the commands that messages advise.
+
+/// A word that a POSIX shell reads as exactly this text.
+package func shellWord(_ text: String) -> String {
+  let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=:,+@%".contains($0)) }
+  guard text.isEmpty || !isPlain else { return text }
+  return "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
+}
+
+/// The same for a path, which no command may take for an option.
+package func shellWord(path: String) -> String { shellWord(path.hasPrefix("-") ? "./" + path : path) }
