@@ -47,7 +47,7 @@ struct WitnessFiles {
       guard loaded.isOfWitness else {
         throw refusal(
           "\(loaded.configuration.settings.node.name) has a `priority`, so it is no witness",
-          "run `batond --config \(path)`, or remove the priority"
+          "run `batond --config \(shellWord(path: path))`, or remove the priority"
         )
       }
       return ConfigurationSet(clusters: [loaded])

@@ -49,7 +49,7 @@ final class Allowlist: Sendable {
 
   /// Why the configuration does not let an allowed program leave the sandbox; nil if it does.
   func doubt(about arguments: [String], as user: String) -> String? {
-    if let weakness { return "\(weakness); run `\(weakness.remedy(for: 0))`" }
+    if let weakness { return "\(weakness); \(FileAdvice.remedy(for: weakness, among: [], of: .file))" }
     return names.withLock { (names) -> String? in
       if !names.vouched.contains([user] + arguments) { read(&names) }
       return names.vouched.contains([user] + arguments)

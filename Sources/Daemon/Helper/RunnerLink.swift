@@ -2,6 +2,7 @@
 // decides what may run. The runner, which alone sees /root and /tmp, decides whether the files are safe; it reads no
 // configuration, so it can restart at any time. A program that it does not take runs in the helper's sandbox.
 
+import ConfigFile
 import Glibc
 import Synchronization
 import System
@@ -22,8 +23,10 @@ final class RunnerLink: Sendable {
       let inspection = ProgramInspection(arguments, as: user)
       // Anybody might create a missing file in /tmp before the program starts.
       guard inspection.isComplete else { throw ProgramFault.confined(inspection.obstacle ?? "").answer }
-      for weakness in inspection.weaknesses + inspection.indirectWeaknesses where inspection.isConfined(by: weakness) {
-        throw ProgramFault.confined("\(weakness); run `\(weakness.remedy(for: 0))`").answer
+      let weaknesses: [PathWalk.Weakness] = inspection.weaknesses + inspection.indirectWeaknesses
+      for weakness in weaknesses where inspection.isConfined(by: weakness) {
+        let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .program)
+        throw ProgramFault.confined("\(weakness); \(remedy)").answer
       }
     case .open, .look, .connect, .prober, .speaker, .raise, .share, .leave:
       throw Errno(code: EPERM, detail: "the runner only runs programs")

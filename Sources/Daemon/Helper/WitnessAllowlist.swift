@@ -40,10 +40,11 @@ struct WitnessAllowlist: Sendable {
   private func checkNoDetour(to file: String) throws(Errno) {
     let walk: PathWalk
     do throws(SystemError) { walk = try PathWalk(to: file) } catch { throw error.cause }
-    for weakness in walk.weaknesses(trusting: [0]) where weakness.place.isDirectory {
+    let weaknesses: [PathWalk.Weakness] = walk.weaknesses(trusting: [0])
+    for weakness in weaknesses where weakness.place.isDirectory {
       let isOpen: Bool = weakness.place.mode & S_IWOTH != 0 && weakness.place.mode & S_ISVTX == 0
       guard isOpen || weakness.place.owner == user else { continue }
-      throw Errno(code: EPERM, detail: "\(weakness); run `\(weakness.remedy(for: 0))`")
+      throw Errno(code: EPERM, detail: "\(weakness); \(FileAdvice.remedy(for: weakness, among: weaknesses, of: .file))")
     }
   }
 }

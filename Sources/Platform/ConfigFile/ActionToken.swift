@@ -26,7 +26,7 @@ package struct ActionToken: Equatable, Sendable {
   package static func load(for configuration: NodeConfiguration) throws(ConfigurationErrors) -> ActionToken? {
     guard let path: String = configuration.actionTokenFile else { return nil }
     let diagnostics = DiagnosticCollector(file: path)
-    let remedy: String = "`baton keygen --action-token \(path)` makes one"
+    let remedy: String = "`baton keygen --action-token \(shellWord(path: path))` makes one"
     let file: FileContent
     do throws(FileError) {
       file = try FileContent(path: path, limit: 4096)
@@ -39,7 +39,7 @@ package struct ActionToken: Equatable, Sendable {
       diagnostics.error(
         at: .wholeFile,
         "users other than its owner have access to the action token (mode 0\(String(file.permissions, radix: 8)))",
-        "run `chmod 600 \(path)`"
+        FileAdvice.protecting(path)
       )
       throw diagnostics.errors
     }
@@ -50,7 +50,7 @@ package struct ActionToken: Equatable, Sendable {
       diagnostics.error(
         at: .wholeFile,
         "expected one word of \(lengths.lowerBound) to \(lengths.upperBound) ASCII characters as the action token",
-        "remove the file; \(remedy)"
+        "make a token in a new file with `baton keygen --action-token FILE`, and name that as `action-token-file`"
       )
       throw diagnostics.errors
     }

@@ -26,19 +26,27 @@ package enum HostFiles {
   private static func check(_ role: String, at path: String) -> [Diagnostic] {
     let weaknesses = (try? PathWalk(to: path))?.weaknesses(trusting: HelperLink.trustedUsers) ?? []
     // A file owned by the daemon's own user is accepted, but the helper runs no program that it names.
-    return weaknesses.map { diagnostic($0, of: path, role, isRefused: $0.cause != .owner(geteuid())) }
+    let diagnostics: [Diagnostic] = weaknesses.map { weakness in
+      let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .file, owner: rightfulOwner)
+      return diagnostic(weakness, of: path, role, remedy, isRefused: weakness.cause != .owner(geteuid()))
+    }
+    return withoutRepeats(diagnostics)
   }
 
   private static func check(_ program: NamedProgram) -> [Diagnostic] {
     let path: String = ProgramPath.shown(program.arguments.first ?? "")
     let inspection = ProgramInspection(program.arguments, as: program.user)
     let role = "\(program.role), which runs as \(program.user)"
-    var diagnostics: [Diagnostic] = (inspection.weaknesses + inspection.indirectWeaknesses).map { weakness in
+    let weaknesses: [PathWalk.Weakness] = inspection.weaknesses + inspection.indirectWeaknesses
+    let otherUser: String = soleOwner(in: weaknesses).map { ", or set `user: \($0)` if it can run as that user" } ?? ""
+    var diagnostics: [Diagnostic] = weaknesses.map { weakness in
       let isRefused: Bool = inspection.hasOwnRights && inspection.weaknesses.contains(weakness) && !weakness.isOfGroup
       let effect: String =
         !isRefused && inspection.isConfined(by: weakness) ? " and is therefore sandboxed under systemd" : ""
-      return diagnostic(weakness, of: path, role + effect, isRefused: isRefused)
+      let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .program, owner: rightfulOwner)
+      return diagnostic(weakness, of: path, role + effect, remedy + otherUser, isRefused: isRefused)
     }
+    diagnostics = withoutRepeats(diagnostics)
     var obstacle: String? = inspection.obstacle
     if obstacle != nil, HelperLink.isThere {
       // The agent's sandbox may only hide the program.
@@ -51,10 +59,33 @@ package enum HostFiles {
     return diagnostics
   }
 
+  private static var rightfulOwner: uid_t { HelperLink.isThere ? 0 : geteuid() }
+
+  /// The value of `user` that would mend all these weaknesses; nil if there is none.
+  private static func soleOwner(in weaknesses: [PathWalk.Weakness]) -> String? {
+    guard let place: PathWalk.Place = weaknesses.first?.place,
+      weaknesses.allSatisfy({ $0.cause == .owner(place.owner) })
+    else { return nil }
+    let numbers: String = "\(place.owner):\(place.group)"
+    // The database calls a user without an entry by its number.
+    let name: String? = (try? UserDatabase(path: UserDatabase.systemPath))?.user(numbers)?.name
+    return if let name, name != "\(place.owner)" { name } else { "\"\(numbers)\"" }
+  }
+
+  /// A file in a home directory has a weakness at each level, and one way out of them all.
+  private static func withoutRepeats(_ diagnostics: [Diagnostic]) -> [Diagnostic] {
+    diagnostics.reduce(into: []) { (kept: inout [Diagnostic], next: Diagnostic) in
+      if !kept.contains(where: { $0.suggestion == next.suggestion && $0.severity == next.severity }) {
+        kept.append(next)
+      }
+    }
+  }
+
   private static func diagnostic(
     _ weakness: PathWalk.Weakness,
     of path: String,
     _ role: String,
+    _ remedy: String,
     isRefused: Bool
   ) -> Diagnostic {
     return Diagnostic(
@@ -62,7 +93,7 @@ package enum HostFiles {
       position: .wholeFile,
       severity: isRefused && !weakness.isOfGroup ? .error : .warning,
       message: "\(weakness), so users other than root could modify \(role)",
-      suggestion: "run `\(weakness.remedy(for: HelperLink.isThere ? 0 : geteuid()))`"
+      suggestion: remedy
     )
   }
 }

@@ -20,7 +20,8 @@ package enum KeyFile {
     do throws(FileError) {
       file = try FileContent(path: path, limit: maximumSize)
     } catch {
-      let way = error.code != ENOENT ? error.suggestion : "`baton keygen \(path)` makes one, to be copied to every node"
+      let remedy: String = "`baton keygen \(shellWord(path: path))` makes one, to be copied to every node"
+      let way: String? = error.code == ENOENT ? remedy : error.suggestion
       diagnostics.error(at: .wholeFile, "the key file: \(error.message)", way)
       throw diagnostics.errors
     }
@@ -56,7 +57,7 @@ package enum KeyFile {
       at: .wholeFile,
       "\(others ? "users other than its owner have access to the key file" : "the key file's group may change it")"
         + " (mode 0\(text)), and whoever has the key can move the addresses",
-      "run `chmod 600 \(path)`"
+      FileAdvice.protecting(path)
     )
   }
 

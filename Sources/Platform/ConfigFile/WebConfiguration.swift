@@ -70,7 +70,7 @@ package struct WebConfiguration: Hashable, Sendable {
       diagnostics.error(
         at: position,
         "every user on this host can read or change \(quoted(path))",
-        "run `chown root:baton \(path) && chmod 640 \(path)`"
+        FileAdvice.protecting(path, by: ["chown root:baton", "chmod 640"])
       )
       return nil
     }

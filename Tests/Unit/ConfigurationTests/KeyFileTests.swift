@@ -110,7 +110,8 @@ func `a key file that others can reach is an error that says what to run`(mode: 
   let error = #expect(throws: ConfigurationErrors.self) { try KeyFile.load(path: path) }
   #expect(
     error?.description
-      == "\(path): error: \(message), and whoever has the key can move the addresses; run `chmod 600 \(path)`"
+      == "\(path): error: \(message), and whoever has the key can move the addresses; if only Baton uses this file, "
+      + "run `chmod 600 \(path)`; otherwise give Baton a private copy"
   )
 }
 

@@ -1,5 +1,6 @@
 // Small dealings with the operating system that the daemon's start needs.
 
+import ConfigFile
 import Glibc
 import System
 
@@ -10,12 +11,13 @@ enum Host {
   static func makeDirectory(_ path: String) throws(SystemError) -> [String] {
     try Directories.make(path, mode: 0o755)
     let weaknesses = try PathWalk(to: path).weaknesses(trusting: [0, geteuid()])
+    func remedy(_ weakness: PathWalk.Weakness) -> String {
+      FileAdvice.remedy(for: weakness, among: weaknesses, of: .directory, owner: geteuid())
+    }
     if let weakness = weaknesses.first(where: { !$0.isOfGroup }) {
-      let detail =
-        "\(weakness), so other users could modify its contents; run `\(weakness.remedy(for: geteuid()))`, "
-        + "or name another one"
+      let detail: String = "\(weakness), so other users could modify its contents; \(remedy(weakness))"
       throw SystemError("use the directory \(path)", cause: Errno(code: EPERM, detail: detail))
     }
-    return weaknesses.map { "\($0), so it could modify the contents of \(path); run `\($0.remedy(for: geteuid()))`" }
+    return weaknesses.map { "\($0), so it could modify the contents of \(path); \(remedy($0))" }
   }
 }

@@ -66,7 +66,7 @@ package struct BGPPasswords: Equatable, Sendable {
     guard file.permissions & (S_IWGRP | S_IRWXO) == 0 else {
       throw UnreadableText(
         "users other than its owner have access to the BGP password (mode 0\(String(file.permissions & 0o777, radix: 8)))",
-        "run `chmod 600 \(path)`"
+        FileAdvice.protecting(path)
       )
     }
     let lines: [ArraySlice<UInt8>] = DecodedText(file.bytes).utf8.split(separator: UInt8(ascii: "\n"))

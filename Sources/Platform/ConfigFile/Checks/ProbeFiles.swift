@@ -37,7 +37,7 @@ package enum ProbeFiles {
       if file.permissions & 0o027 != 0 {
         let mode = String(file.permissions & 0o777, radix: 8)
         flaws.append(
-          ("users other than its owner have access to a probe's password (mode 0\(mode))", "run `chmod 600 \(path)`")
+          ("users other than its owner have access to a probe's password (mode 0\(mode))", FileAdvice.protecting(path))
         )
       }
       return flaws.map {

@@ -26,7 +26,7 @@ enum Shebang {
     let line: ArraySlice<UInt8> = beginning.prefix(256).dropFirst(2).prefix { $0 != UInt8(ascii: "\n") }
     let words: [Substring] = String(decoding: line, as: UTF8.self).split { $0 == " " || $0 == "\t" }
     if line.last == UInt8(ascii: "\r") {
-      self = .broken("\(path) has Windows line endings; `sed -i 's/\\r$//' \(path)` fixes it")
+      self = .broken("\(path) has Windows line endings; `sed -i --follow-symlinks 's/\\r$//' FILE` fixes it")
     } else if let interpreter = words.first {
       self = .script([String(interpreter), words.dropFirst().joined(separator: " ")].filter { !$0.isEmpty })
     } else {
