@@ -129,16 +129,6 @@ extension PathWalk.Weakness: CustomStringConvertible {
     case .everybody: "everybody may write to \(place.path) (mode 0\(mode))"
     }
   }
-
-  /// The command that mends it.
-  ///
-  /// - Parameter owner: Whom it should belong to.
-  package func remedy(for owner: uid_t) -> String {
-    switch cause {
-    case .owner: "chown \(owner) \(place.path)"
-    case .group, .everybody: "chmod go-w \(place.path)"
-    }
-  }
 }
 
 // MARK: Read and execute access

@@ -38,12 +38,10 @@ struct PathWalkTests {
     #expect(causes(tmp, Place(path: "/tmp/a", owner: 8, group: 0, mode: Self.file)) == [.owner(8)])
   }
 
-  @Test func `each weakness is said with what mends it`() {
+  @Test func `a weakness names its place and mode`() {
     let place = Place(path: "/srv", owner: 0, group: 9, mode: S_IFDIR | 0o775)
     let weakness = PathWalk([place]).weaknesses(trusting: [0]).first
-    #expect(
-      weakness?.description == "group 9 may write to /srv (mode 0775)" && weakness?.remedy(for: 0) == "chmod go-w /srv"
-    )
+    #expect(weakness?.description == "group 9 may write to /srv (mode 0775)")
   }
 
   @Test func `it goes where the kernel goes, through links and dots`() throws {
