@@ -48,7 +48,7 @@ on_both() {
 # What turns $firewall on, with port 80 open. Debian starts firewalld at boot, and leaves ufw off.
 firewall_commands() {
   if [ "$firewall" = firewalld ]; then
-    echo "firewall-cmd --permanent --add-service=http"
+    printf '%s\n' "firewall-cmd --add-service=http" "firewall-cmd --permanent --add-service=http"
     manual_rules firewalld
     return
   fi
