@@ -3,7 +3,7 @@
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
 
-.PHONY: build build-tests programs release test test-page test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-setups measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
+.PHONY: build build-tests programs release test test-page test-init test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-setups measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
@@ -130,6 +130,11 @@ test-databases: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/install-dependencies databases
 	previous=$(or $(PREVIOUS),$(if $(CASES),,$$(Tests/System/Upgrade/build-release 0.2.0))) && \
 	  Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1) $${previous:+--previous "$$previous"} $(MYSQLD:%=--mysqld %)
+
+# Runs `baton init` beside real servers, and tries each probe that it writes with the daemon.
+test-init: build
+	etc/install-dependencies init
+	Tests/System/Init/run .build/debug "$(CASES)"
 
 # Tries the providers for AWS and Hetzner with a pair of hosts, against moto and a stand-in, and prints a table. PROGRAMS is as above.
 test-clouds: $(if $(filter-out file,$(origin PROGRAMS)),,programs)

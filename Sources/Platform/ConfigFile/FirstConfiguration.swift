@@ -56,8 +56,12 @@ package struct FirstConfiguration: Hashable, Sendable {
     package let process: String?
     /// Whether the service is a web server or proxy, which may serve on two hosts at once.
     package var isOfWebServer: Bool = false
-    /// What the operator has to do before it can pass, as lines of text.
+    /// What the operator has to do before it can pass, or has to know about it, as lines of text.
     package var preparation: [String] = []
+    /// The socket of the clients, which is watched beside a probe that asks another port.
+    package var listener: String?
+    /// A comment for the file, where the keys do not explain themselves.
+    package var remark: String?
 
     /// Confirms a first failure in a fifth of a second instead of two seconds.
     package static let quickRetry: String = "fast-interval: 100ms"
@@ -80,7 +84,9 @@ package struct FirstConfiguration: Hashable, Sendable {
     /// Reads `80`, `127.0.0.1:80`, or `http://127.0.0.1/health`.
     package init(_ text: String) throws(UnreadableText) {
       if text.hasPrefix("http://") || text.hasPrefix("https://") {
-        self.init(name: "http", key: "http", target: text, options: [Self.quickRetry])
+        // A URL has an address for its host, and certificates rarely cover one.
+        let tls: [String] = text.hasPrefix("https://") ? ["verify: false"] : []
+        self.init(name: "http", key: "http", target: text, options: tls + [Self.quickRetry])
         isOfWebServer = true
       } else if text.utf8.allSatisfy({ (48...57).contains($0) }) {
         let port: UInt16 = try AddressText.port(text)
@@ -92,16 +98,37 @@ package struct FirstConfiguration: Hashable, Sendable {
       }
     }
 
+    /// The address and port in a target that is a URL or an endpoint.
+    package var endpoint: Endpoint? { (try? HTTPTarget(target))?.endpoint ?? (try? AddressText.endpoint(target)) }
+
+    /// The same HTTP request, sent to another address.
+    package func redirected(to address: IPAddress) -> Probe {
+      guard let url = try? HTTPTarget(target) else { return self }
+      let target: String =
+        "http\(url.speaksTLS ? "s" : "")://\(Endpoint(address: address, port: url.endpoint.port))\(url.path)"
+      var probe = Probe(name: name, key: key, target: target, options: ["host: \"\(url.host)\""] + options)
+      probe.isOfWebServer = isOfWebServer
+      return probe
+    }
+
     package var summary: String {
-      "\(name), \(key) \(target)" + (process == nil ? "" : ", and its process") + (followsPrimary ? ", as primary" : "")
+      let additions: [String?] = [
+        listener.map { "listener \($0)" }, process == nil ? nil : "and its process",
+        followsPrimary ? "as primary" : nil,
+      ]
+      return ([name, "\(key) \(target)"] + additions.compactMap(\.self)).joined(separator: ", ")
     }
 
     /// The entries of `probes`.
     package var lines: [String] {
       let keys: [String] = ["\(key): \"\(target)\""] + options
-      let own: String = "\(name): { \(keys.joined(separator: ", ")) }"
-      guard let process else { return [own] }
-      return [own, "\(name)-process: { process: \"\(process)\" }  # its exit is noticed at once"]
+      let lines: [String?] = [
+        remark.map { "# \($0)" },
+        "\(name): { \(keys.joined(separator: ", ")) }",
+        listener.map { "\(name)-listener: { listener: \"\($0)\", \(Self.quickRetry) }" },
+        process.map { "\(name)-process: { process: \"\($0)\" }  # its exit is noticed at once" },
+      ]
+      return lines.compactMap(\.self)
     }
   }
 }

@@ -16,7 +16,7 @@ private func first(
     name: "alpha",
     network: LocalNetwork([:]),
     services: services.map { LocalService(program: $0, port: $1) },
-    trial: { _, _ in answer },
+    trial: { _ in .saying(answer) },
     hasFile: { $0 == "/var/lib/mysql/mysql.sock" }
   )
   let given = GivenAnswers(

@@ -26,7 +26,7 @@ final class InitTests {
     let options = [
       "init", "--yes", "--node", "alpha=192.0.2.11", "--node", "beta=192.0.2.12", "--address", "192.0.2.10/24",
       "--interface",
-      "eth0", "--probe", "192.0.2.80:80", "--output", file,
+      "eth0", "--probe", "127.0.0.2:9", "--output", file,
     ]
     do {
       var command = try Baton.parseAsRoot(options + more)

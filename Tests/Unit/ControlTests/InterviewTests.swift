@@ -19,7 +19,12 @@ struct InterviewTests {
       "lo": [try address("127.0.0.1", 8)], "ens3": [try address("192.0.2.11", 24)],
       "ens4": [try address("198.51.100.11", 25)],
     ])
-    return HostView(name: name, network: network, services: services, trial: { _, _ in "HTTP/1.1 200 OK\r\n\r\n" })
+    return HostView(
+      name: name,
+      network: network,
+      services: services,
+      trial: { _ in .saying("HTTP/1.1 200 OK\r\n\r\n") }
+    )
   }
 
   private let pair = GivenAnswers(nodes: ["alpha=192.0.2.11", "beta=192.0.2.12"], addresses: ["192.0.2.10"])

@@ -1,37 +1,77 @@
-// The services of this host that clients can reach: what a probe may ask.
+// Lists the services of this host, for `baton init` to choose a probe.
 
 import Base
 import LinuxNetwork
 import System
 
-/// A program that listens for clients of other hosts.
-package struct LocalService: Hashable, Sendable {
-  package let program: String
-  /// The lowest of its TCP ports.
-  package let port: UInt16
+/// The sockets that one program has on one port.
+struct LocalService: Hashable, Sendable {
+  /// Nil when this user may not see it, or when only the service manager holds the socket.
+  let program: String?
+  let port: UInt16
+  var isUDP: Bool = false
+  /// The addresses that it is bound to. A dual-stack socket counts as both wildcard addresses.
+  var addresses: [IPAddress] = [IPAddress(v4: 0)]
+  /// Whether the program has TCP connections of its own open, as a proxy keeps them to its backends.
+  var hasBackends: Bool = false
 
-  package init(program: String, port: UInt16) {
-    (self.program, self.port) = (program, port)
+  static let localhost = IPAddress(v4: 0x7f00_0001)
+
+  var name: String { program ?? "service" }
+
+  func serves(_ address: IPAddress) -> Bool {
+    addresses.contains { $0 == address || $0.isUnspecified && $0.family == address.family }
   }
 
-  /// The program that manages a PostgreSQL cluster, and the usual port of its API.
-  static let patroni: String = "patroni"
-  private static let patroniPort: UInt16 = 8008
+  /// The address at which each host reaches its own instance; nil if it listens on no loopback address.
+  var loopback: IPAddress? {
+    [Self.localhost, IPAddress(v6: 1)].first(where: serves) ?? addresses.first(where: \.isLoopback)
+  }
 
-  /// The listeners in the calling thread's network namespace, by port. Omits SSH, the port mapper, the service
-  /// manager's sockets, and services unreachable at 127.0.0.1, except Patroni. Only root sees other users' services.
-  package static func all() -> [LocalService] {
-    let listeners: [Listener] = ((try? Listener.all(on: nil, .tcp)) ?? []).filter { ![22, 111].contains($0.port) }
+  /// The services in the calling thread's network namespace: those over TCP first, and then by port.
+  static func all() -> [LocalService] {
     let programs = RunningProcess.all().filter { $0.id != 1 }.map { (name: $0.name, sockets: $0.sockets) }
-    let found: [LocalService] = listeners.sorted { $0.port < $1.port }.compactMap { listener in
-      guard let program = programs.first(where: { $0.sockets.contains(listener.socket) })?.name,
-        program == patroni || listener.serves(nil) && listener.serves(IPAddress(v4: 0x7f00_0001))
-      else { return nil }
-      return LocalService(program: program, port: listener.port)
+    let streams: [Listener] = (try? Listener.all(on: nil, .tcp)) ?? []
+    let outgoing: Set<UInt32>? = connections(besides: Set(streams.map(\.port)))
+    var found: [LocalService] = []
+    for (isUDP, listeners) in [(false, streams), (true, (try? Listener.all(on: nil, .udp)) ?? [])] {
+      for listener in listeners.sorted(by: { $0.port < $1.port }) {
+        let program: String? = programs.first { $0.sockets.contains(listener.socket) }?.name
+        let addresses: [IPAddress] = [listener.address, IPAddress(v4: 0)].filter { listener.serves($0) }
+        if let index = found.firstIndex(where: { ($0.program, $0.port, $0.isUDP) == (program, listener.port, isUDP) }) {
+          found[index].addresses += addresses
+          continue
+        }
+        let hasBackends: Bool = programs.contains {
+          $0.name == program && outgoing?.isDisjoint(with: $0.sockets) != true
+        }
+        found.append(
+          LocalService(
+            program: program,
+            port: listener.port,
+            isUDP: isUDP,
+            addresses: addresses,
+            hasBackends: hasBackends
+          )
+        )
+      }
     }
-    // With Raft, Patroni has a second port.
-    let api = LocalService(program: patroni, port: patroniPort)
-    var known: Set<String> = found.contains(api) ? [patroni] : []
-    return found.uniqued().filter { $0 == api || known.insert($0.program).inserted }
+    return found
+  }
+
+  /// The TCP sockets on other local ports than these (proc_net(5)); nil when they cannot be listed.
+  private static func connections(besides ports: Set<UInt16>) -> Set<UInt32>? {
+    let tables: [String?] = ["tcp", "tcp6"].map(ServiceTrial.table)
+    guard tables[0] != nil else { return nil }
+    let rows = tables.compactMap(\.self).flatMap { $0.split(separator: "\n") }
+    return Set(
+      rows.compactMap { row -> UInt32? in
+        let fields: [Substring] = row.split(separator: " ")
+        guard fields.count > 9, let port = UInt16(fields[1].suffix(4), radix: 16), !ports.contains(port) else {
+          return nil
+        }
+        return UInt32(fields[9])
+      }
+    )
   }
 }

@@ -24,7 +24,7 @@ struct HostView {
   var name: String
   var network: LocalNetwork
   var services: [LocalService]
-  var trial: ProbeChoice.Trial = { _, _ in nil }
+  var trial: (ServiceTrial) -> ServiceTrial.Reply = { _ in ServiceTrial.Reply(failure: "no answer") }
   var hasFile: (_ path: String) -> Bool = { _ in false }
 
   /// The name by which the configuration knows it.

@@ -1,6 +1,7 @@
 // The probe that `baton init` writes for a database. It asks for the role, since any other would put the VIP on a
 // replica. Unix sockets come first because they need no password; what the operator has to do for the login is printed.
 
+import Base
 import ConfigFile
 
 /// Chooses the probe for a database of this host.
@@ -15,31 +16,44 @@ struct DatabaseChoice {
   ]
   private static let passwordFile: String = "/etc/baton/redis-password"
 
-  private var patroni: LocalService? { host.services.first { $0.program == LocalService.patroni } }
-
-  /// The services to choose from, without those that are only a part of a database's cluster.
-  var candidates: [LocalService] {
-    var parts: Set<String> = patroni == nil ? [] : Self.postgres.union(["etcd"])
-    if host.services.contains(where: { Self.redis.contains($0.program) }) {
-      parts.formUnion(["redis-sentinel", "valkey-sentinel"])
-    }
-    return host.services.filter { !parts.contains($0.program) }
+  /// The API of Patroni, which manages a PostgreSQL cluster. With Raft, it has a second port.
+  var patroni: LocalService? {
+    let ports: [LocalService] = host.services.filter { $0.name == "patroni" && !$0.isUDP }
+    return ports.first { $0.port == 8008 } ?? ports.first
   }
 
-  /// Nil for a service that is no database.
+  /// The programs that are only a part of a database's cluster, and so no service to choose.
+  var parts: Set<String> {
+    var parts: Set<String> = patroni == nil ? [] : Self.postgres.union(["etcd"])
+    if host.services.contains(where: { Self.redis.contains($0.name) }) {
+      parts.formUnion(["redis-sentinel", "valkey-sentinel"])
+    }
+    return parts
+  }
+
+  /// The caveat for a database, or a proxy of one, whose role no probe can ask for.
+  static func caveat(for service: LocalService) -> [String] {
+    guard withoutRoleProbe.contains(service.name) else { return [] }
+    return [
+      "The probe of \(service.name) does not ask for a database's role, so the VIP may go to a replica's host.",
+      "To follow the primary, add a probe with `role: primary` (see the guide to databases), or an `exec` probe.",
+    ]
+  }
+
+  /// Nil for a service whose role cannot be asked for.
   func probe(of service: LocalService) -> FirstConfiguration.Probe? {
-    switch service.program {
-    case LocalService.patroni: patroniProbe(service)
+    switch service.name {
+    case "patroni": patroniProbe(service)
     case let program where Self.postgres.contains(program): patroni.map(patroniProbe) ?? postgresProbe(service)
     case "mysqld", "mariadbd": mysqlProbe(service)
     case let program where Self.redis.contains(program): redisProbe(service)
-    case let program where Self.withoutRoleProbe.contains(program): roleless(service)
     default: nil
     }
   }
 
   private func patroniProbe(_ service: LocalService) -> FirstConfiguration.Probe {
-    let answer: String? = host.trial("HEAD /primary HTTP/1.0\r\n\r\n", service.port)
+    let endpoint = Endpoint(address: LocalService.localhost, port: service.port)
+    let answer: String? = answer(to: "HEAD /primary HTTP/1.0\r\n\r\n", at: endpoint)
     let steps: [String] = [
       "Patroni does not answer plain HTTP at 127.0.0.1:\(service.port). On each host, set `restapi.listen` to",
       "0.0.0.0:\(service.port) and reload it. If it uses TLS, write `https` and `ca-file` in the probe.",
@@ -61,7 +75,7 @@ struct DatabaseChoice {
   private func mysqlProbe(_ service: LocalService) -> FirstConfiguration.Probe {
     // Debian's, Red Hat's and SUSE's.
     let sockets: [String] = ["/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock", "/run/mysql/mysql.sock"]
-    let isMariaDB: Bool = service.program == "mariadbd"
+    let isMariaDB: Bool = service.name == "mariadbd"
     let login: [String] =
       isMariaDB
       ? [
@@ -84,7 +98,17 @@ struct DatabaseChoice {
   }
 
   private func redisProbe(_ service: LocalService) -> FirstConfiguration.Probe {
-    let (answer, target): (String?, String) = (host.trial("PING\r\n", service.port), "127.0.0.1:\(service.port)")
+    let endpoint = Endpoint(address: service.loopback ?? LocalService.localhost, port: service.port)
+    let target: String = "\(endpoint)"
+    guard service.loopback != nil else {
+      return primary(
+        "redis",
+        "redis",
+        target,
+        after: ["On each host, add 127.0.0.1 to `bind` in Redis's configuration."]
+      )
+    }
+    let answer: String? = answer(to: "PING\r\n", at: endpoint)
     if answer == "+PONG\r\n" { return primary("redis", "redis", target) }
     // A TLS port answers plain text with an alert, or not at all.
     if answer?.hasPrefix("-") != true {
@@ -105,13 +129,10 @@ struct DatabaseChoice {
     )
   }
 
-  private func roleless(_ service: LocalService) -> FirstConfiguration.Probe {
-    var probe: FirstConfiguration.Probe = ProbeChoice(service: service, trial: host.trial).probe
-    probe.preparation = [
-      "The probe of \(service.program) does not ask for a database's role, so the VIP may go to a replica's host.",
-      "To follow the primary, add a probe with `role: primary` (see the guide to databases), or an `exec` probe.",
-    ]
-    return probe
+  /// The text with which a port of the loopback interface answers; nil when there is none.
+  private func answer(to request: String, at endpoint: Endpoint) -> String? {
+    let reply: ServiceTrial.Reply = host.trial(ServiceTrial(.endpoint(endpoint), sending: Array(request.utf8)))
+    return reply.failure == nil ? reply.text : nil
   }
 
   private func primary(

@@ -12,8 +12,8 @@ struct Init: ParsableCommand {
     abstract: "Create the configuration and key of a new cluster.",
     discussion: """
       Run it on one of the hosts. It detects what it can, and prompts for the rest; `baton apply` then sets up all \
-      hosts. Without a terminal, a missing value is an error. Existing files are never overwritten; an existing key is \
-      reused.
+      hosts. Start the service first, so that the probe can be chosen for it and tried. Without a terminal, a missing \
+      value is an error. Existing files are never overwritten; an existing key is reused.
 
         baton init --node alpha=192.0.2.11 --node beta=192.0.2.12 --address 192.0.2.10/24
       """
@@ -63,10 +63,25 @@ struct Init: ParsableCommand {
     do throws(FirstFilesError) {
       // Before anybody is asked anything.
       try FirstFiles(output).check()
-      let first = try answers()
+      let host = HostView(
+        name: HostName.current,
+        network: LocalNetwork.current ?? LocalNetwork([:]),
+        services: LocalService.all(),
+        trial: { $0.run() },
+        hasFile: { access($0, F_OK) == 0 }
+      )
+      let first = try answers(on: host)
+      let verdict: FirstProbeTrial.Verdict? = FirstProbeTrial(host: host).verdict(on: first)
       let files = FirstFiles(output)
       try files.write(first)
-      Terminal.write(NextSteps(first, files).text)
+      Terminal.write(NextSteps(first, files, trial: verdict).text)
+      if case .fails(let cause)? = verdict {
+        Terminal.complain(
+          "warning: the probe fails on this host: \(cause)",
+          hint:
+            "a node takes no VIP until its probe passes; start or repair the service, or edit the probe in \(output)"
+        )
+      }
     } catch {
       Terminal.complain(error.message, hint: error.hint)
       throw error.exit
@@ -74,7 +89,7 @@ struct Init: ParsableCommand {
     warn()
   }
 
-  private func answers() throws(FirstFilesError) -> FirstConfiguration {
+  private func answers(on host: HostView) throws(FirstFilesError) -> FirstConfiguration {
     let given = GivenAnswers(
       name: name,
       nodes: nodes,
@@ -82,13 +97,6 @@ struct Init: ParsableCommand {
       addresses: addresses,
       interface: interface,
       probe: probe
-    )
-    let host = HostView(
-      name: HostName.current,
-      network: LocalNetwork.current ?? LocalNetwork([:]),
-      services: LocalService.all(),
-      trial: { ServiceTrial.answer(to: $0, onPort: $1) },
-      hasFile: { access($0, F_OK) == 0 }
     )
     let canAsk = !yes && isatty(STDIN_FILENO) == 1
     let ask: Interview.Ask? = canAsk ? { Terminal.ask($0, $1) } : nil

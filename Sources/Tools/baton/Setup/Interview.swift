@@ -17,11 +17,12 @@ struct Interview {
     let nodes = try nodes()
     try checkNames(of: nodes)
     let wanted = try addresses()
+    let selection = ServiceSelection(host: host, vips: wanted.map(\.address), nodes: nodes.map(\.address))
     var first = FirstConfiguration(
       name: given.name ?? ask?("Name of the service, for the commands", "web") ?? "web",
       nodes: nodes,
       virtualAddresses: try place(wanted),
-      probe: try probe()
+      probe: try probe(with: selection)
     )
     if let witness = given.witness {
       first.witness = try read("--witness", witness) { text throws(UnreadableText) in try .init(text) }
@@ -148,13 +149,13 @@ struct Interview {
 
   // MARK: The service
 
-  private func probe() throws(AnswerError) -> FirstConfiguration.Probe? {
-    let services: [LocalService] = DatabaseChoice(host: host).candidates
-    let list = services.map { "\($0.program) on port \($0.port)" }.joined(separator: ", ")
-    if let text = given.probe { return try read("--probe", text, probe(from:)) }
+  private func probe(with selection: ServiceSelection) throws(AnswerError) -> FirstConfiguration.Probe? {
+    let services: [LocalService] = selection.candidates
+    let list = services.map { "\($0.name) on port \($0.port)" }.joined(separator: ", ")
+    if let text = given.probe { return try read("--probe", text, selection.probe(named:)) }
     if ask != nil {
       let question = "Port or URL of the service to watch, or none" + (services.isEmpty ? "" : " (here: \(list))")
-      return answer(question, services.first.map { "\($0.port)" } ?? "none", probe(from:)) ?? nil
+      return answer(question, services.first.map { "\($0.port)" } ?? "none", selection.probe(named:)) ?? nil
     }
     guard services.count <= 1 else {
       throw AnswerError(
@@ -162,19 +163,6 @@ struct Interview {
         hint: "name its port: --probe \(services[0].port), or --probe none"
       )
     }
-    return services.first.map(probe(of:))
-  }
-
-  private func probe(of service: LocalService) -> FirstConfiguration.Probe {
-    DatabaseChoice(host: host).probe(of: service) ?? ProbeChoice(service: service, trial: host.trial).probe
-  }
-
-  /// A port is called by the program that listens there.
-  private func probe(from text: String) throws(UnreadableText) -> FirstConfiguration.Probe? {
-    if text == "none" { return nil }
-    if let service = host.services.first(where: { ["\($0.port)", "127.0.0.1:\($0.port)"].contains(text) }) {
-      return probe(of: service)
-    }
-    return try .init(text)
+    return services.first.map(selection.probe(of:))
   }
 }

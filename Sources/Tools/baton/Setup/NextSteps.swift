@@ -7,8 +7,12 @@ import ConfigFile
 struct NextSteps {
   private let first: FirstConfiguration
   private let files: FirstFiles
+  /// The result of trying the probe; nil without a probe.
+  private let trial: FirstProbeTrial.Verdict?
 
-  init(_ first: FirstConfiguration, _ files: FirstFiles) { (self.first, self.files) = (first, files) }
+  init(_ first: FirstConfiguration, _ files: FirstFiles, trial: FirstProbeTrial.Verdict? = nil) {
+    (self.first, self.files, self.trial) = (first, files, trial)
+  }
 
   var text: String {
     let addresses = first.virtualAddresses.map { "\($0.address)/\($0.prefixLength) on \($0.interface)" }
@@ -20,7 +24,7 @@ struct NextSteps {
 
         addresses  \(addresses.joined(separator: ", "))
         hosts      \(first.nodes.map(\.name).joined(separator: ", then "))
-        probe      \(probe)
+        probe      \(probe)\(trial.map { "\n             \($0)" } ?? "")
 
       \(preparation)Next, copy both to all hosts over ssh, and start Baton there:
 

@@ -1,62 +1,134 @@
-// Chooses the probe that `baton init` writes for a service. It must pass now, and notice the service's exit at once.
+// Chooses the probe that `baton init` writes for a service. It must pass now, test this host on every node, and notice
+// the service's exit at once.
 //
-// An HTTP probe does that by its standing connection, and sees a hang too. Beside any other, the process is watched.
-// `hold` is never chosen: an idle connection blocks a server that takes one client at a time, and nginx does not close
-// it when it stops in order.
+// Only a loopback address means "this host" on every node. There the probe sends a request that the service answers
+// itself, which shows a hang whatever its backends do. Any other service is watched by its socket. An `http` probe
+// notices the exit by its standing connection, and beside any other the process is watched. `hold` is never chosen: an
+// idle connection blocks a server that takes one client at a time, and nginx does not close it when it stops in order.
 
+import Base
 import ConfigFile
 
 /// Chooses the probe for a service of this host that `DatabaseChoice` does not know.
 struct ProbeChoice {
-  /// Sends a request to a port of this host, and returns the beginning of the answer.
-  typealias Trial = (_ request: String, _ port: UInt16) -> String?
-
-  /// Programs that serve many idle HTTP connections beside each other.
-  private static let webServers: Set<String> = [
-    "nginx", "openresty", "angie", "apache2", "httpd", "haproxy", "caddy", "lighttpd", "traefik", "envoy", "varnishd",
-    "cache-main",
+  /// Web servers that may have pages of their own, and serve many idle connections beside each other.
+  private static let webServers: Set<String> = ["nginx", "openresty", "angie", "apache2", "httpd", "caddy", "lighttpd"]
+  private static let proxies: Set<String> = ["haproxy", "traefik", "envoy", "varnishd", "cache-main"]
+  private static let nameServers: Set<String> = [
+    "dnsmasq", "unbound", "named", "pihole-FTL", "coredns", "dnsdist", "pdns_server", "pdns_recursor", "knotd", "kresd",
   ]
+  /// These relay to a container, which is this host's service.
+  private static let publishers: Set<String> = ["docker-proxy", "rootlessport", "rootlesskit"]
 
   let service: LocalService
-  let trial: Trial
+  let host: HostView
+  let vips: [IPAddress]
 
-  private var endpoint: String { "127.0.0.1:\(service.port)" }
+  private var speaksHTTP: Bool { Self.webServers.union(Self.proxies).contains(service.name) }
+  private var isNameServer: Bool { service.port == 53 || Self.nameServers.contains(service.name) }
 
   var probe: FirstConfiguration.Probe {
-    switch service.program {
-    case let program where Self.webServers.contains(program):
-      var probe: FirstConfiguration.Probe = http() ?? polled("tcp", endpoint)
-      probe.isOfWebServer = true
-      return probe
-    default:
-      return polled("tcp", endpoint)
+    var probe: FirstConfiguration.Probe = page() ?? ownAnswer() ?? presence()
+    probe.isOfWebServer = speaksHTTP
+    if !vips.contains(where: service.serves), service.loopback == nil {
+      probe.preparation.append(
+        "\(service.name) does not listen on the VIP. Unless DNAT leads there, bind it to the VIP too."
+      )
     }
+    return probe
   }
 
-  /// Nil when the port does not answer plain HTTP as a healthy server would. A port for TLS says 400.
-  private func http() -> FirstConfiguration.Probe? {
-    // HEAD, since the page may be large.
-    let request: String = "HEAD / HTTP/1.1\r\nHost: \(service.port == 80 ? "127.0.0.1" : endpoint)\r\n"
-    guard let answer: String = trial(request + "User-Agent: baton\r\n\r\n", service.port)?.lowercased(),
-      answer.hasPrefix("http/1."), let status = Int(answer.dropFirst(9).prefix(3)),
-      (200...499).contains(status), status != 400
+  /// Asks for the first page; nil unless a web server has it itself, and answers as a healthy one would.
+  private func page() -> FirstConfiguration.Probe? {
+    guard Self.webServers.contains(service.name), !service.hasBackends, !service.isUDP, let address = service.loopback
     else { return nil }
+    let endpoint = Endpoint(address: address, port: service.port)
+    // HEAD, since the page may be large. The query is in no cache that could hide a backend.
+    let request: String = "HEAD /?baton=\(UInt32.random(in: 0 ... .max)) HTTP/1.1\r\nHost: \(endpoint)\r\n"
+    let reply = host.trial(
+      ServiceTrial(.endpoint(endpoint), sending: Array((request + "User-Agent: baton\r\n\r\n").utf8))
+    )
+    // A port for TLS says 400.
+    guard !reply.mayBeRelayed, let status = reply.status, (200...499).contains(status), status != 400 else {
+      return nil
+    }
     let options: [String] = ["method: HEAD"] + (status < 400 ? [] : ["expect-status: 200-499"])
     let target: String = "http://\(endpoint)/"
-    guard answer.hasPrefix("http/1.1"), !answer.contains("connection: close") else {
+    guard reply.text.hasPrefix("HTTP/1.1"), !reply.text.lowercased().contains("connection: close") else {
       return polled("http", target, options)
     }
-    return FirstConfiguration.Probe(name: service.program, key: "http", target: target, options: options)
+    return FirstConfiguration.Probe(name: service.name, key: "http", target: target, options: options)
+  }
+
+  /// The first request that the program answers itself. A proxy's other ports, such as that of its statistics, show a
+  /// hang as well as the one of its clients.
+  private func ownAnswer() -> FirstConfiguration.Probe? {
+    let sockets: [LocalService] = host.services.filter { $0.program == service.program && $0.loopback != nil }
+    let samePort: [LocalService] = sockets.filter { $0.port == service.port }
+    let others: [LocalService] = speaksHTTP ? sockets.filter { $0.port != service.port && !$0.isUDP } : []
+    for socket in samePort.filter(\.isUDP) + samePort.filter({ !$0.isUDP }) + others.prefix(4) {
+      guard let address: IPAddress = socket.loopback else { continue }
+      let endpoint = Endpoint(address: address, port: socket.port)
+      let questions: [ServiceQuestion] =
+        socket.isUDP ? (isNameServer ? ServiceQuestion.dns : []) : (speaksHTTP ? [.http, .tls] : [.tls])
+      guard let question = questions.first(where: { isAnsweredItself($0, at: endpoint, overUDP: socket.isUDP) }) else {
+        continue
+      }
+      var probe: FirstConfiguration.Probe = polled(question.key, "\(endpoint)", question.options)
+      probe.remark = question.remark
+      if socket.port != service.port { probe.listener = listener }
+      return probe
+    }
+    return nil
+  }
+
+  /// Other traffic of the host looks like relaying, so one answer without any suffices.
+  private func isAnsweredItself(_ question: ServiceQuestion, at endpoint: Endpoint, overUDP isUDP: Bool) -> Bool {
+    for _ in 0..<8 {
+      let reply = host.trial(ServiceTrial(.endpoint(endpoint), sending: question.request, overUDP: isUDP))
+      guard reply.failure == nil, question.accepts(reply.bytes) else { return false }
+      if !reply.mayBeRelayed || Self.publishers.contains(service.name) { return true }
+    }
+    return false
+  }
+
+  /// The probe for a service that answers no request here.
+  private func presence() -> FirstConfiguration.Probe {
+    var probe: FirstConfiguration.Probe = polled("listener", listener)
+    guard let address: IPAddress = service.loopback else {
+      let bound: String = service.addresses.uniqued().map { "\($0)" }.joined(separator: ", ")
+      probe.preparation = [
+        "The probe notices an exit but not a hang: port \(service.port) is open only at \(bound), where a node cannot ask",
+        "its own instance. Bind the service to 127.0.0.1 too, remove the configuration file, and run `baton init` again.",
+      ]
+      return probe
+    }
+    let endpoint = Endpoint(address: address, port: service.port)
+    // A proxy would pass each connection on to a backend.
+    if !service.isUDP, !speaksHTTP { probe = polled("tcp", "\(endpoint)") }
+    probe.preparation = [
+      "The probe notices an exit but may miss a hang: \(service.name) gave no answer of its own at \(endpoint).",
+      "Check that it is not hung now. If it has a health endpoint, add a probe for that.",
+    ]
+    return probe
+  }
+
+  /// The target of a `listener` probe. It leaves out the host's own address, which differs on each node.
+  private var listener: String {
+    let address: IPAddress? =
+      service.addresses.allSatisfy(\.isLoopback) ? service.loopback : vips.first(where: service.addresses.contains)
+    return (address.map { "\(Endpoint(address: $0, port: service.port))" } ?? "\(service.port)")
+      + (service.isUDP ? "/udp" : "")
   }
 
   /// A probe without a standing connection, and the process beside it.
   private func polled(_ key: String, _ target: String, _ options: [String] = []) -> FirstConfiguration.Probe {
     FirstConfiguration.Probe(
-      name: service.program,
+      name: service.name,
       key: key,
       target: target,
       options: options + [FirstConfiguration.Probe.quickRetry],
-      watchesProcess: true
+      watchesProcess: service.program != nil
     )
   }
 }

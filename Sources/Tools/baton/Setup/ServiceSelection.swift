@@ -1,0 +1,90 @@
+// Finds the service that `baton init` is to probe: the one that `--probe` names, or those that clients can reach.
+
+import Base
+import ConfigFile
+
+/// Selects among the services of this host.
+struct ServiceSelection {
+  let host: HostView
+  let vips: [IPAddress]
+  /// The addresses of all nodes.
+  let nodes: [IPAddress]
+
+  /// The services to propose, each program with its lowest port. SSH and the port mapper run on most hosts, and so do
+  /// programs with a UDP socket on the wildcard address. Services on the node's own address count only without others.
+  var candidates: [LocalService] {
+    let databases = DatabaseChoice(host: host)
+    let omitted: Set<String> = databases.parts.union(["patroni"])
+    let services: [LocalService] = host.services.filter {
+      $0.program != nil && !omitted.contains($0.name) && ![22, 111].contains($0.port)
+    }
+    func isUsual(_ service: LocalService) -> Bool { !service.isUDP || service.port == 53 }
+    let reached: [LocalService] =
+      services.filter { service in service.addresses.contains { vips.contains($0) || $0.isUnspecified && isUsual(service) } }
+      + [databases.patroni].compactMap(\.self)
+    let found = reached.isEmpty ? services.filter { isUsual($0) && $0.addresses.contains(where: nodes.contains) } : reached
+    var known: Set<String> = []
+    return found.filter { known.insert($0.name).inserted }
+  }
+
+  func probe(of service: LocalService) -> FirstConfiguration.Probe {
+    if let probe = DatabaseChoice(host: host).probe(of: service) { return probe }
+    var probe: FirstConfiguration.Probe = ProbeChoice(service: service, host: host, vips: vips).probe
+    probe.preparation += DatabaseChoice.caveat(for: service)
+    return probe
+  }
+
+  /// Reads the value of `--probe`. A VIP or a node's address stands for the service on its port, since all nodes share
+  /// the file, and a probe of such an address would test one host from all of them.
+  func probe(named text: String) throws(UnreadableText) -> FirstConfiguration.Probe? {
+    if text == "none" { return nil }
+    var named = try FirstConfiguration.Probe(text)
+    guard let endpoint: Endpoint = named.endpoint else { return named }
+    let isShared: Bool = (vips + nodes + host.addresses).contains(endpoint.address)
+    guard isShared || endpoint.address == LocalService.localhost else {
+      if !endpoint.address.isLoopback {
+        named.preparation = ["Every node asks \(endpoint.address), so the probe does not test the node's own service."]
+      }
+      return named
+    }
+    let isPort: Bool = UInt16(text) != nil
+    let service: LocalService? = service(on: endpoint.port, preferring: isPort ? vips : [endpoint.address])
+    var probe: FirstConfiguration.Probe = named
+    if named.key == "http", service.map({ $0.loopback != nil }) ?? true {
+      if isShared { probe = named.redirected(to: service?.loopback ?? LocalService.localhost) }
+    } else if let service {
+      probe = self.probe(of: service)
+    } else if isPort || isShared {
+      probe = awaiting(named, at: endpoint.port)
+    }
+    if isShared {
+      probe.preparation.insert("A probe of \(endpoint.address) would test the same host from every node.", at: 0)
+    }
+    if named.key == "http", probe.key != "http" { probe.preparation.append("The URL \(text) is not used.") }
+    return probe
+  }
+
+  /// Several programs may share a port, as a name server does with systemd-resolved's stub on 127.0.0.53.
+  private func service(on port: UInt16, preferring addresses: [IPAddress]) -> LocalService? {
+    let services: [LocalService] = host.services.filter { $0.port == port }
+    return services.first { addresses.contains(where: $0.serves) }
+      ?? services.first { !$0.addresses.allSatisfy(\.isLoopback) }
+      ?? services.first { $0.addresses.contains(LocalService.localhost) || $0.addresses.contains(IPAddress(v6: 1)) }
+  }
+
+  /// The probe for a port without a socket. `listener` will pass wherever the service binds for its clients.
+  private func awaiting(_ named: FirstConfiguration.Probe, at port: UInt16) -> FirstConfiguration.Probe {
+    // DNAT may lead to a container without a socket on the host.
+    if let endpoint = named.endpoint, endpoint.address.isLoopback, host.trial(ServiceTrial(.endpoint(endpoint))).failure == nil {
+      return named
+    }
+    let target: String = port == 53 ? "53/udp" : "\(port)"
+    var probe = FirstConfiguration.Probe(name: named.name, key: "listener", target: target, options: named.options)
+    probe.isOfWebServer = [80, 443].contains(port)
+    probe.preparation = [
+      "This probe only checks that something listens on port \(port). For one that also notices a hang, start the service,",
+      "remove the configuration file, and run `baton init` again.",
+    ]
+    return probe
+  }
+}
