@@ -146,6 +146,12 @@ extension ServiceTrial.Reply {
     #expect(try choose([], probe: "80") { _ in .saying("") }.probe.summary == "service, tcp 127.0.0.1:80")
   }
 
+  @Test func `a probe that passes beside a stopped server is not called good`() throws {
+    var stopped = service("nginx")
+    stopped.isStopped = true
+    #expect(try choose([stopped]).verdict == .overlooksStop(of: "nginx"))
+  }
+
   @Test func `a URL is tried, on loopback in place of the VIP`() throws {
     let chosen = try choose([service("nginx")], probe: "http://\(vip):81/up") { _ in .saying("HTTP/1.1 503 No\r\n") }
     #expect(chosen.text.contains(#"http: "http://127.0.0.1:81/up", host: "192.0.2.10:81""#))

@@ -14,6 +14,8 @@ struct LocalService: Hashable, Sendable {
   var addresses: [IPAddress] = [IPAddress(v4: 0)]
   /// Whether the program has TCP connections of its own open, as a proxy keeps them to its backends.
   var hasBackends: Bool = false
+  /// Whether a signal has stopped its process, so that it answers nothing.
+  var isStopped: Bool = false
 
   static let localhost = IPAddress(v4: 0x7f00_0001)
 
@@ -30,13 +32,14 @@ struct LocalService: Hashable, Sendable {
 
   /// The services in the calling thread's network namespace: those over TCP first, and then by port.
   static func all() -> [LocalService] {
-    let programs = RunningProcess.all().filter { $0.id != 1 }.map { (name: $0.name, sockets: $0.sockets) }
+    let programs = RunningProcess.all().filter { $0.id != 1 }.map { (id: $0.id, name: $0.name, sockets: $0.sockets) }
     let streams: [Listener] = (try? Listener.all(on: nil, .tcp)) ?? []
     let outgoing: Set<UInt32>? = connections(besides: Set(streams.map(\.port)))
     var found: [LocalService] = []
     for (isUDP, listeners) in [(false, streams), (true, (try? Listener.all(on: nil, .udp)) ?? [])] {
       for listener in listeners.sorted(by: { $0.port < $1.port }) {
-        let program: String? = programs.first { $0.sockets.contains(listener.socket) }?.name
+        let owners = programs.filter { $0.sockets.contains(listener.socket) }
+        let program: String? = owners.first?.name
         let addresses: [IPAddress] = [listener.address, IPAddress(v4: 0)].filter { listener.serves($0) }
         if let index = found.firstIndex(where: { ($0.program, $0.port, $0.isUDP) == (program, listener.port, isUDP) }) {
           found[index].addresses += addresses
@@ -51,12 +54,18 @@ struct LocalService: Hashable, Sendable {
             port: listener.port,
             isUDP: isUDP,
             addresses: addresses,
-            hasBackends: hasBackends
+            hasBackends: hasBackends,
+            isStopped: owners.contains { hasStopped(process: $0.id) }
           )
         )
       }
     }
     return found
+  }
+
+  private static func hasStopped(process id: Int32) -> Bool {
+    let status: [UInt8] = (try? FileContent(path: "/proc/\(id)/status", limit: 1 << 16))?.bytes ?? []
+    return String(decoding: status, as: UTF8.self).split(separator: "\n").contains { $0.hasPrefix("State:\tT") }
   }
 
   /// The TCP sockets on other local ports than these (proc_net(5)); nil when they cannot be listed.

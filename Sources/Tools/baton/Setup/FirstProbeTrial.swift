@@ -13,12 +13,15 @@ struct FirstProbeTrial {
     case passes
     /// The service is reachable, and the named rest was not tried.
     case reaches(untried: String)
+    /// The probe passes, although this program serves nobody.
+    case overlooksStop(of: String)
     case fails(String)
 
     var description: String {
       switch self {
       case .passes: "It passes on this host."
       case .reaches(let rest): "It reaches the service. Once Baton runs, `baton probes` shows whether \(rest)."
+      case .overlooksStop(let program): "It does not notice that a signal has stopped \(program) on this host."
       case .fails(let cause): "It fails on this host: \(cause)"
       }
     }
@@ -30,7 +33,9 @@ struct FirstProbeTrial {
   func verdict(on first: FirstConfiguration) -> Verdict? {
     let parsed = try? NodeConfiguration.parse(text: first.text, fileName: "", hostName: "", node: first.nodes.first?.name)
     let verdicts: [Verdict] = (parsed?.settings.groups.first?.probes ?? []).map { verdict(on: $0.kind) }
-    return verdicts.first { $0 != .passes } ?? verdicts.first
+    if let other = verdicts.first(where: { $0 != .passes }) { return other }
+    let stopped: LocalService? = host.services.first { $0.isStopped && $0.name == first.probe?.process }
+    return stopped.map { .overlooksStop(of: $0.name) } ?? verdicts.first
   }
 
   private func verdict(on kind: ProbeSpecification.Kind) -> Verdict {

@@ -108,7 +108,9 @@ struct ProbeChoice {
     if !service.isUDP, !speaksHTTP { probe = polled("tcp", "\(endpoint)") }
     probe.preparation = [
       "The probe notices an exit but may miss a hang: \(service.name) gave no answer of its own at \(endpoint).",
-      "Check that it is not hung now. If it has a health endpoint, add a probe for that.",
+      service.isStopped
+        ? "Let it continue, remove the configuration file, and run `baton init` again."
+        : "If it has a health endpoint, add a probe for that.",
     ]
     return probe
   }
