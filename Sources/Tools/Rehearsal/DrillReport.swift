@@ -46,8 +46,19 @@ package struct DrillReport: Encodable, Sendable {
     let message: String
   }
 
+  /// All the time without answers, at the target that had the most of it.
+  struct TotalOutage: Codable, Hashable, Sendable {
+    let target: String
+    let milliseconds: Int
+    /// False if the drill has not seen the last return end with every target answering.
+    let ended: Bool
+  }
+
   struct Step: Encodable, Sendable {
+    /// Scripts match it, so its wording stays.
     let title: String
+    /// The step as the plan and the table name it.
+    let description: String
     /// `handover`, `return`, or a fault's word.
     let action: String
     let groups: [String]
@@ -69,6 +80,9 @@ package struct DrillReport: Encodable, Sendable {
   @Nullable var onNode: String? = nil
   var plan: [String] = []
   var steps: [Step] = []
+  /// The groups whose service was not measured.
+  var onlyPinged: [String] = []
+  @Nullable var totalOutage: TotalOutage? = nil
   /// Why the drill has stopped.
   @Nullable var failure: Failure? = nil
   /// All that is not as the drill found it.

@@ -13,7 +13,8 @@ struct DrillRunTests {
     #expect(site.orders == ["beta", "gamma", "stop", "kill", "stall", "loss", "unit"].flatMap { [$0, "undo"] })
     #expect(report.result == .passed && site.marked.isEmpty)
     #expect(report.steps.prefix(3).map(\.successors) == [["beta"], ["alpha"], ["gamma"]])
-    #expect(report.steps.first { $0.action == "loss" }?.forecastMilliseconds == 190)
+    #expect(report.steps.filter { $0.forecastMilliseconds != nil }.map(\.action) == ["loss"])
+    #expect(report.steps.compactMap(\.forecastMilliseconds) == [190])
   }
 
   @Test(arguments: [

@@ -117,6 +117,16 @@ struct DrillSafetyTests {
     #expect(try site.run().result == .passed)
   }
 
+  @Test func asksForAllMissingArgumentsAtOnce() throws {
+    let site = try FakeSite(web: "hooks: { master: [/bin/true] }")
+    (site.options.faults, site.options.needsYes) = ([.loss, .kill], true)
+    #expect(site.refusal()?.hint?.contains("`web --allow-hooks --yes`") == true)
+    (site.options.ports, site.closed) = ([81], [81])
+    for part in ["port 81", "baton drill web", "--allow-hooks", "--yes"] { #expect(site.refuses(part)) }
+    site.edit = { $1.groups["web"]?.standbys = [] }
+    for part in ["no standby", "baton drill web", "--yes"] { #expect(site.refuses(part)) }
+  }
+
   @Test func faultsSpareGroupsOnOtherNodes() throws {
     let site = try FakeSite(db: "")
     (site.options.group, site.options.faults, site.masters["db"]) = ("web", [.stop], "beta")

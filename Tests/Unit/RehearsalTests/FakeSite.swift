@@ -28,6 +28,17 @@ final class FakeSite: Console, DrillClient {
   /// What the client gets while a standby serves.
   var onStandby: (ClientTarget) -> Reading.Outcome = { _ in .answered }
   var readings: [Reading] = []
+  /// The output of `ss` on each node; nil if it fails.
+  var listening: String? = ""
+  var greetings: [UInt16: [UInt8]] = [:]
+  /// The ports that never answer the client.
+  var closed: Set<UInt16> = []
+  /// The ports that the client has connected to repeatedly, and those that it has connected to once.
+  var sampled: Set<UInt16> = []
+  var greeted: Set<UInt16> = []
+  /// How long a return takes.
+  var returnTime = Duration.zero
+  private var returnsAt: Duration?
 
   /// The arguments are further keys of the groups; `db` exists only if it has some.
   init(web: String = "", db: String? = nil, probe: String = "http: 'http://127.0.0.1/'") throws {
@@ -67,14 +78,18 @@ final class FakeSite: Console, DrillClient {
     return try DrillRun(site: site, options: options).run()
   }
 
-  /// Whether the drill is refused with this text, before any change.
-  func refuses(_ text: String) -> Bool {
+  func refusal() -> RolloutError? {
     do {
       _ = try run()
-      return false
+      return nil
     } catch {
-      return orders.isEmpty && ([error.message] + error.details).contains { $0.contains(text) }
+      return orders.isEmpty ? error : nil
     }
+  }
+
+  /// Whether the drill is refused with this text, before any change.
+  func refuses(_ text: String) -> Bool {
+    refusal().map { ([$0.message] + $0.details).contains { $0.contains(text) } } == true
   }
 
   func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost {
@@ -85,13 +100,31 @@ final class FakeSite: Console, DrillClient {
 
   func sleep(_ span: Duration) {
     now += span
+    finishReturn()
     for (index, reading) in readings.enumerated() {
-      let outcome = masters[reading.target.group] == "alpha" ? .answered : onStandby(reading.target)
+      var outcome = masters[reading.target.group] == "alpha" ? .answered : onStandby(reading.target)
+      if closed.contains(reading.target.port ?? 0) { outcome = .refused }
       readings[index].attempts.append(.init(sent: Instant(nanoseconds: 0) + now, outcome: outcome))
     }
   }
 
-  func start(_ targets: [ClientTarget]) { readings = targets.map { Reading(target: $0) } }
+  private func finishReturn() {
+    guard let returnsAt, returnsAt <= now, let trial = active else { return }
+    for group in trial.returning { masters[group] = trial.master }
+    (active, self.returnsAt) = (nil, nil)
+  }
+
+  func start(_ targets: [ClientTarget]) {
+    readings = targets.map { Reading(target: $0) }
+    sampled.formUnion(targets.compactMap(\.port))
+  }
+
+  func greetings(of targets: [ClientTarget]) -> [ClientTarget: [UInt8]] {
+    greeted.formUnion(targets.compactMap(\.port))
+    return Dictionary(uniqueKeysWithValues: targets.map { ($0, greetings[$0.port ?? 0] ?? []) })
+  }
+
+  func openConnections() {}
   func closeConnections() -> DrillReport.Connections { .init(told: 1) }
   func stop() { readings = [] }
 
@@ -110,7 +143,7 @@ final class FakeSite: Console, DrillClient {
         view.groups[group] = .init(
           isMaster: master == node,
           standbys: FakeSite.names.filter { $0 != master },
-          forecast: .milliseconds(190)
+          detectionTime: .milliseconds(190)
         )
       }
       site.edit(node, &view)
@@ -122,6 +155,10 @@ final class FakeSite: Console, DrillClient {
     }
 
     func has(program: String) -> Bool { true }
+
+    func listeningSockets() -> [ListeningSocket]? {
+      site.listening?.split(separator: "\n").compactMap(ListeningSocket.init)
+    }
 
     func mark(_ groups: [String], for span: Duration) -> Bool {
       site.marked = groups
@@ -140,8 +177,8 @@ final class FakeSite: Console, DrillClient {
       try reach()
       site.orders.append("undo")
       guard site.undoes else { return }
-      for group in site.active?.returning ?? [] { site.masters[group] = node }
-      site.active = nil
+      site.returnsAt = site.now + site.returnTime
+      site.finishReturn()
     }
 
     func remains() throws(RolloutError) -> [String] {

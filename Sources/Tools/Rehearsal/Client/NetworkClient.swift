@@ -24,7 +24,12 @@ final class NetworkClient: DrillClient {
   func start(_ targets: [ClientTarget]) {
     stop()
     samplers = targets.map(Sampler.init)
-    for target in targets {
+    openConnections()
+  }
+
+  func openConnections() {
+    closeIdle()
+    for target in samplers.map(\.target) {
       guard case .tcp = target.kind, let socket = Sampler.connect(to: target) else { continue }
       idle.append(socket)
     }
@@ -56,6 +61,21 @@ final class NetworkClient: DrillClient {
   func stop() {
     for sampler in samplers { sampler.stop() }
     closeIdle()
+  }
+
+  func greetings(of targets: [ClientTarget]) -> [ClientTarget: [UInt8]] {
+    let sockets: [Int32?] = targets.map(Sampler.connect)
+    let end: Instant = BootClock.now + .milliseconds(500)
+    var greetings: [ClientTarget: [UInt8]] = [:]
+    for case (let target, let socket?) in zip(targets, sockets) {
+      var watched = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+      poll(&watched, 1, Int32(max((end - BootClock.now) / .milliseconds(1), 0)))
+      var buffer = [UInt8](repeating: 0, count: 256)
+      let count: Int = recv(socket, &buffer, buffer.count, 0)
+      if count > 0 { greetings[target] = Array(buffer.prefix(count)) }
+      close(socket)
+    }
+    return greetings
   }
 
   private func closeIdle() {

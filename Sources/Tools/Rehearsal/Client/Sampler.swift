@@ -8,7 +8,7 @@ import Synchronization
 import System
 
 final class Sampler: Sendable {
-  private let target: ClientTarget
+  let target: ClientTarget
   private let attempts = Mutex<[Reading.Attempt]>([])
   private let isStopped = Atomic<Bool>(false)
 

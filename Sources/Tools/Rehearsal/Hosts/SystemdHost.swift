@@ -31,6 +31,12 @@ struct SystemdHost: DrillHost {
 
   func has(program: String) throws(RolloutError) -> Bool { try shell.run([#"type "$1""#], [program]).status == 0 }
 
+  func listeningSockets() throws(RolloutError) -> [ListeningSocket]? {
+    let (status, output) = try shell.run(["ss -Hltnp"])
+    guard status == 0 else { return nil }
+    return String(decoding: output, as: UTF8.self).split(separator: "\n").compactMap(ListeningSocket.init)
+  }
+
   func mark(_ groups: [String], for span: Duration) throws(RolloutError) -> Bool {
     let arguments: [String] = groups.isEmpty ? ["--end"] : ["--for", "\(span.components.seconds)s", "--"] + groups
     let script: String = #"BATON_RUNTIME_DIRECTORY=$1 timeout 3 baton drill-mark "${@:2}""#
@@ -48,7 +54,7 @@ struct SystemdHost: DrillHost {
       ],
       TrialScript(trial: trial, node: node).options
     )
-    guard complaints.isEmpty else { throw RolloutError(.failed, "cannot \(trial.title)", details: complaints) }
+    guard complaints.isEmpty else { throw RolloutError(.failed, "cannot \(trial.description)", details: complaints) }
   }
 
   func undo() throws(RolloutError) { _ = try shell.run(["systemctl stop --no-block \(TrialScript.unit)"]) }

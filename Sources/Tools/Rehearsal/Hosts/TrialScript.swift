@@ -132,7 +132,7 @@ struct TrialScript {
       "TimeoutStopSec=\(stopSeconds)", "OOMScoreAdjust=-900", "SyslogIdentifier=baton-drill",
     ]
     return [
-      "--quiet", "--collect", "--unit=\(Self.unit)", "--description=Baton drill: \(trial.title)",
+      "--quiet", "--collect", "--unit=\(Self.unit)", "--description=Baton drill: \(trial.description)",
       "--setenv=ACTION=\(action)",
       "--setenv=REPAIR=\(repair)", "--setenv=RETURN=\(repair); \(handBack)",
     ] + properties.map { "--property=\($0)" }

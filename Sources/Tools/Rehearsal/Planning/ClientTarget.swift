@@ -13,18 +13,18 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
   let group: String
   let address: IPAddress
   let kind: Kind
+  /// What listens on the port, if neither a probe nor the operator has named it.
+  var listener: String?
 
   /// These limit the load on the service and on the client.
   static let mostAddresses: Int = 4
   static let mostAtOnce: Int = 32
-  /// sshd and MySQL lock out a client that keeps connecting without logging in.
-  private static let guardedPorts: [UInt16] = [22, 3306]
 
   static func all(of group: GroupSettings, ports named: [UInt16]) -> [ClientTarget] {
     var found: [UInt16] = []
     var requests: [Kind] = []
     for probe in group.probes {
-      guard let port = probe.kind.endpoint?.port, !guardedPorts.contains(port) else { continue }
+      guard let port = probe.kind.endpoint?.port else { continue }
       switch probe.kind {
       case .udp, .dns, .mysql: continue
       // Other methods may change something.
@@ -35,11 +35,36 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
       found.append(port)
     }
     let kinds: [Kind] = [.ping] + (named.isEmpty ? found : named).uniqued().map(Kind.tcp) + requests.prefix(1)
-    let targets: [ClientTarget] = group.clientAddresses.filter { !$0.isLinkLocal }.prefix(mostAddresses).flatMap {
-      address in
-      kinds.map { ClientTarget(group: group.name, address: address, kind: $0) }
+    return kinds.flatMap { (kind: Kind) in
+      addresses(of: group).map { ClientTarget(group: group.name, address: $0, kind: kind) }
     }
-    return Array(targets.prefix(mostAtOnce))
+  }
+
+  /// The TCP ports that the master serves at the group's VIPs. Virtual services and sockets that are bound to a VIP come
+  /// first, since they are surely meant for its clients.
+  static func listening(for group: GroupSettings, among sockets: [ListeningSocket], on master: String) -> [ClientTarget]
+  {
+    let vips: [IPAddress] = addresses(of: group)
+    var targets: [ClientTarget] = []
+    func add(_ port: UInt16, at address: IPAddress, listener: String) {
+      guard !targets.contains(where: { $0.port == port && $0.address == address }) else { return }
+      targets.append(ClientTarget(group: group.name, address: address, kind: .tcp(port), listener: listener))
+    }
+    for service in group.services {
+      for case .port(let port, let address, .tcp) in service.traffic where vips.contains(address) {
+        add(port, at: address, listener: "the virtual service \(service.name)")
+      }
+    }
+    let sorted: [ListeningSocket] = sockets.sorted { $0.port < $1.port }
+    for socket in sorted.filter({ $0.address.map(vips.contains) == true }) + sorted {
+      let program: String = socket.programs.first.map { quoted($0) } ?? "the kernel"
+      for vip in vips where socket.serves(vip) { add(socket.port, at: vip, listener: "\(program) on \(master)") }
+    }
+    return targets
+  }
+
+  private static func addresses(of group: GroupSettings) -> [IPAddress] {
+    Array(group.clientAddresses.filter { !$0.isLinkLocal }.prefix(mostAddresses))
   }
 
   var port: UInt16? {

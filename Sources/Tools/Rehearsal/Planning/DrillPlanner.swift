@@ -11,6 +11,15 @@ struct DrillPlan: Sendable {
   var trials: [Trial] = []
   /// The groups that are left out, with the reasons.
   var skipped: [String] = []
+  /// The drill does not start while the command lacks any of these.
+  var missing: [MissingArgument] = []
+}
+
+struct MissingArgument: Hashable, Sendable, CustomStringConvertible {
+  let word: String
+  let reason: String
+
+  var description: String { "\(word) is missing: \(reason)" }
 }
 
 struct DrillPlanner {
@@ -35,15 +44,7 @@ struct DrillPlanner {
     guard problems.isEmpty else {
       throw RolloutError(.failed, "the cluster is not healthy", details: problems, hint: "run `baton diagnose` there")
     }
-    var plan = DrillPlan()
-    for group in groups where options.group ?? group.name == group.name {
-      if let reason = reasonToSkip(group) {
-        plan.skipped.append("\(group.name) \(reason)")
-      } else {
-        plan.groups.append(group)
-      }
-    }
-    guard !plan.groups.isEmpty else { throw RolloutError(.failed, "no group can be drilled", details: plan.skipped) }
+    var plan: DrillPlan = try chooseGroups()
     var obstacles: [String] = []
     for group in plan.groups {
       let standbys: [String] = standbys(of: group)
@@ -57,6 +58,8 @@ struct DrillPlanner {
       let drilled: [GroupSettings] = held.filter(plan.groups.contains)
       let others: [GroupSettings] = held.filter { !drilled.contains($0) }
       obstacles += groups.compactMap { obstacle(toFaultsOn: master, $0) }
+      let risks: [String] = options.allowsHooks ? [] : groups.compactMap { hookRisk(ofFaultsOn: master, $0) }
+      plan.missing += risks.map { MissingArgument(word: "--allow-hooks", reason: $0) }
       for case .unit(let name) in options.faults where drilled.allSatisfy(\.probes.isEmpty) {
         obstacles.append("no probe would notice that \(name) stops on \(master); add one")
       }
@@ -72,7 +75,39 @@ struct DrillPlanner {
         "an ssh session of this drill may depend on the routes or rules of \(group.name); connect from a network that they do not cover"
       )
     }
-    guard obstacles.isEmpty else { throw RolloutError(.failed, "the drill is not safe", details: obstacles) }
+    if options.needsYes {
+      plan.missing.append(MissingArgument(word: "--yes", reason: "there is no terminal to ask on"))
+    }
+    guard obstacles.isEmpty else {
+      throw RolloutError(.failed, "the drill is not safe", details: obstacles + plan.missing.map(\.description))
+    }
+    return plan
+  }
+
+  /// If every group would have to be named, the plan is made for the first, so that one refusal can list all that the
+  /// command lacks.
+  private func chooseGroups() throws(RolloutError) -> DrillPlan {
+    var plan = DrillPlan()
+    var unnamed: [GroupSettings] = []
+    for group in groups where options.group ?? group.name == group.name {
+      if let reason = reasonToSkip(group) {
+        plan.skipped.append("\(group.name) \(reason)")
+      } else if options.group == nil, hasPrograms(group) {
+        unnamed.append(group)
+      } else {
+        plan.groups.append(group)
+      }
+    }
+    let rule = { (name: String) -> String in
+      "\(name) has hooks or a provider, and is drilled only by `baton drill \(name)`"
+    }
+    if plan.groups.isEmpty {
+      guard !unnamed.isEmpty else { throw RolloutError(.failed, "no group can be drilled", details: plan.skipped) }
+      let first: GroupSettings = unnamed.removeFirst()
+      plan.groups = [first]
+      plan.missing = [MissingArgument(word: first.name, reason: rule(first.name))]
+    }
+    plan.skipped += unnamed.map { rule($0.name) }
     return plan
   }
 
@@ -110,8 +145,8 @@ struct DrillPlanner {
       let lower: String = standbys(of: group).drop { $0 != standby }.dropFirst().joined(separator: " or ")
       guard !lower.isEmpty else { return nil }
       return
-        "\(standby) has handed \(group.name) back, which holds its failback: it takes over as before, but does not "
-        + "preempt \(lower) until it has been master again or its batond restarts."
+        "\(standby) will not take \(group.name) from a healthy \(lower) until it has been master again or its batond "
+        + "restarts. It still takes over after a failure, so you need not do anything."
     }
   }
 
@@ -139,9 +174,7 @@ struct DrillPlanner {
 
   private func reasonToSkip(_ group: GroupSettings) -> String? {
     if let protection = protection(of: group) { return protection }
-    if group.delivery.isAnycast { return "is anycast, and has no master to move" }
-    guard options.group == nil, hasPrograms(group) else { return nil }
-    return "has hooks or a provider, and is drilled only by `baton drill \(group.name)`"
+    return group.delivery.isAnycast ? "is anycast, and has no master to move" : nil
   }
 
   private func obstacle(toFaultsOn node: String, _ group: GroupSettings) -> String? {
@@ -157,10 +190,7 @@ struct DrillPlanner {
     where versions(of: group).flatMap(\.probes).contains(where: \.kind.asksRole) {
       return "stopping \(name) on \(node) could move \(group.name), which follows a database's role"
     }
-    guard state.isMaster else {
-      guard !options.allowsHooks, has([.backup, .fault], in: group, on: node) else { return nil }
-      return "\(start) run the backup or fault hook of \(group.name) there; --allow-hooks accepts that"
-    }
+    guard state.isMaster else { return nil }
     if let protection = protection(of: group) { return "\(start) move \(group.name), which \(protection)" }
     if state.stopObstacle != nil || !group.delivery.isAnycast && standbys(of: group).isEmpty {
       return "\(start) drop \(group.name), which has no standby"
@@ -173,9 +203,19 @@ struct DrillPlanner {
       return
         "a hook of \(group.name) may start \(name) on the successor, and the undoing a second instance on \(node); leave out `unit`"
     }
-    guard hasPrograms(group), !options.allowsHooks else { return nil }
-    return "\(start) move \(group.name), whose hooks or provider may fence a host or start a second instance; "
-      + "--allow-hooks accepts that"
+    return nil
+  }
+
+  /// Why faults on this node need `--allow-hooks`.
+  private func hookRisk(ofFaultsOn node: String, _ group: GroupSettings) -> String? {
+    guard let state = view[node, group.name] else { return nil }
+    let start: String = "a fault on \(node) would"
+    guard state.isMaster else {
+      guard has([.backup, .fault], in: group, on: node) else { return nil }
+      return "\(start) run the `backup` or `fault` hook of \(group.name) there"
+    }
+    guard hasPrograms(group) else { return nil }
+    return "\(start) move \(group.name), whose hooks or provider may fence a host or start a second instance"
   }
 
   private func trial(_ action: Trial.Action, on master: String, _ drilled: [GroupSettings], others: [GroupSettings])

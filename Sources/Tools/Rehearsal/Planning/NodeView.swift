@@ -1,6 +1,7 @@
 // The part of a node's status that a drill plans and judges by.
 
 import Control
+import Settings
 
 struct NodeView: Sendable {
   struct Group: Sendable {
@@ -18,7 +19,8 @@ struct NodeView: Sendable {
     var barred: String?
     /// Whether a hook runs, the cloud has yet to follow, or a takeover is provisional.
     var isBusy: Bool = false
-    var forecast: Duration?
+    /// How long the first standby takes to notice that the master is dead.
+    var detectionTime: Duration?
     var connections: Int?
     var hooks: [HookReport] = []
     /// A probe with a weight fails without a finding.
@@ -65,7 +67,7 @@ extension NodeView {
         hasManualHandover: group.manualHandover != nil,
         barred: group.rideThrough?.barred,
         isBusy: runsHook || group.provider?.moving == true || group.rideThrough?.provisionalFor != nil,
-        forecast: status.takeoverTime(of: group),
+        detectionTime: status.takeoverTime(of: group),
         connections: group.connections?.listed,
         hooks: hooks,
         failingProbes: group.probes.filter { $0.verdict == .failing }.map(\.name),
@@ -97,6 +99,20 @@ struct ClusterView: Sendable {
         }
       }
     }
+  }
+
+  /// The longest gap if the master lost its power now: the time to detect that, and the time that the successor's hooks
+  /// took when they last ran. Nil if one of them has never run.
+  func forecast(of group: String, on master: String) -> Duration? {
+    guard let state = self[master, group], var time = state.detectionTime, let next = state.standbys.first else {
+      return nil
+    }
+    let awaited: [String] = [Hook.beforePromote.rawValue, Hook.master.rawValue]
+    for hook in self[next, group]?.hooks ?? [] where awaited.contains(hook.name) {
+      guard let run = hook.last else { return nil }
+      time += .milliseconds(run.tookMilliseconds)
+    }
+    return time
   }
 
   /// Nil unless a node drains connections.

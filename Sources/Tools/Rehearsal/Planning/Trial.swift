@@ -47,6 +47,8 @@ package struct DrillOptions: Sendable {
   /// Whether a fault may move groups with hooks or a provider.
   package var allowsHooks: Bool = false
   package var isDryRun: Bool = false
+  /// Whether the drill would have to ask, and has no terminal.
+  package var needsYes: Bool = false
   /// How long to wait for routers, a cloud, or a node's recovery.
   package var timeout: Duration = .seconds(30)
 
@@ -103,6 +105,9 @@ struct Trial: Hashable, Sendable {
     case .fault(.unit(let name)): "stop \(name) on \(master)"
     }
   }
+
+  /// The title for people. Scripts match `title` in the JSON, which therefore keeps its wording.
+  var description: String { fault == .loss ? "simulate a power failure of \(master)" : title }
 
   var returnTitle: String { "back to \(master)" }
 }

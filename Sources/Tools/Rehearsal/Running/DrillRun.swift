@@ -22,21 +22,32 @@ package struct DrillRun {
       localNode: site.localNode
     )
     let plan: DrillPlan = try planner.plan()
-    try checkHosts(for: plan.trials)
-    let (targets, silent) = try tryTargets(of: plan)
+    let survey: TargetSurvey
+    do throws(RolloutError) {
+      try checkHosts(for: plan.trials)
+      survey = try TargetSurvey(site: site, groups: plan.groups, view: found, ports: options.ports)
+    } catch {
+      var refusal: RolloutError = error
+      refusal.details += plan.missing.map(\.description)
+      throw refusal
+    }
     var report = DrillReport(onNode: site.localNode)
+    report.onlyPinged = plan.groups.map(\.name).filter { (group: String) in
+      !survey.targets.contains { $0.group == group && $0.port != nil }
+    }
     report.plan = DrillPlanText(planner: planner, plan: plan).lines(
-      targets: targets,
-      silent: silent,
+      targets: survey.targets,
+      omissions: survey.omissions,
       on: site.localNode
     )
     report.plan.forEach(console.say)
+    try requireArguments(of: plan)
     guard !options.isDryRun else { return report }
     guard console.confirm("Start the drill?") else {
       throw RolloutError(.failed, "nothing was changed", hint: "answer `yes` on a terminal, or pass --yes")
     }
     do throws(RolloutError) {
-      try carryOut(plan, planner, targets, &report)
+      try carryOut(plan, planner, survey.targets, &report)
     } catch {
       report.failure = .init(error)
     }
@@ -44,6 +55,16 @@ package struct DrillRun {
     _ = site.mark([], for: .zero)
     report.result = report.failure == nil && report.leftovers.isEmpty ? .passed : .failed
     return report
+  }
+
+  private func requireArguments(of plan: DrillPlan) throws(RolloutError) {
+    guard !plan.missing.isEmpty else { return }
+    throw RolloutError(
+      .failed,
+      "the drill has not started",
+      details: plan.missing.map(\.description),
+      hint: "if you accept the plan, add `\(plan.missing.map(\.word).uniqued().joined(separator: " "))` to the command"
+    )
   }
 
   private func carryOut(
@@ -54,6 +75,7 @@ package struct DrillRun {
   ) throws(RolloutError) {
     var number: Int = 0
     var named: Set<String> = []
+    var tally = OutageTally()
     for trial in plan.trials where report.failure == nil {
       let own: [ClientTarget] = Array(
         targets.filter { trial.groups.contains($0.group) }.prefix(ClientTarget.mostAtOnce)
@@ -69,18 +91,20 @@ package struct DrillRun {
           "This drill cannot be marked on \(unmarked.joined(separator: ", ")), where its faults count as real."
         )
       }
-      report.steps += try runner.run(
+      let (steps, readings) = try runner.run(
         confirm: { () throws(RolloutError) in try confirm(trial, planner) },
         announce: { (title: String) in
           number += 1
           console.say("[\(number)/\(plan.trials.count * 2)] \(title)")
         }
       )
+      report.steps += steps
+      report.totalOutage = tally.add(readings, sawReturn: steps.last?.failure?.cause != .host)
       report.failure = report.steps.compactMap(\.failure).first
       if trial.fault == .loss, trial.master == site.localNode {
         report.notes.append(
           "\(trial.master) reaches no successor until its own VIPs expire, so the outage and hung connections of "
-            + "\(quoted(trial.title)) are not a client's. Measure that step from another host."
+            + "\(quoted(trial.description)) are not a client's. Measure that step from another host."
         )
       }
       if report.steps.suffix(2).allSatisfy({ !$0.successors.isEmpty }) {
@@ -111,7 +135,9 @@ package struct DrillRun {
       localNode: site.localNode
     )
     let isReloaded: Bool = view.nodes.contains { $0.value.fingerprint != first.view.nodes[$0.key]?.fingerprint }
-    guard try planner.plan().trials.contains(where: trial.hasSameEffect), !isReloaded, view.drainTime == nil else {
+    let plan: DrillPlan = try planner.plan()
+    guard plan.trials.contains(where: trial.hasSameEffect), plan.missing.isEmpty, !isReloaded, view.drainTime == nil
+    else {
       throw RolloutError(
         .failed,
         "the cluster has changed since the plan was made",
@@ -135,32 +161,6 @@ package struct DrillRun {
       obstacles += found.uniqued().map { "\(node): \($0)" }
     }
     guard obstacles.isEmpty else { throw RolloutError(.failed, "the drill is not safe", details: obstacles) }
-  }
-
-  /// A probe may ask a port that is closed to clients, so only targets that answer now are measured.
-  private func tryTargets(of plan: DrillPlan) throws(RolloutError) -> (
-    answering: [ClientTarget], silent: [ClientTarget]
-  ) {
-    var (answering, silent): ([ClientTarget], [ClientTarget]) = ([], [])
-    let hint: String = "run the drill where clients are, and name a port that they use with --port"
-    defer { site.client.stop() }
-    for group in plan.groups {
-      site.client.start(ClientTarget.all(of: group, ports: options.ports))
-      console.sleep(.seconds(1))
-      for reading in site.client.readings {
-        // A target that is rate-limited would show outages where there are none.
-        let failures: Int = reading.attempts.dropLast(reading.attempts.count / 2).count { $0.outcome != .answered }
-        let isReliable: Bool = reading.isAnswering && failures * 10 <= reading.attempts.count
-        if isReliable { answering.append(reading.target) } else { silent.append(reading.target) }
-      }
-      guard answering.contains(where: { $0.group == group.name }) else {
-        throw RolloutError(.failed, "no VIP of \(group.name) answers this host, so nothing can be measured", hint: hint)
-      }
-    }
-    for port in options.ports where !answering.contains(where: { $0.port == port }) {
-      throw RolloutError(.failed, "no VIP answers this host on port \(port)", hint: hint)
-    }
-    return (answering, silent)
   }
 
   private func leftovers(of plan: DrillPlan, since found: ClusterView, isPatient: Bool) -> [String] {

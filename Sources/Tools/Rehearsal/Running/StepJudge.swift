@@ -154,7 +154,8 @@ struct StepJudge {
     let node: String = view.masters(of: target.group).first ?? trial.master
     let answering: [Reading] = readings.filter { $0.target.address == target.address && $0.isAnswering }
     let failure = { (cause: Failure.Cause, text: String) -> Failure in
-      Failure(cause: cause, message: "\(node) is master of \(target.group), but \(target) \(text)")
+      let advice: String = target.listener == nil ? "" : ". If clients do not use that port, name theirs with --port"
+      return Failure(cause: cause, message: "\(node) is master of \(target.group), but \(target) \(text)\(advice)")
     }
     if case .status(let status) = reading.latest {
       return failure(.service, "answers with status \(status); see the service's log there")
@@ -182,7 +183,7 @@ struct StepJudge {
   }
 
   /// Nil if the outage is within the budget.
-  func excess(over budget: Duration, _ readings: [Reading], forecast: Duration?) -> Failure? {
+  func excess(over budget: Duration, _ readings: [Reading], detection: Duration?) -> Failure? {
     guard let worst = readings.max(by: { $0.outage < $1.outage }), worst.outage > budget else { return nil }
     let half: Duration = worst.outage / 2
     let reason: String
@@ -192,8 +193,8 @@ struct StepJudge {
       reason = "the probes' `interval` and `fall` decide how soon the stop is noticed"
     } else if readings.contains(where: { $0.target.kind == .ping && $0.outage < half }) {
       reason = "pings returned sooner, so the service was probably not ready"
-    } else if let forecast, forecast > half {
-      reason = "detecting the failure takes up to \(forecast.readable), which follows from the heartbeat timeout"
+    } else if let detection, detection > half {
+      reason = "detecting the failure takes up to \(detection.readable), which follows from the heartbeat timeout"
     } else {
       reason = "a host was busy, or the network was slow to follow the announcement"
     }

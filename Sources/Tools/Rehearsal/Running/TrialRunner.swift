@@ -14,11 +14,12 @@ struct TrialRunner {
 
   /// The return follows whatever becomes of the first step.
   ///
+  /// - Returns: The two steps, and the client's readings across both.
   /// - Parameters:
   ///   - confirm: Gives a fresh view, or throws if the trial is no longer safe.
   ///   - announce: Gets the title of each step before it begins.
   func run(confirm: () throws(RolloutError) -> ClusterView, announce: (String) -> Void) throws(RolloutError)
-    -> [DrillReport.Step]
+    -> (steps: [DrillReport.Step], readings: [Reading])
   {
     let master: any DrillHost = try site.host(trial.master)
     defer { site.client.stop() }
@@ -27,26 +28,38 @@ struct TrialRunner {
     site.console.sleep(.milliseconds(1500))
     let before: ClusterView = try confirm()
     if let silent = site.client.readings.first(where: { !$0.isAnswering }) {
-      throw RolloutError(.failed, "\(silent.target) has stopped answering before the step \(quoted(trial.title))")
+      throw RolloutError(.failed, "\(silent.target) has stopped answering before the step \(quoted(trial.description))")
     }
-    announce(trial.title)
-    let (first, after) = step(isReturn: false, from: before) { () throws(RolloutError) in
+    announce(trial.description)
+    let (first, after) = step(isReturn: false, from: before, skipping: targets.map { _ in 0 }) {
+      () throws(RolloutError) in
       try master.begin(trial, on: before.nodes[trial.master] ?? NodeView())
     }
     announce(trial.returnTitle)
-    site.client.start(targets)
-    let (second, _) = step(isReturn: true, from: after) { () throws(RolloutError) in
+    // The client goes on asking, since the outage of a failed step lasts into the return.
+    let earlier: [Int] = site.client.readings.map(\.attempts.count)
+    site.client.openConnections()
+    let (second, _) = step(isReturn: true, from: after, skipping: earlier) { () throws(RolloutError) in
       try master.undo()
       _ = site.mark(trial.groups + trial.others, for: trial.returnTime)
     }
-    return [first, second]
+    return ([first, second], site.client.readings)
   }
 
-  private func step(isReturn: Bool, from before: ClusterView, act: () throws(RolloutError) -> Void) -> (
-    DrillReport.Step, ClusterView
-  ) {
+  private func readings(skipping counts: [Int]) -> [Reading] {
+    zip(site.client.readings, counts).map { Reading(target: $0.target, attempts: Array($0.attempts.dropFirst($1))) }
+  }
+
+  /// - Parameter earlier: For each target, the number of attempts that belong to the step before.
+  private func step(
+    isReturn: Bool,
+    from before: ClusterView,
+    skipping earlier: [Int],
+    act: () throws(RolloutError) -> Void
+  ) -> (DrillReport.Step, ClusterView) {
     var step = DrillReport.Step(
       title: isReturn ? trial.returnTitle : trial.title,
+      description: isReturn ? trial.returnTitle : trial.description,
       action: isReturn ? "return" : trial.fault?.word ?? "handover",
       groups: trial.groups,
       began: .now,
@@ -71,7 +84,7 @@ struct TrialRunner {
         if drainsHere, !isUndoing, connections == nil { connections = site.client.closeConnections() }
         verdict = judge.take(
           view,
-          site.client.readings,
+          readings(skipping: earlier),
           isPending: isUndoing || drainsHere,
           after: site.console.now - began
         )
@@ -87,17 +100,17 @@ struct TrialRunner {
     } else {
       step.connections = connections ?? site.client.closeConnections()
     }
-    record(
-      judge,
-      in: &step,
-      forecasts: isReturn || trial.fault == nil ? [] : trial.groups.compactMap { before[trial.master, $0] }
-    )
+    record(judge, readings(skipping: earlier), in: &step, beforeFault: isReturn || trial.fault == nil ? nil : before)
     site.console.say("  " + step.summary)
     return (step, view)
   }
 
-  private func record(_ judge: StepJudge, in step: inout DrillReport.Step, forecasts: [NodeView.Group]) {
-    let readings: [Reading] = site.client.readings
+  private func record(
+    _ judge: StepJudge,
+    _ readings: [Reading],
+    in step: inout DrillReport.Step,
+    beforeFault before: ClusterView?
+  ) {
     step.ended = .now
     step.measurements = readings.map {
       DrillReport.Measurement(
@@ -112,11 +125,25 @@ struct TrialRunner {
     step.outageMilliseconds = step.measurements.map(\.outageMilliseconds).max() ?? 0
     (step.successors, step.hooks) = (judge.successors, judge.hooks)
     step.twoHoldersMilliseconds = judge.twoHolders.roundedMilliseconds
-    // `diagnose` forecasts the time for a master that fails, not for its service.
-    let forecast: Duration? = if case .unit = trial.fault { nil } else { forecasts.compactMap(\.forecast).max() }
-    step.forecastMilliseconds = forecast?.roundedMilliseconds
-    step.forecastSuccessors = forecasts.compactMap(\.standbys.first).uniqued()
-    if step.failure == nil, let budget { step.failure = judge.excess(over: budget, readings, forecast: forecast) }
+    let states: [NodeView.Group] = trial.groups.compactMap { before?[trial.master, $0] }
+    step.forecastSuccessors = states.compactMap(\.standbys.first).uniqued()
+    step.forecastMilliseconds = before.flatMap(forecast)?.roundedMilliseconds
+    guard step.failure == nil, let budget else { return }
+    let isSilent: Bool = trial.fault == .loss || trial.fault == .stall
+    step.failure = judge.excess(
+      over: budget,
+      readings,
+      detection: isSilent ? states.compactMap(\.detectionTime).max() : nil
+    )
+  }
+
+  /// Only a power failure is forecast, and only as a client on another host sees it. The time that routers or a cloud
+  /// take to follow is unknown.
+  private func forecast(from view: ClusterView) -> Duration? {
+    let isOnLink: Bool = groups.allSatisfy { !trial.groups.contains($0.name) || $0.delivery.link != nil }
+    guard trial.fault == .loss, trial.master != site.localNode, isOnLink else { return nil }
+    let times: [Duration] = trial.groups.compactMap { view.forecast(of: $0, on: trial.master) }
+    return times.count == trial.groups.count ? times.max() : nil
   }
 }
 

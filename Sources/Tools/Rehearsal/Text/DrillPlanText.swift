@@ -8,13 +8,16 @@ struct DrillPlanText {
   let planner: DrillPlanner
   let plan: DrillPlan
 
-  func lines(targets: [ClientTarget], silent: [ClientTarget], on node: String?) -> [String] {
+  func lines(targets: [ClientTarget], omissions: [String], on node: String?) -> [String] {
     let moving: Set<String> = Set(plan.trials.flatMap { $0.groups + $0.others })
     let moved: [GroupSettings] = planner.groups.filter { moving.contains($0.name) }
-    var client: [String] = targets.map { "\($0), every \($0.period.roundedMilliseconds) ms" }
-    client += silent.map { "not \($0), which does not answer this host reliably" }
+    var client: [String] = targets.map { (target: ClientTarget) in
+      "\(target), every \(target.period.roundedMilliseconds) ms\(target.listener.map { " (served by \($0))" } ?? "")"
+    }
     for group in plan.groups where !targets.contains(where: { $0.group == group.name && $0.port != nil }) {
-      client.append("no port of \(group.name), so its service is not tried; name one with --port")
+      client.append(
+        "Only pings are measured for \(group.name), so its service is not tested. Name its TCP port with --port."
+      )
     }
     if let node {
       client.append(
@@ -27,7 +30,7 @@ struct DrillPlanText {
         "Hooks and providers that will run",
         planner.groups.flatMap { programs(of: $0, moves: moving.contains($0.name)) }
       ),
-      ("Connections", moved.map(connections)), ("Measured from this host", client),
+      ("Connections", moved.map(connections)), ("Measured from this host", client), ("Not measured", omissions),
     ]
     return sections.filter { !$0.lines.isEmpty }.flatMap { ["\($0.title):"] + $0.lines.map { "  " + $0 } }
   }
@@ -36,7 +39,7 @@ struct DrillPlanText {
     plan.trials.enumerated().flatMap { (index: Int, trial: Trial) -> [String] in
       let others: String = trial.others.isEmpty ? "" : ", which can also move \(trial.others.joined(separator: ", "))"
       return [
-        "\(index * 2 + 1). \(trial.title)\(others)",
+        "\(index * 2 + 1). \(trial.description)\(others)",
         "\(index * 2 + 2). \(trial.returnTitle) (starts within \(trial.deadline.components.seconds) s even if the drill is killed)",
       ]
     }
@@ -50,7 +53,7 @@ struct DrillPlanText {
       for hook in planner.view[node, group.name]?.hooks ?? [] where hook.name != Hook.conflict.rawValue {
         // A standby that restarts or fails runs these, though its group stays.
         guard moves || [Hook.backup.rawValue, Hook.fault.rawValue].contains(hook.name) else { continue }
-        places["\(hook.name) hook \(hook.command.first ?? "")", default: []].append(node)
+        places["`\(hook.name)` hook \(hook.command.first ?? "")", default: []].append(node)
       }
     }
     var lines: [String] = places.map { "\(group.name): \($0.key) on \($0.value.joined(separator: ", "))" }.sorted()

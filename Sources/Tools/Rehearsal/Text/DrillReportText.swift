@@ -1,28 +1,17 @@
-// The table and the verdict.
+// The end of a drill's output: the table, the verdict, and what is left.
 
 import Base
 
 extension DrillReport {
   package var lines: [String] {
     guard result != .planned else { return ["Dry run: nothing was changed."] }
-    var table = TextTable(
-      header: [
-        "STEP", "PING", "TCP", "HTTP", "FORECAST", "SUCCESSOR", "CONNECTIONS", "TWO HOLDERS", "RESULT", "HOOKS",
-      ],
-      rightAligned: [1, 2, 3, 7]
-    )
-    for step in steps { table.add(step.row) }
-    var lines: [String] = steps.isEmpty ? [] : [""] + table.lines + [""]
+    var lines: [String] = steps.isEmpty ? [] : [""] + DrillTable(steps: steps).lines + [""]
     if steps.contains(where: { $0.connections.hung > 0 }) {
       lines.append(
-        "A hung connection was broken and not reset: check `reset-connections`, and the successor's output firewall."
+        "A hung connection was broken and not reset: check `reset-connections`, and the new master's output firewall."
       )
     }
-    if let failure { lines.append("Failed: \(failure.message)") }
-    if result == .passed {
-      lines.append("Passed. The longest outage was \(steps.map(\.outageMilliseconds).max() ?? 0) ms.")
-    }
-    lines += notes
+    lines += (result == .passed ? passedVerdict : failedVerdict) + notes
     guard leftovers.isEmpty else { return lines + ["Not as the drill found it:"] + leftovers.map { "  " + $0 } }
     return lines + [
       steps.isEmpty
@@ -30,27 +19,48 @@ extension DrillReport {
         : "Groups, services and failback are \(notes.isEmpty ? "" : "otherwise ")as the drill found them."
     ]
   }
+
+  private var passedVerdict: [String] {
+    let gap: String = (steps.map(\.outageMilliseconds).max() ?? 0).readableMilliseconds
+    let result: String = "The longest gap was \(gap), measured with \(methods)."
+    guard !onlyPinged.isEmpty else { return ["Passed. \(result)"] }
+    return [
+      "Passed, but only pings were measured for \(abridged(onlyPinged, to: 8)). \(result)",
+      "Pings do not show that clients reach the service. To test that, name its TCP port with --port.",
+    ]
+  }
+
+  private var failedVerdict: [String] {
+    let reason: String = "Failed: \(failure?.message ?? "the cluster is not as the drill found it")"
+    guard let outage = totalOutage else { return [reason] }
+    let time: String = outage.milliseconds.readableMilliseconds
+    if !outage.ended {
+      return [reason, "In all, \(outage.target) failed for at least \(time), and may still be failing."]
+    }
+    guard outage.milliseconds > 0 else {
+      return [reason, "No request failed during the drill, measured with \(methods)."]
+    }
+    return [reason, "In all, \(outage.target) failed for \(time) during the drill, including the way back."]
+  }
+
+  /// Such as "pings, HTTP requests and TCP connects to ports 80, 443".
+  private var methods: String {
+    let all: [Measurement] = steps.flatMap(\.measurements)
+    let ports: [String] = all.filter { $0.kind == "tcp" }.compactMap(\.port).sorted().uniqued().map { "\($0)" }
+    var parts: [String] = all.contains { $0.kind == "ping" } ? ["pings"] : []
+    if all.contains(where: { $0.kind == "http" }) { parts.append("HTTP requests") }
+    if !ports.isEmpty { parts.append("TCP connects to port\(ports.count > 1 ? "s" : "") \(abridged(ports, to: 8))") }
+    guard let last = parts.popLast() else { return "no target" }
+    return parts.isEmpty ? last : "\(parts.joined(separator: ", ")) and \(last)"
+  }
 }
 
 extension DrillReport.Step {
-  var summary: String { failure.map { "failed: \($0.message)" } ?? "outage \(outageMilliseconds) ms" }
-
-  fileprivate var row: [String] {
-    let fates: [(count: Int, word: String)] = [
-      (connections.kept, "kept"), (connections.told, "told"), (connections.hung, "hung"),
-    ]
-    let cells: [[String]] = [
-      [title], outage(of: "ping"), outage(of: "tcp"), outage(of: "http"),
-      forecastSuccessors + (forecastMilliseconds.map { ["\($0) ms"] } ?? []), successors,
-      fates.filter { $0.count > 0 }.map { "\($0.count) \($0.word)" }, ["\(twoHoldersMilliseconds) ms"],
-      [failure == nil ? "ok" : "FAIL"],
-      hooks.map { "\($0.name) on \($0.node) \($0.succeeded ? "\($0.tookMilliseconds) ms" : "failed")" },
-    ]
-    return cells.map { $0.isEmpty ? "-" : $0.joined(separator: ", ") }
+  var summary: String {
+    failure.map { "failed: \($0.message)" } ?? "longest gap \(outageMilliseconds.readableMilliseconds)"
   }
+}
 
-  private func outage(of kind: String) -> [String] {
-    let own: [DrillReport.Measurement] = measurements.filter { $0.kind == kind }
-    return own.map(\.outageMilliseconds).max().map { ["\(own.allSatisfy(\.recovered) ? "" : ">")\($0) ms"] } ?? []
-  }
+extension Int {
+  var readableMilliseconds: String { self < 1000 ? "\(self) ms" : Duration.milliseconds(self).readable }
 }

@@ -29,7 +29,9 @@ struct DrillCommand: ParsableCommand {
   @Flag(help: "Let faults run hooks and providers.")
   var allowHooks: Bool = false
 
-  @Option(help: "A TCP port of the VIPs to connect to. Repeatable. Default: those of the probes.")
+  @Option(
+    help: "A TCP port of the VIPs to connect to. Repeatable. Default: those of the probes, or else those that listen."
+  )
   var port: [Int] = []
 
   @Option(
@@ -67,6 +69,8 @@ struct DrillCommand: ParsableCommand {
     faults.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
   }
 
+  private var needsYes: Bool { !yes && !dryRun && isatty(STDIN_FILENO) != 1 }
+
   func validate() throws {
     if let wrong = faultWords.first(where: { Fault($0) == nil }) {
       throw ValidationError(
@@ -87,6 +91,7 @@ struct DrillCommand: ParsableCommand {
     (options.group, options.faults) = (group, faultWords.compactMap(Fault.init))
     options.ports = port.map { UInt16(clamping: $0) }
     (options.budget, options.allowsHooks, options.isDryRun) = (budget, allowHooks, dryRun)
+    options.needsYes = needsYes
     if let timeout { options.timeout = .seconds(timeout.seconds) }
     let console = DrillConsole(ssh: access.ssh, asks: !yes, usesStandardError: json)
     leaveOnInterrupt { (number: Int32) in
@@ -113,7 +118,11 @@ struct DrillCommand: ParsableCommand {
       return try RolloutSource(config)
     } catch {
       var failure: RolloutError = error
-      if config == nil { failure.hint = "on a workstation, name a copy of the cluster's file with --config" }
+      if config == nil {
+        failure.hint =
+          "on a workstation, name a copy of the cluster's file with --config"
+          + (needsYes ? "; without a terminal, also pass --yes" : "")
+      }
       throw failure
     }
   }

@@ -1,0 +1,116 @@
+// The table of a drill's steps, with a legend for the columns that it shows.
+
+import Base
+
+struct DrillTable {
+  let steps: [DrillReport.Step]
+
+  static let width: Int = 100
+
+  private struct Column {
+    let title: String
+    var isTime: Bool = false
+    /// The lines of its cell in a step's row.
+    let cell: (DrillReport.Step) -> [String]
+  }
+
+  /// The columns after STEP that have a value in any step.
+  private var columns: [Column] {
+    var all: [Column] = ["ping", "tcp", "http"].map { (kind: String) in
+      Column(title: kind.uppercased(), isTime: true) { $0.gap(of: kind) }
+    }
+    all += [
+      Column(title: "FORECAST", isTime: true) { $0.forecastMilliseconds.map { [$0.readableMilliseconds] } ?? [] },
+      Column(title: "MOVED TO") { $0.successors.map { TextTable.cut($0, to: 16) } },
+      Column(title: "CONNECTIONS") { $0.connections.fates },
+      Column(title: "RESULT") { [$0.failure == nil ? "ok" : "FAIL"] },
+    ]
+    return all.filter { column in steps.contains { !column.cell($0).isEmpty } }
+  }
+
+  var lines: [String] {
+    let columns: [Column] = columns
+    let widths: [Int] = columns.map { ([$0.title] + steps.flatMap($0.cell)).map(\.count).max() ?? 0 }
+    let room: Int = Self.width - widths.reduce(0) { $0 + $1 + 2 }
+    var table = TextTable(
+      header: ["STEP"] + columns.map(\.title),
+      rightAligned: Set(columns.indices.filter { columns[$0].isTime }.map { $0 + 1 })
+    )
+    var heights: [Int] = []
+    for step in steps {
+      let cells: [[String]] = [Self.wrap(step.description, to: room)] + columns.map { $0.cell(step) }
+      let height: Int = cells.map(\.count).max() ?? 0
+      for line in 0..<height { table.add(cells.map { line < $0.count ? $0[line] : "" }) }
+      heights.append(height)
+    }
+    var rest: ArraySlice<String> = table.lines.dropFirst()
+    var lines: [String] = Array(table.lines.prefix(1))
+    for (step, height) in zip(steps, heights) {
+      lines += rest.prefix(height)
+      rest = rest.dropFirst(height)
+      for remark in step.remarks {
+        lines += Self.wrap(remark, to: Self.width - 4).enumerated().map {
+          ($0.offset == 0 ? "  ↳ " : "    ") + $0.element
+        }
+      }
+    }
+    return lines + [""] + legend(for: columns.map(\.title))
+  }
+
+  private func legend(for titles: [String]) -> [String] {
+    var lines: [String] = []
+    let kinds: [String] = titles.filter(["PING", "TCP", "HTTP"].contains)
+    if !kinds.isEmpty {
+      let isOpen: Bool = steps.contains { !$0.measurements.allSatisfy(\.recovered) }
+      lines.append(
+        "\(kinds.joined(separator: ", ")): the longest gap without an answer\(isOpen ? "; > means that it outlasted the step" : "")."
+      )
+    }
+    if titles.contains("FORECAST") {
+      lines.append("FORECAST: the longest gap expected from the heartbeat timeout and the last run of any hooks.")
+    }
+    if titles.contains("CONNECTIONS") {
+      lines.append("CONNECTIONS: what happened to idle connections that were open before the step.")
+    }
+    return lines
+  }
+
+  /// Breaks lines between words, and cuts a word that is longer than a line.
+  private static func wrap(_ text: String, to width: Int) -> [String] {
+    var lines: [String] = []
+    for word in text.split(separator: " ").map({ TextTable.cut(String($0), to: width) }) {
+      if let last = lines.last, last.count + 1 + word.count <= width {
+        lines[lines.count - 1] = "\(last) \(word)"
+      } else {
+        lines.append(word)
+      }
+    }
+    return lines
+  }
+}
+
+extension DrillReport.Step {
+  fileprivate func gap(of kind: String) -> [String] {
+    let own: [DrillReport.Measurement] = measurements.filter { $0.kind == kind }
+    guard let longest = own.map(\.outageMilliseconds).max() else { return [] }
+    return [(own.allSatisfy(\.recovered) ? "" : ">") + longest.readableMilliseconds]
+  }
+
+  fileprivate var remarks: [String] {
+    var lines: [String] = hooks.map { (hook: DrillReport.HookRun) in
+      let end: String = hook.succeeded ? "took \(Int(hook.tookMilliseconds).readableMilliseconds)" : "failed"
+      return "the `\(hook.name)` hook of \(hook.group) on \(hook.node) \(end)"
+    }
+    if twoHoldersMilliseconds > 0 {
+      lines.append("split brain: two nodes were master for \(twoHoldersMilliseconds.readableMilliseconds)")
+    }
+    return lines
+  }
+}
+
+extension DrillReport.Connections {
+  fileprivate var fates: [String] {
+    let counts: [(count: Int, word: String)] = [(kept, "kept"), (told, "reset"), (hung, "hung")]
+    return counts.filter { $0.count > 0 }.map { "\($0.count) \($0.word)" }
+  }
+}
