@@ -5,6 +5,9 @@ try_all() {
   local fault
   try "all faults, beside an independent client" agrees
   try "finds a firewall on the standby" finds_firewall
+  try "finds a firewall with only an exec probe" finds_firewall_without_port
+  try "says so if a firewall leaves it only pings" only_pings
+  try "forecasts the time of a hook" forecasts_hook
   try "finds a client that ignores gratuitous ARP" finds_stale_client
   try "finds a failing hook" finds_hook
   try "refuses what is not safe" refuses
@@ -31,15 +34,16 @@ make_desk() {
   lab_on alpha baton keygen >/dev/null
 }
 
-# configure [LINE]: brings the usual file into force, with a further key in its group.
+# configure [LINE]: brings the usual file into force, with a further key in its group, and with $probe if that is set.
 configure() {
-  { describe 'http: "http://127.0.0.1/"'; echo "    ${1-}"; } >"$LAB/desk/root/baton.yaml"
+  { describe "${probe-http: \"http://127.0.0.1/\"}"; echo "    ${1-}"; } >"$LAB/desk/root/baton.yaml"
   if cmp -s "$LAB/desk/root/baton.yaml" "$(file_of alpha baton.yaml)"; then return; fi
   cp "$LAB/desk/root/baton.yaml" "$(file_of alpha baton.yaml)"
   lab_on alpha baton apply
 }
 
 prepare() {
+  lab_on alpha nft delete table inet broken 2>/dev/null || true
   lab_on beta nft delete table inet broken 2>/dev/null || true
   lab_on desk nft delete table arp broken 2>/dev/null || true
   configure
@@ -70,30 +74,74 @@ drill() {
 # reports KEY VALUE
 reports() { grep -qE "\"$1\" ?: \"?$2" "$LAB/report"; }
 
-agrees() {
+# beside_client COMMAND...: runs a drill, whose times an independent client must confirm.
+beside_client() {
   local channel client status=0
   exec {channel}< <(exec ip netns exec "$LAB_ID-client" Tests/System/Drill/client "$vip" "$LAB/report")
   client=$!
   read -r -u "$channel" _
-  drill --yes --faults stop,kill,stall,unit=nginx,loss || status=$?
+  "$@" || status=$?
   kill "$client"
   cat <&"$channel" >>"$LAB/shown"
-  wait "$client"
-  [ "$status" = 0 ]
+  wait "$client" && return "$status"
+}
+
+agrees() {
+  beside_client drill --yes --faults stop,kill,stall,unit=nginx,loss
   fails reports hung '[1-9]'
   [ -n "$(lab_on beta baton events --json --kind drill)" ]
 }
 
 # finds CAUSE ARGUMENT...: the drill fails for this cause, and does not go on to its fault.
 finds() {
-  ends_with 1 drill --yes --faults kill "${@:2}"
-  reports cause "$1"
-  fails reports action kill
+  ends_with 1 drill --yes --faults kill "${@:2}" && reports cause "$1" && fails reports action kill
+}
+
+# block_service HOST
+block_service() {
+  lab_on "$1" nft 'table inet broken { chain input { type filter hook input priority 0; iif eth0 tcp dport 80 drop; }; }'
 }
 
 finds_firewall() {
-  lab_on beta nft 'table inet broken { chain input { type filter hook input priority 0; iif eth0 tcp dport 80 drop; }; }'
-  finds firewall
+  block_service beta
+  beside_client finds firewall
+  reports ended true
+}
+
+exec_probe='exec: [/usr/bin/pgrep, --exact, nginx]'
+
+finds_firewall_without_port() {
+  probe=$exec_probe configure
+  within 30 is_restored
+  # ssh listens on another port too, behind a name that does not give it away.
+  lab_on alpha cp /usr/sbin/sshd /usr/local/sbin/relay
+  lab_on alpha systemd-run --quiet --collect --unit relay /usr/local/sbin/relay -D -p 2222 -o PidFile=none
+  finds_firewall
+  lab_on alpha systemctl stop relay
+  sed -n '/^Measured from/,/^\[1/p' "$LAB/said" >>"$LAB/shown"
+  has_said "tcp $vip:80, every"
+  has_said "tcp $vip:22: ssh"
+  has_said "tcp $vip:2222: ssh"
+}
+
+only_pings() {
+  probe=$exec_probe configure
+  within 30 is_restored
+  block_service alpha
+  drill --yes
+  has_said "Passed, but only pings were measured"
+}
+
+forecasts_hook() {
+  configure "hooks: { before-promote: [/usr/bin/sleep, '2'] }"
+  within 30 is_restored
+  refused "web --allow-hooks --yes" --faults loss
+  drill --faults loss web --allow-hooks --yes
+  python3 - "$LAB/report" <<'PYTHON'
+import json, sys
+(step,) = (step for step in json.load(open(sys.argv[1]))["steps"] if step["forecastMilliseconds"])
+assert step["action"] == "loss" and 2000 < step["outageMilliseconds"] < step["forecastMilliseconds"] + 150, step
+PYTHON
 }
 
 finds_stale_client() {
