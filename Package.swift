@@ -284,8 +284,8 @@ let package = Package(
       "AgentTests",
       [
         "Agent", "Balancing", "Base", "BGP", "CLinux", "ConfigFile", "Control", "ControlServer", "Election", "Etcd",
-        "Guardian", "Health", "Journal", "LinuxNetwork", "Probes", "Recording", "Settings", "Speaker", "System",
-        "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
+        "Guardian", "Health", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "Speaker",
+        "System", "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),

@@ -63,10 +63,10 @@ package final class JournalService: Sendable {
   package func note(_ events: [Event]) {
     let time = Timestamp.now
     eventLoop.execute { [self] in
+      noteClock()
       for case .probeChanged(let group, let probe, of: nil, _, _) in events {
         state.value.probeChanges[ProbeName(group: group, probe: probe)] = time
       }
-      noteClock()
       state.value.tally.note(events)
       for record in state.value.journal.note(events, at: time) { publish(record) }
     }
@@ -86,10 +86,12 @@ package final class JournalService: Sendable {
     }
   }
 
-  /// Notes that the wall clock was set, before anything that has the new time.
-  private func noteClock() {
+  /// Notes that the wall clock was set, before anything that has the new time. It runs on the control loop.
+  package func noteClock() {
     let now = Timestamp.now
-    if let step = state.value.clock.step(now) { publish(state.value.journal.note(.clockSet(by: step), at: now)) }
+    guard let step = state.value.clock.step(now) else { return }
+    state.value.probeChanges = state.value.probeChanges.mapValues { $0 + step }
+    publish(state.value.journal.note(.clockSet(by: step), at: now))
   }
 
   private func publish(_ record: EventRecord?) {
@@ -147,9 +149,10 @@ package final class JournalService: Sendable {
     matching filter: EventFilter = EventFilter(),
     _ completion: @escaping @Sendable ([EventRecord]) -> Void
   ) {
+    noteClock()
     let present = last(.max, after: sequence)
     guard filter.reachesBack, sequence == nil else {
-      return completion(Array(present.filter(filter.admits).suffix(limit)))
+      return completion(Array(ClockCorrection.corrected(present).filter(filter.admits).suffix(limit)))
     }
     archive.read(limit, matching: filter, before: present) { [self] past in
       eventLoop.execute { [self] in

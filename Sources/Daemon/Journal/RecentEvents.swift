@@ -77,7 +77,7 @@ struct RecentEvents {
   /// What led to a group's present state: its own records, and what happened to peers and links just before.
   func history(of group: String, limit: Int) -> [EventRecord] {
     Array(
-      records.filter { record in
+      ClockCorrection.corrected(records).filter { record in
         if let groups = record.groups { return groups.contains(group) }
         return record.group == group || (record.group == nil && Self.explains.contains(record.kind))
       }.suffix(limit)

@@ -31,6 +31,16 @@ struct ClockCorrection {
 
   private var error: Duration = .zero
 
+  /// Corrects the records of one agent, oldest first. Some of them precede its `start` record.
+  static func corrected(_ records: [EventRecord]) -> [EventRecord] {
+    var correction = ClockCorrection()
+    return records.reversed().map { (record: EventRecord) -> EventRecord in
+      let error: Duration = correction.error
+      defer { if record.kind == "start" { correction.error = error } }
+      return correction.correct(record)
+    }.reversed()
+  }
+
   /// Takes the record before the last one.
   mutating func correct(_ record: EventRecord) -> EventRecord {
     var corrected: EventRecord = record

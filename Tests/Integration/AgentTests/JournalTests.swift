@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Outages
 import Testing
 
 @testable import Agent
@@ -18,6 +19,22 @@ struct JournalTests {
     #expect(journal.records.count == RecentEvents.capacity)
     #expect(journal.records.first?.sequence == 6)
     #expect(journal.records.last?.sequence == UInt64(RecentEvents.capacity + 5))
+  }
+
+  @Test func `a group's history has the times of the clock as it is now`() {
+    var journal = RecentEvents()
+    _ = journal.note([.peerAlive(node: "beta")], at: time)
+    _ = journal.note(.started(version: "1", after: nil), at: time + .seconds(1))
+    _ = journal.note(.clockSet(by: .seconds(-3_600)), at: time + .seconds(-3_598))
+    _ = journal.note([.peerAlive(node: "gamma")], at: time + .seconds(-3_597))
+    #expect(journal.history(of: "web", limit: 10).map { $0.time - time } == [.seconds(-3_600), .seconds(-3_597)])
+  }
+
+  @Test(arguments: [(2, true, "handover in 2 ms"), (2, false, "outage of 2 ms"), (5_000, true, "outage of 5 s")])
+  func `a short planned move is not called an outage`(milliseconds: Int, isPlanned: Bool, words: String) {
+    let (start, cause) = (Instant(nanoseconds: 0), OutageCause(.people, isPlanned: isPlanned, "moved"))
+    let outage = MeasuredOutage(groups: ["web"], from: start, until: start + .milliseconds(milliseconds), cause: cause)
+    #expect(outage.message == "web: \(words): moved")
   }
 
   @Test func `events are asked for by number and count`() {

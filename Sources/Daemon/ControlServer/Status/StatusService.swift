@@ -1,6 +1,7 @@
 // Builds status reports. The node and the hooks are read on their own loops, and the report is assembled on the control
 // loop to keep that cost off the heartbeat loop.
 
+import Base
 import ConfigFile
 import Control
 import Journal
@@ -20,7 +21,8 @@ package final class StatusService: Sendable {
   private let hooks: HookReports
   private let arbiter: @Sendable () -> ArbiterState?
   private let eventLoop: any EventLoop
-  private let started = Timestamp.now
+  /// On the boot clock, so that a step of the wall clock leaves the uptime alone.
+  private let started: Instant = BootClock.now
   private let connected: NIOLoopBoundBox<(any NodeAccess)?>
   private let files: NIOLoopBoundBox<(loaded: String?, unapplied: UnappliedFile?)>
 
@@ -87,7 +89,9 @@ package final class StatusService: Sendable {
     if let group, snapshot.node.group(group) == nil {
       throw .unknownGroup(group, known: snapshot.node.groups.map(\.settings.name))
     }
-    var report = snapshot.report(started: started, probeChanges: journal.probeChanges, only: group)
+    journal.noteClock()
+    let start: Timestamp = snapshot.time + (started - BootClock.now)
+    var report = snapshot.report(started: start, probeChanges: journal.probeChanges, only: group)
     for (index, group) in report.groups.enumerated() {
       for (place, member) in group.nodes.enumerated() where member.state != .master {
         report.groups[index].nodes[place].lastServed = store.lastServed(group.name, by: member.node)

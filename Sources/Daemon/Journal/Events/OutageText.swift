@@ -9,7 +9,9 @@ extension MeasuredOutage {
 
   var message: String {
     let subject: String = groups.count == 1 ? groups[0] : "\(groups.count) groups"
-    return "\(subject): \(length.map { "outage of \($0.readable)" } ?? "outage began"): \(cause.text)"
+    guard let length else { return "\(subject): outage began: \(cause.text)" }
+    let isHandover: Bool = cause.isPlanned && length.inSeconds < AvailabilityReport.Outage.longestHandoverSeconds
+    return "\(subject): \(isHandover ? "handover in" : "outage of") \(length.readable): \(cause.text)"
   }
 
   /// - Parameter node: The node that measured it.

@@ -21,7 +21,9 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     @Nullable package var drill: Bool? = false
 
     /// A planned move that was over before a client repeats its SYN. It counts, but is no cause for alarm.
-    package var isHandover: Bool { planned && until != nil && seconds < 1 }
+    package var isHandover: Bool { planned && until != nil && seconds < Self.longestHandoverSeconds }
+
+    package static let longestHandoverSeconds: Double = 1
   }
 
   /// A time of which nothing is known.
