@@ -1,27 +1,21 @@
-// One rule of nf_tables, judged for a datagram of which only the addresses and ports are known: its expressions load something
-// into a register, compare it, and say at last what happens (NetfilterExpression.swift writes what is read here).
+// Evaluates one rule of nf_tables. Its expressions load something into a register, compare it, and end with a verdict
+// (NetfilterExpression.swift writes what is read here).
 
 import CLinux
 import CNetlink
 import Glibc
 
-/// A rule of the host's firewall.
-struct PacketFilterRule {
-  enum Verdict: Equatable {
-    case accept
-    case drop
-    /// Back to the chain that jumped here, or to the chain's policy.
-    case leave
-    case jump(String, returns: Bool)
-    /// Something that ends the way through the rules otherwise.
-    case unknown
-  }
+struct NftablesRule: PacketFilterRule {
+  private typealias Value = TrialPacket.Value
 
   /// The name of each expression, and its data.
   private let expressions: [(name: String, data: NetlinkAttributes)]
+  /// The sets of its table that could be read, by name.
+  private let sets: [String: NftablesSet]
 
   /// - Parameter attributes: Those of an `NFT_MSG_NEWRULE` message.
-  init(_ attributes: NetlinkAttributes) {
+  init(_ attributes: NetlinkAttributes, sets: [String: NftablesSet]) {
+    self.sets = sets
     expressions = (attributes.nested(NFTA_RULE_EXPRESSIONS) ?? NetlinkAttributes(bytes: [])).compactMap { element in
       let expression = NetlinkAttributes(bytes: element.value)
       return expression.text(NFTA_EXPR_NAME).map {
@@ -30,111 +24,151 @@ struct PacketFilterRule {
     }
   }
 
-  /// Whether it asks connection tracking, in the words of nft or of iptables.
   var isStateful: Bool {
-    // NFTA_MATCH_NAME is the first attribute.
-    expressions.contains { name, data in
-      name == "ct" || name == "match" && ["conntrack", "state"].contains(data.first { $0.type == 1 }?.value.text)
-    }
+    expressions.contains { name, data in name == "ct" || name == "match" && IptablesExtension(data).isStateful }
   }
 
-  /// What a register holds.
-  private enum Value {
-    case known([UInt8])
-    /// The interface, which is any but the loopback one.
-    case otherThan([UInt8])
-  }
-
-  /// Goes through the expressions.
-  ///
-  /// - Returns: Whether the datagram matches, nil where that cannot be told, and what happens then, if anything does.
-  func judge(_ datagram: HeartbeatTrial) -> (isMatch: Bool?, verdict: Verdict?) {
+  func judge(_ packet: TrialPacket) -> (isMatch: Bool?, verdict: PacketFilter.Verdict?) {
     var registers: [UInt32: Value] = [:]
-    var isMatch: Bool? = true
-    for (name, data) in expressions {
+    var matches: [Bool?] = []
+    for (name, data) in expressions where matches.last != .some(false) {
+      var verdict: PacketFilter.Verdict?
       switch name {
       case "payload":
-        guard let register = data.number(NFTA_PAYLOAD_DREG) else { continue }
-        registers[register] = Self.load(data, of: datagram)
+        guard let register = data.number(NFTA_PAYLOAD_DREG) else { return (matches.allHold, .change) }
+        registers[register] = Self.load(data, of: packet)
       case "meta":
         guard let register = data.number(NFTA_META_DREG) else { continue }
-        registers[register] = Self.fact(data.number(NFTA_META_KEY), of: datagram)
-      case "cmp":
-        switch Self.compare(registers[data.number(NFTA_CMP_SREG) ?? 0], data) {
-        case true?: break
-        case false?: return (false, nil)
-        case nil: isMatch = nil
-        }
+        registers[register] = Self.fact(data.number(NFTA_META_KEY), of: packet)
+      case "ct":
+        guard let register = data.number(NFTA_CT_DREG) else { continue }
+        registers[register] = Self.tracked(data.number(NFTA_CT_KEY), of: packet)
+      case "bitwise":
+        let value: Value? = Self.mask(registers[data.number(NFTA_BITWISE_SREG) ?? 0], data)
+        registers[data.number(NFTA_BITWISE_DREG) ?? 0] = value
+      case "cmp": matches.append(Self.compare(registers[data.number(NFTA_CMP_SREG) ?? 0], data))
+      case "range": matches.append(Self.range(registers[data.number(NFTA_RANGE_SREG) ?? 0], data))
+      case "lookup":
+        let found = sets[data.text(NFTA_LOOKUP_SET) ?? ""]?.find(registers[data.number(NFTA_LOOKUP_SREG) ?? 0])
+        let isInverted: Bool = (data.number(NFTA_LOOKUP_FLAGS) ?? 0) & NFT_LOOKUP_F_INV.rawValue != 0
+        matches.append(found?.isMember.map { $0 != isInverted })
+        guard let register = data.number(NFTA_LOOKUP_DREG) else { continue }
+        registers[register] = nil
+        if register == NFT_REG_VERDICT.rawValue { verdict = found?.isMember == nil ? .change : found?.verdict }
+      case "match": matches.append(IptablesExtension(data).matches(packet))
+      case "target": verdict = IptablesExtension(data).verdict(on: packet)
       case "immediate":
-        if let verdict = Self.verdict(data) { return (isMatch, verdict) }
-      case "reject": return (isMatch, .drop)
-      case "counter", "log", "notrack": break
-      case "nat", "redir", "masq", "tproxy", "queue", "fwd", "synproxy", "target": return (isMatch, .unknown)
+        registers[data.number(NFTA_IMMEDIATE_DREG) ?? 0] = nil
+        verdict = Self.verdict(data.nested(NFTA_IMMEDIATE_DATA))
+      case "reject": verdict = .drop
+      case "counter", "log": break
+      case "notrack": verdict = packet.state == nil ? nil : .change
+      case "queue", "fwd", "synproxy": verdict = .accept
+      case "nat", "redir", "masq", "tproxy": verdict = .change
       default:
-        // It loads, changes or asks what is not known here.
+        // The expression loads, changes or asks something that is not known here.
         registers = [:]
-        isMatch = nil
+        matches.append(nil)
       }
+      if let verdict { return (matches.allHold, verdict) }
     }
-    return (isMatch, nil)
+    return (matches.allHold, nil)
   }
 
-  private static func load(_ data: NetlinkAttributes, of datagram: HeartbeatTrial) -> Value? {
-    guard let base = data.number(NFTA_PAYLOAD_BASE), let offset = data.number(NFTA_PAYLOAD_OFFSET),
-      let count = data.number(NFTA_PAYLOAD_LEN), offset < 256, count < 256
+  private static func load(_ data: NetlinkAttributes, of packet: TrialPacket) -> Value? {
+    guard let offset = data.number(NFTA_PAYLOAD_OFFSET), let count = data.number(NFTA_PAYLOAD_LEN), offset < 256,
+      count < 256
     else { return nil }
-    return datagram.bytes(of: base, at: Int(offset), count: Int(count)).map { .known($0) }
+    switch data.number(NFTA_PAYLOAD_BASE) {
+    case NFT_PAYLOAD_NETWORK_HEADER.rawValue?: return packet.networkHeader(at: Int(offset), count: Int(count))
+    case NFT_PAYLOAD_TRANSPORT_HEADER.rawValue?: return packet.transportHeader(at: Int(offset), count: Int(count))
+    default: return nil
+    }
   }
 
-  private static func fact(_ key: UInt32?, of datagram: HeartbeatTrial) -> Value? {
+  private static func fact(_ key: UInt32?, of packet: TrialPacket) -> Value? {
     switch key {
-    case NFT_META_L4PROTO.rawValue?: .known([HeartbeatTrial.udp])
-    case NFT_META_NFPROTO.rawValue?: .known([datagram.protocolFamily])
-    // LOOPBACK_IFINDEX, in host order.
-    case NFT_META_IIF.rawValue?, NFT_META_OIF.rawValue?: .otherThan(withUnsafeBytes(of: UInt32(1)) { Array($0) })
-    case NFT_META_IIFNAME.rawValue?, NFT_META_OIFNAME.rawValue?:
-      .otherThan(Array("lo".utf8) + [UInt8](repeating: 0, count: 14))
+    case NFT_META_L4PROTO.rawValue?: .known([packet.protocolNumber])
+    case NFT_META_NFPROTO.rawValue?: .known([packet.protocolFamily])
+    case NFT_META_IIF.rawValue?: index(of: packet.input)
+    case NFT_META_OIF.rawValue?: index(of: packet.output)
+    case NFT_META_IIFNAME.rawValue?: TrialPacket.name(of: packet.input)
+    case NFT_META_OIFNAME.rawValue?: TrialPacket.name(of: packet.output)
     default: nil
     }
   }
 
+  /// The loopback interface always has the index 1.
+  private static func index(of interface: String?) -> Value {
+    interface.map { .known(bytes(of: if_nametoindex($0))) } ?? .otherThan([bytes(of: 1)])
+  }
+
+  private static func tracked(_ key: UInt32?, of packet: TrialPacket) -> Value? {
+    guard let state = packet.state else { return nil }
+    if key == NFT_CT_STATE.rawValue { return .known(bytes(of: state.rawValue)) }
+    // A new connection has none of the status bits, such as `dnat`, unless a rule has changed its packet.
+    return key == NFT_CT_STATUS.rawValue && state == .new ? .known(bytes(of: 0)) : nil
+  }
+
+  /// In host order.
+  private static func bytes(of number: UInt32) -> [UInt8] { withUnsafeBytes(of: number) { Array($0) } }
+
+  private static func operand(_ attribute: some RawRepresentable<UInt32>, in data: NetlinkAttributes) -> [UInt8]? {
+    data.nested(attribute)?.value(NFTA_DATA_VALUE).map { Array($0) }
+  }
+
+  private static func mask(_ value: Value?, _ data: NetlinkAttributes) -> Value? {
+    guard case .known(let bytes)? = value, let mask = operand(NFTA_BITWISE_MASK, in: data),
+      let xor = operand(NFTA_BITWISE_XOR, in: data), bytes.count >= mask.count, xor.count == mask.count
+    else { return nil }
+    return .known(mask.indices.map { (index: Int) -> UInt8 in (bytes[index] & mask[index]) ^ xor[index] })
+  }
+
   /// Whether a comparison holds; nil where that cannot be told.
   private static func compare(_ value: Value?, _ data: NetlinkAttributes) -> Bool? {
-    guard let value, let operation = data.number(NFTA_CMP_OP),
-      let operand = data.nested(NFTA_CMP_DATA)?.value(NFTA_DATA_VALUE).map(Array.init)
-    else { return nil }
-    switch value {
-    case .otherThan(let excluded):
-      guard operand == excluded else { return nil }
-      return operation == NFT_CMP_EQ.rawValue ? false : operation == NFT_CMP_NEQ.rawValue ? true : nil
-    case .known(let bytes):
-      let value = Array(bytes.prefix(operand.count))
-      switch operation {
-      case NFT_CMP_EQ.rawValue: return value == operand
-      case NFT_CMP_NEQ.rawValue: return value != operand
-      case NFT_CMP_LT.rawValue: return value.lexicographicallyPrecedes(operand)
-      case NFT_CMP_GTE.rawValue: return !value.lexicographicallyPrecedes(operand)
-      case NFT_CMP_GT.rawValue: return operand.lexicographicallyPrecedes(value)
-      case NFT_CMP_LTE.rawValue: return !operand.lexicographicallyPrecedes(value)
-      default: return nil
-      }
+    guard let value, let operation = data.number(NFTA_CMP_OP), let operand = operand(NFTA_CMP_DATA, in: data) else {
+      return nil
+    }
+    if operation == NFT_CMP_EQ.rawValue { return value.equals(operand) }
+    if operation == NFT_CMP_NEQ.rawValue { return value.equals(operand).map { !$0 } }
+    guard case .known(let bytes) = value, bytes.count == operand.count else { return nil }
+    switch operation {
+    case NFT_CMP_LT.rawValue: return bytes.lexicographicallyPrecedes(operand)
+    case NFT_CMP_GTE.rawValue: return !bytes.lexicographicallyPrecedes(operand)
+    case NFT_CMP_GT.rawValue: return operand.lexicographicallyPrecedes(bytes)
+    case NFT_CMP_LTE.rawValue: return !operand.lexicographicallyPrecedes(bytes)
+    default: return nil
     }
   }
 
-  /// What an `immediate` expression decides; nil when it only loads a value.
-  private static func verdict(_ data: NetlinkAttributes) -> Verdict? {
-    guard data.number(NFTA_IMMEDIATE_DREG) == NFT_REG_VERDICT.rawValue,
-      let verdict = data.nested(NFTA_IMMEDIATE_DATA)?.nested(NFTA_DATA_VERDICT),
+  private static func range(_ value: Value?, _ data: NetlinkAttributes) -> Bool? {
+    guard case .known(let bytes)? = value, let first = operand(NFTA_RANGE_FROM_DATA, in: data),
+      let last = operand(NFTA_RANGE_TO_DATA, in: data), bytes.count == first.count
+    else { return nil }
+    let isWithin: Bool = !bytes.lexicographicallyPrecedes(first) && !last.lexicographicallyPrecedes(bytes)
+    return isWithin == (data.number(NFTA_RANGE_OP) == NFT_RANGE_EQ.rawValue)
+  }
+
+  /// The verdict in the data of an `immediate` expression or of a map's element; nil for a plain value.
+  static func verdict(_ data: NetlinkAttributes?) -> PacketFilter.Verdict? {
+    guard let verdict = data?.nested(NFTA_DATA_VERDICT),
       let code = verdict.number(NFTA_VERDICT_CODE).map(Int32.init(bitPattern:))
     else { return nil }
     switch code {
-    case NF_ACCEPT: return .accept
     case NF_DROP: return .drop
     case NFT_RETURN.rawValue: return .leave
     case NFT_JUMP.rawValue: return .jump(verdict.text(NFTA_VERDICT_CHAIN) ?? "", returns: true)
     case NFT_GOTO.rawValue: return .jump(verdict.text(NFTA_VERDICT_CHAIN) ?? "", returns: false)
     case NFT_CONTINUE.rawValue: return nil
-    default: return .unknown
+    default: return .accept
     }
+  }
+}
+
+extension IptablesExtension {
+  /// Reads a `match` or `target` expression, whose attributes are the name, the revision and the data.
+  fileprivate init(_ attributes: NetlinkAttributes) {
+    let value = { (type: Int) -> ArraySlice<UInt8> in attributes.first { $0.type == type }?.value ?? [] }
+    self.init(name: value(1).text, revision: value(2).last ?? 0, data: value(3))
   }
 }

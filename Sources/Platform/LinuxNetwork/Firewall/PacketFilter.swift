@@ -1,127 +1,135 @@
-// The rules of nf_tables as the kernel lists them, and what becomes of a datagram in a chain.
+// Follows a packet through the host's firewall: nf_tables, which also holds the rules of iptables-nft, and
+// iptables-legacy. A drop is reported only if it is certain, whichever way the unknown matches turn out.
 
 import CLinux
 import CNetlink
 import Glibc
 import System
 
+/// A rule of the host's firewall.
+protocol PacketFilterRule {
+  /// Whether it asks connection tracking.
+  var isStateful: Bool { get }
+
+  /// - Returns: Whether the packet matches, nil where that cannot be told, and what happens then, if anything does.
+  func judge(_ packet: TrialPacket) -> (isMatch: Bool?, verdict: PacketFilter.Verdict?)
+}
+
 /// All chains of the host, but those of Baton's gates.
 package struct PacketFilter {
-  /// A chain that certainly drops heartbeats.
+  /// A base chain that certainly drops a packet.
   package struct Obstacle: Hashable, Sendable {
     /// The family and name of its table, as nft(8) takes them.
     package let table: String
     package let chain: String
+    /// Whether it belongs to iptables-legacy.
+    package let isLegacy: Bool
+    /// The names of all chains in the table, which show the tool that manages it.
+    package let siblings: Set<String>
+  }
+
+  enum Verdict: Equatable {
+    case accept
+    case drop
+    /// Back to the chain that jumped here, or to the chain's policy.
+    case leave
+    case jump(String, returns: Bool)
+    /// The packet may go on as another one, for example after NAT, so later rules prove nothing.
+    case change
+  }
+
+  struct Table: Hashable {
+    /// `NFPROTO_…`
+    let family: UInt8
+    let name: String
+    var isLegacy: Bool = false
+
+    var title: String {
+      switch Int(family) {
+      case Int(NFPROTO_IPV4): "ip \(name)"
+      case Int(NFPROTO_IPV6): "ip6 \(name)"
+      default: "inet \(name)"
+      }
+    }
+  }
+
+  /// The name of a chain or set, which is unique within its table.
+  struct Key: Hashable {
+    let table: Table
+    let name: String
   }
 
   struct Chain {
-    let family: UInt8
-    let table: String
-    let name: String
+    let key: Key
     /// Where packets come in, `NF_INET_…`; nil for a chain that others jump to.
     let hook: UInt32?
     /// Whether what reaches its end is dropped.
-    let drops: Bool
-    /// Whether it changes addresses and ports.
-    let isTranslating: Bool
-    var rules: [PacketFilterRule] = []
-
-    var familyName: String {
-      switch Int(family) {
-      case Int(NFPROTO_IPV4): "ip"
-      case Int(NFPROTO_IPV6): "ip6"
-      default: "inet"
-      }
-    }
+    var drops: Bool = false
+    var rules: [any PacketFilterRule] = []
   }
 
-  /// What a chain does to a datagram.
-  enum Fate {
-    case accepted
-    case dropped
-    /// It comes to the chain's end.
-    case through
-    case uncertain
-  }
+  /// What a chain may do to a packet.
+  private enum Fate { case accepted, dropped, through, changed }
 
-  private var chains: [Chain]
+  private let baseChains: [Chain]
+  private let chains: [Key: Chain]
 
   /// Reads them in the network namespace of the calling thread.
   package init() throws(LeaseGateError) {
-    let gate = try LeaseGate()
-    let dormant = Set(
-      try gate.list(LeaseGateChanges.listTables()) { message -> String? in
-        let table = message.netfilterAttributes
-        guard (table.number(NFTA_TABLE_FLAGS) ?? 0) & NFT_TABLE_F_DORMANT.rawValue != 0 else { return nil }
-        return table.text(NFTA_TABLE_NAME).map { "\(message.payload.first ?? 0) \($0)" }
-      }
-    )
-    chains = try gate.list(.question(NFT_MSG_GETCHAIN, flags: NLM_F_DUMP)) { Chain($0) }
-      .filter { !$0.table.hasPrefix(LeaseGate.prefix) && !dormant.contains("\($0.family) \($0.table)") }
-    let rules = try gate.list(.question(NFT_MSG_GETRULE, flags: NLM_F_DUMP)) { message in
-      let rule = message.netfilterAttributes
-      return (message.payload.first, rule.text(NFTA_RULE_TABLE), rule.text(NFTA_RULE_CHAIN), PacketFilterRule(rule))
-    }
-    for (family, table, chain, rule) in rules {
-      let place = chains.firstIndex { $0.family == family && $0.table == table && $0.name == chain }
-      if let place { chains[place].rules.append(rule) }
-    }
+    let all: [Chain] = try NftablesListing().chains() + LegacyTables.chains()
+    baseChains = all.filter { $0.hook != nil }
+    chains = Dictionary(all.map { ($0.key, $0) }) { first, _ in first }
   }
 
   /// Whether any rule asks connection tracking.
-  package var isStateful: Bool { chains.contains { $0.rules.contains(where: \.isStateful) } }
+  package var isStateful: Bool { chains.values.contains { $0.rules.contains { $0.isStateful } } }
 
-  /// What drops a heartbeat; nil when it may pass, as far as can be told.
-  package func obstacle(to heartbeat: HeartbeatTrial) -> Obstacle? {
-    let families = [UInt8(NFPROTO_INET), heartbeat.protocolFamily]
-    for hook in heartbeat.hooks {
-      for chain in chains where chain.hook == hook && families.contains(chain.family) {
-        var fate = fate(of: heartbeat, in: chain)
-        if fate == .through { fate = chain.drops ? .dropped : .accepted }
-        // It may go on as another packet.
-        if chain.isTranslating, fate == .uncertain { return nil }
-        if fate == .dropped { return Obstacle(table: "\(chain.familyName) \(chain.table)", chain: chain.name) }
+  /// The chain that drops a packet; nil when it may pass, as far as can be told.
+  package func obstacle(to packet: TrialPacket) -> Obstacle? {
+    let families: [UInt8] = [UInt8(NFPROTO_INET), packet.protocolFamily]
+    var known: [Key: Set<Fate>] = [:]
+    for hook in packet.hooks {
+      let passed: [Chain] = baseChains.filter { $0.hook == hook && families.contains($0.key.table.family) }
+      let ends: [Set<Fate>] = passed.map { fates(of: packet, in: $0.key, &known) }
+      if ends.contains(where: { $0.contains(.changed) }) { return nil }
+      for (chain, end) in zip(passed, ends) where end.isSubset(of: chain.drops ? [.dropped, .through] : [.dropped]) {
+        let table: Table = chain.key.table
+        let siblings = Set<String>(chains.keys.filter { $0.table == table }.map(\.name))
+        return Obstacle(table: table.title, chain: chain.key.name, isLegacy: table.isLegacy, siblings: siblings)
       }
     }
     return nil
   }
 
-  /// Follows a datagram through a chain, and those that it jumps to.
-  private func fate(of datagram: HeartbeatTrial, in chain: Chain, depth: Int = 0) -> Fate {
-    // As deep as the kernel lets chains be nested (NFT_JUMP_STACK_SIZE).
-    guard depth <= 16 else { return .uncertain }
-    for rule in chain.rules {
-      let (isMatch, verdict) = rule.judge(datagram)
+  /// Follows a packet through a chain and those that it jumps to, each of them once. The kernel refuses loops.
+  private func fates(of packet: TrialPacket, in key: Key, _ known: inout [Key: Set<Fate>]) -> Set<Fate> {
+    if let fates = known[key] { return fates }
+    guard let chain = chains[key] else { return [.changed] }
+    var all: Set<Fate> = []
+    var reachesEnd: Bool = true
+    for rule in chain.rules where reachesEnd {
+      let (isMatch, verdict) = rule.judge(packet)
       guard isMatch != false, let verdict else { continue }
-      let fate: Fate
+      var goesOn: Bool = isMatch == nil
       switch verdict {
-      case .accept: fate = .accepted
-      case .drop: fate = .dropped
-      case .leave: fate = .through
-      case .unknown: fate = .uncertain
+      case .accept: all.insert(.accepted)
+      case .drop: all.insert(.dropped)
+      case .leave: all.insert(.through)
+      case .change: all.insert(.changed)
       case .jump(let name, let returns):
-        let target = chains.first { $0.family == chain.family && $0.table == chain.table && $0.name == name }
-        fate = target.map { self.fate(of: datagram, in: $0, depth: depth + 1) } ?? .uncertain
-        if fate == .through, returns { continue }
+        var inner: Set<Fate> = fates(of: packet, in: Key(table: key.table, name: name), &known)
+        if returns, inner.remove(.through) != nil { goesOn = true }
+        all.formUnion(inner)
       }
-      if isMatch == true { return fate }
-      // It may be dropped here, or else goes on to the next rule. Any other end may save it.
-      if fate != .dropped { return .uncertain }
+      reachesEnd = goesOn
     }
-    return .through
+    if reachesEnd { all.insert(.through) }
+    known[key] = all
+    return all
   }
 }
 
-extension PacketFilter.Chain {
-  /// Reads an `NFT_MSG_NEWCHAIN` message.
-  fileprivate init?(_ message: NetlinkMessage) {
-    let chain = message.netfilterAttributes
-    guard let family = message.payload.first, let table = chain.text(NFTA_CHAIN_TABLE),
-      let name = chain.text(NFTA_CHAIN_NAME)
-    else { return nil }
-    (self.family, self.table, self.name) = (family, table, name)
-    hook = chain.nested(NFTA_CHAIN_HOOK)?.number(NFTA_HOOK_HOOKNUM)
-    drops = chain.number(NFTA_CHAIN_POLICY) == UInt32(NF_DROP)
-    isTranslating = chain.text(NFTA_CHAIN_TYPE) == "nat"
-  }
+extension [Bool?] {
+  /// Whether all are true; nil if that depends on an unknown one.
+  var allHold: Bool? { contains(false) ? false : contains(nil) ? nil : true }
 }

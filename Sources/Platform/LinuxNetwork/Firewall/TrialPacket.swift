@@ -1,9 +1,5 @@
-// Whether the host's packet filter lets heartbeats pass, found by going through its rules with a made-up datagram. Much of what
-// rules ask is unknown before a real packet comes: sets, connection tracking, limits. So there are three answers, and only
-// a certain one is reported. A filter that lets answers in is no obstacle, since both hosts send all the time,
-// from the same port to the same port.
-//
-// Rules of iptables are seen where they are kept in nf_tables, as everywhere today.
+// A made-up packet with which the host's firewall rules are evaluated. Rules also ask for things that are unknown until
+// a real packet arrives, such as marks and rate limits, so a match has three answers: yes, no and nil.
 
 import Base
 import CLinux
@@ -11,49 +7,160 @@ import CNetlink
 import Glibc
 import System
 
-/// A heartbeat as the packet filter would see it.
-package struct HeartbeatTrial: Hashable, Sendable {
-  package let source: IPAddress
-  package let destination: IPAddress
-  package let port: UInt16
-  /// Whether it comes from another host; else it leaves this one.
-  package let isArriving: Bool
+/// A packet as the packet filter would see it.
+package struct TrialPacket: Sendable {
+  package enum Route: Sendable { case arriving, leaving, forwarded }
 
-  package init(from source: IPAddress, to destination: IPAddress, port: UInt16, isArriving: Bool) {
-    (self.source, self.destination, self.port, self.isArriving) = (source, destination, port, isArriving)
+  /// The raw values are the bits that both nftables and iptables use.
+  package enum ConnectionState: UInt32, Sendable {
+    case invalid = 1
+    case established = 2
+    case new = 8
   }
 
-  /// Where it passes, in this order.
+  /// Bytes of a header, or a fact about the packet.
+  enum Value {
+    case known([UInt8])
+    /// Anything but these.
+    case otherThan([[UInt8]])
+  }
+
+  package let route: Route
+  let family: IPAddress.Family
+  let transport: ServiceTraffic.Transport
+  /// Nil for the address of any client.
+  private(set) var source: IPAddress? = nil
+  private(set) var destination: IPAddress? = nil
+  let sourcePort: UInt16
+  let destinationPort: UInt16
+  /// Nil if it may be any.
+  private(set) var state: ConnectionState? = nil
+  private(set) var tcpFlags: UInt8 = 0
+  /// The names of the interfaces; nil for any but the loopback interface.
+  private(set) var input: String? = nil
+  private(set) var output: String? = nil
+  /// The addresses that no client has.
+  private(set) var nodes: [IPAddress] = []
+
+  private static let ephemeralPort: UInt16 = 50_000
+  private static let syn: UInt8 = 0x02
+  private static let ack: UInt8 = 0x10
+
+  /// A heartbeat may count as a reply, since both hosts send all the time between the same ports.
+  package static func heartbeat(from source: IPAddress, to destination: IPAddress, port: UInt16, _ route: Route) -> Self
+  {
+    var packet = Self(route: route, family: source.family, transport: .udp, sourcePort: port, destinationPort: port)
+    (packet.source, packet.destination) = (source, destination)
+    return packet
+  }
+
+  /// The first packet from a client that is none of the nodes.
+  package static func request(
+    to address: IPAddress,
+    port: UInt16,
+    over transport: ServiceTraffic.Transport,
+    on interface: String?,
+    nodes: [IPAddress]
+  ) -> Self {
+    var packet = Self(
+      route: .arriving,
+      family: address.family,
+      transport: transport,
+      sourcePort: ephemeralPort,
+      destinationPort: port
+    )
+    (packet.destination, packet.input, packet.nodes) = (address, interface, nodes)
+    (packet.state, packet.tcpFlags) = (.new, syn)
+    return packet
+  }
+
+  /// A real server's first reply to a client, before IPVS rewrites its source.
+  package static func reply(
+    from server: IPAddress,
+    port: UInt16,
+    over transport: ServiceTraffic.Transport,
+    interfaces: (input: String?, output: String?),
+    state: ConnectionState
+  ) -> Self {
+    var packet = Self(
+      route: .forwarded,
+      family: server.family,
+      transport: transport,
+      sourcePort: port,
+      destinationPort: ephemeralPort
+    )
+    (packet.source, packet.input, packet.output) = (server, interfaces.input, interfaces.output)
+    (packet.state, packet.tcpFlags) = (state, syn | ack)
+    return packet
+  }
+
+  /// The hooks that it passes, in order.
   var hooks: [UInt32] {
-    let hooks = isArriving ? [NF_INET_PRE_ROUTING, NF_INET_LOCAL_IN] : [NF_INET_LOCAL_OUT, NF_INET_POST_ROUTING]
+    let hooks: [nf_inet_hooks] =
+      switch route {
+      case .arriving: [NF_INET_PRE_ROUTING, NF_INET_LOCAL_IN]
+      case .leaving: [NF_INET_LOCAL_OUT, NF_INET_POST_ROUTING]
+      case .forwarded: [NF_INET_PRE_ROUTING, NF_INET_FORWARD]
+      }
     return hooks.map { UInt32($0.rawValue) }
   }
 
   /// `NFPROTO_…`
-  var protocolFamily: UInt8 { UInt8(source.family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6) }
+  var protocolFamily: UInt8 { UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6) }
 
-  /// The number of its protocol, IPPROTO_UDP.
-  static let udp: UInt8 = 17
-
-  /// What is known of its network header, by the place of each byte.
-  private var networkHeader: [Int: UInt8] {
-    let (kind, sourceStart, destinationStart) = source.family == .v4 ? (9, 12, 16) : (6, 8, 24)
-    var header = [kind: Self.udp]
-    for (offset, byte) in source.bytes.enumerated() { header[sourceStart + offset] = byte }
-    for (offset, byte) in destination.bytes.enumerated() { header[destinationStart + offset] = byte }
-    return header
+  /// `IPPROTO_…`
+  var protocolNumber: UInt8 {
+    switch transport {
+    case .tcp: 6
+    case .udp: 17
+    case .sctp: 132
+    }
   }
 
-  /// Bytes of a header; nil where they are not all known.
-  func bytes(of base: UInt32, at offset: Int, count: Int) -> [UInt8]? {
-    let ports = [UInt8(port >> 8), UInt8(truncatingIfNeeded: port)]
-    let header =
-      switch base {
-      case NFT_PAYLOAD_NETWORK_HEADER.rawValue: networkHeader
-      case NFT_PAYLOAD_TRANSPORT_HEADER.rawValue: Dictionary(uniqueKeysWithValues: zip(0..., ports + ports))
-      default: [Int: UInt8]()
-      }
-    let bytes = (offset..<offset + max(count, 0)).compactMap { header[$0] }
-    return bytes.count == count ? bytes : nil
+  /// Bytes of the network header; nil where nothing is known of them.
+  func networkHeader(at offset: Int, count: Int) -> Value? {
+    let (kind, sourceStart, destinationStart) = family == .v4 ? (9, 12, 16) : (6, 8, 24)
+    if source == nil, offset == sourceStart {
+      let loopback: [UInt8] = family == .v4 ? [127, 0, 0, 1] : [UInt8](repeating: 0, count: 15) + [1]
+      if count == loopback.count { return .otherThan([loopback] + nodes.map { Array($0.bytes) }) }
+      return family == .v4 && count == 1 ? .otherThan([[127]]) : nil
+    }
+    var header: [Int: UInt8] = [kind: protocolNumber]
+    for (start, address) in [(sourceStart, source), (destinationStart, destination)] {
+      guard let address else { continue }
+      for (index, byte) in address.bytes.enumerated() { header[start + index] = byte }
+    }
+    return Self.slice(header, at: offset, count: count)
+  }
+
+  /// Bytes of the transport header; nil where nothing is known of them.
+  func transportHeader(at offset: Int, count: Int) -> Value? {
+    let ports: [UInt8] = [sourcePort, destinationPort].flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
+    var header: [Int: UInt8] = Dictionary(uniqueKeysWithValues: zip(0..., ports))
+    if transport == .tcp { header[13] = tcpFlags }
+    return Self.slice(header, at: offset, count: count)
+  }
+
+  /// An interface's name, padded to IFNAMSIZ.
+  static func name(of interface: String?) -> Value {
+    let padded = { (name: String) -> [UInt8] in Array((Array(name.utf8) + [UInt8](repeating: 0, count: 16)).prefix(16))
+    }
+    // iptables compares only up to the terminating zero.
+    return interface.map { .known(padded($0)) } ?? .otherThan([padded("lo"), Array(padded("lo").prefix(3))])
+  }
+
+  private static func slice(_ header: [Int: UInt8], at offset: Int, count: Int) -> Value? {
+    let bytes: [UInt8] = (offset..<offset + max(count, 0)).compactMap { header[$0] }
+    return bytes.count == count ? .known(bytes) : nil
+  }
+}
+
+extension TrialPacket.Value {
+  /// Whether it begins with these bytes; nil where that cannot be told.
+  func equals(_ operand: [UInt8]) -> Bool? {
+    switch self {
+    case .known(let bytes): bytes.count < operand.count ? nil : bytes.starts(with: operand)
+    case .otherThan(let excluded): excluded.contains(operand) ? false : nil
+    }
   }
 }

@@ -35,8 +35,8 @@ extension HostCheck {
     var found: [Diagnostic] = []
     for (own, peer, hazard) in pairs {
       for heartbeat in [
-        HeartbeatTrial(from: peer.address, to: own, port: settings.port, isArriving: true),
-        HeartbeatTrial(from: own, to: peer.address, port: settings.port, isArriving: false),
+        TrialPacket.heartbeat(from: peer.address, to: own, port: settings.port, .arriving),
+        TrialPacket.heartbeat(from: own, to: peer.address, port: settings.port, .leaving),
       ] {
         guard let obstacle = filter.obstacle(to: heartbeat) else { continue }
         if let index = known.firstIndex(of: obstacle) {
@@ -44,30 +44,13 @@ extension HostCheck {
           continue
         }
         let message: String =
-          "this host's firewall drops heartbeats \(heartbeat.isArriving ? "from" : "to") \(quoted(peer.name)): chain "
-          + "\(quoted(obstacle.chain)) of table \(quoted(obstacle.table))"
+          "this host's firewall drops heartbeats \(heartbeat.route == .arriving ? "from" : "to") \(quoted(peer.name)): "
+          + obstacle.place
         known.append(obstacle)
-        found.append(warning(at: peer.address, message, opening(in: obstacle)).causing(hazard))
+        found.append(warning(at: peer.address, message, obstacle.opening(settings.port, .udp)).causing(hazard))
       }
     }
     return found
-  }
-
-  /// How to allow heartbeats permanently in the firewall tool that owns the chain; it would wipe foreign rules.
-  private func opening(in obstacle: PacketFilter.Obstacle) -> String {
-    if obstacle.table.hasSuffix(" firewalld") {
-      // A reload would discard the rules that are not permanent.
-      let option: String = "--add-port=\(settings.port)/udp"
-      return "run `firewall-cmd \(option)` and `firewall-cmd --permanent \(option)`"
-    }
-    let ufw = try? FileContent(path: "/etc/ufw/ufw.conf", limit: 4096)
-    if obstacle.table.hasSuffix(" filter"), String(decoding: ufw?.bytes ?? [], as: UTF8.self).contains("\nENABLED=yes")
-    {
-      return "run `ufw allow \(settings.port)/udp`"
-    }
-    return
-      "run `nft insert rule \(obstacle.table) \(obstacle.chain) udp dport \(settings.port) accept`, and add the rule to "
-      + "the firewall's persistent configuration"
   }
 
   /// This host's and another one's address on each path.

@@ -1,0 +1,79 @@
+// The matches and targets of iptables. Both of its backends pass them as the structs of linux/netfilter/xt_*.h.
+
+struct IptablesExtension {
+  let name: String
+  let revision: UInt8
+  let data: ArraySlice<UInt8>
+
+  var isStateful: Bool { name == "conntrack" || name == "state" }
+
+  /// Whether a packet meets this match; nil where that cannot be told.
+  func matches(_ packet: TrialPacket) -> Bool? {
+    switch name {
+    case "comment": true
+    case "tcp": [ports(of: packet, inversionsAt: 11), flags(of: packet)].allHold
+    case "udp": ports(of: packet, inversionsAt: 8)
+    case "multiport" where revision == 1: multiport(packet)
+    case "conntrack" where revision >= 2: conntrack(packet)
+    case "state": packet.state.flatMap { state in data.read(UInt32.self, at: 0).map { $0 & state.rawValue != 0 } }
+    default: nil
+    }
+  }
+
+  /// What this target does to a packet; nil if the packet goes on to the next rule.
+  func verdict(on packet: TrialPacket) -> PacketFilter.Verdict? {
+    switch name {
+    case "REJECT": .drop
+    case "NFQUEUE", "SYNPROXY": .accept
+    case "LOG", "NFLOG", "TRACE", "AUDIT", "MARK", "CONNMARK", "TCPMSS", "CHECKSUM", "SET": nil
+    case "CT", "NOTRACK": packet.state == nil ? nil : .change
+    default: .change
+    }
+  }
+
+  private func number(at offset: Int) -> UInt16? { data.read(UInt16.self, at: offset) }
+  private func byte(at offset: Int) -> UInt8? { data.read(UInt8.self, at: offset) }
+
+  /// `xt_tcp` and `xt_udp` begin with a range of source ports and one of destination ports.
+  private func ports(of packet: TrialPacket, inversionsAt offset: Int) -> Bool? {
+    [packet.sourcePort, packet.destinationPort].enumerated().map { (index: Int, port: UInt16) -> Bool? in
+      guard let first = number(at: index * 4), let last = number(at: index * 4 + 2), let inversions = byte(at: offset)
+      else { return nil }
+      let isInverted: Bool = (inversions >> UInt8(index)) & 1 != 0
+      return (first <= port && port <= last) != isInverted
+    }.allHold
+  }
+
+  /// The rest of `xt_tcp`: an option, the mask of the flags, their value, and the inversions.
+  private func flags(of packet: TrialPacket) -> Bool? {
+    guard byte(at: 8) == 0, let mask = byte(at: 9), let value = byte(at: 10), let inversions = byte(at: 11) else {
+      return nil
+    }
+    let isInverted: Bool = inversions & 4 != 0
+    return (packet.tcpFlags & mask == value) != isInverted
+  }
+
+  /// `xt_multiport_v1`: the direction, a count, 15 ports, 15 marks for the starts of ranges, and the inversion.
+  private func multiport(_ packet: TrialPacket) -> Bool? {
+    guard let direction = byte(at: 0), let count = byte(at: 1), count <= 15, let inversion = byte(at: 47) else {
+      return nil
+    }
+    let asked: [UInt16] = (direction == 1 ? [] : [packet.sourcePort]) + (direction == 0 ? [] : [packet.destinationPort])
+    let isListed: Bool = (0..<Int(count)).contains { (index: Int) in
+      let end: Int = byte(at: 32 + index) == 0 ? index : index + 1
+      guard let first = number(at: 2 + index * 2), let last = number(at: 2 + end * 2) else { return false }
+      return asked.contains { first <= $0 && $0 <= last }
+    }
+    return isListed != (inversion != 0)
+  }
+
+  /// `xt_conntrack_mtinfo2` and 3, of which only `--ctstate` is evaluated.
+  private func conntrack(_ packet: TrialPacket) -> Bool? {
+    let (asksState, isAlias): (UInt16, UInt16) = (1, 1 << 13)
+    guard let state = packet.state, let asked = number(at: 146), asked & ~isAlias == asksState,
+      let inversions = number(at: 148), let states = number(at: 150)
+    else { return nil }
+    let isListed: Bool = UInt32(states) & state.rawValue != 0
+    return isListed != (inversions & asksState != 0)
+  }
+}
