@@ -40,7 +40,7 @@ struct Diagnose: ParsableCommand {
     var status: StatusReport?
     do throws(ControlError) {
       let report = try client.status()
-      diagnosis.take(report)
+      diagnosis.take(report, outage: client.outage(of: report.groups, at: report.time))
       status = report
       if let refused = RefusedHeartbeats(since: report) {
         var pause = timespec(tv_sec: Int(refused.pause.inSeconds.rounded(.up)), tv_nsec: 0)
@@ -56,12 +56,18 @@ struct Diagnose: ParsableCommand {
       let own = try Check.examine(config, node: nil, withoutKey: geteuid() != 0)
       // The daemon's own word on a file that is not in force is among the findings.
       diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
-      for problem in UDPReplyCheck(own.settings).problems() + ListenerCheck(own.settings).problems() {
+      if geteuid() != 0 { diagnosis.add(.notice, "the firewall was not checked, because only root may read it") }
+      let blocked: [FirewallCheck.Problem] = FirewallCheck(own.settings)?.problems() ?? []
+      for problem in UDPReplyCheck(own.settings).problems() + ListenerCheck(own.settings).problems() + blocked {
         diagnosis.add(.warning, problem.message, problem.suggestion)
       }
       if let status {
         diagnosis.tryPaths(status, port: own.settings.port)
-        diagnosis.takeLateness(status, usual: TimeoutAdvice.timeout(for: own.settings))
+        diagnosis.takeLateness(
+          status,
+          usual: TimeoutAdvice.timeout(for: own.settings),
+          adapts: own.settings.timeout == nil
+        )
       }
       for path in compare {
         let other = try Check.examine(path, node: own.settings.node.name, withoutKey: true)

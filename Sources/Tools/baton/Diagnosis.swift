@@ -18,6 +18,8 @@ struct Diagnosis {
   /// What would happen to each group.
   private(set) var forecasts: [String] = []
 
+  private static let fixedTimeout: String = "an explicit timeout no longer adapts to stalls"
+
   var isBad: Bool { items.contains { $0.grade == .bad } }
 
   mutating func add(_ grade: Grade, _ text: String, _ advice: String? = nil) {
@@ -26,11 +28,12 @@ struct Diagnosis {
 
   // MARK: This host
 
-  /// The agent's answer; nil when there is none.
-  mutating func take(_ status: StatusReport) {
+  /// Takes the agent's answer.
+  mutating func take(_ status: StatusReport, outage: OutageHeadline? = nil) {
+    if let outage { add(.bad, outage.lines.joined(separator: "\n")) }
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
-    for finding in status.findings {
+    for finding in outage?.remaining(status.findings) ?? status.findings {
       switch finding.severity {
       case .notice: add(.notice, finding.line)
       // A disk that works again leaves nothing to repair.
@@ -47,7 +50,11 @@ struct Diagnosis {
     for group in status.groups {
       if let note = group.providerNote(on: status.node) { add(.good, "\(group.name): \(note)") }
     }
-    forecasts = status.groups.map { "\($0.name): \(status.forecast(for: $0))" }
+    // A failover does not help a group that is down although it has a master.
+    let down: Set<String> = outage?.groups ?? []
+    forecasts = status.groups.filter { $0.master == nil || !down.contains($0.name) }.map {
+      "\($0.name): \(status.forecast(for: $0))"
+    }
   }
 
   /// The file, and what the host says of it.
@@ -66,7 +73,9 @@ struct Diagnosis {
     for warning in configuration.warnings where !said.contains(where: { $0.hasPrefix(warning.message) }) {
       add(.warning, warning.message, warning.suggestion)
     }
-    if let advice = TimeoutAdvice(configuration.settings) { add(.warning, advice.problem, advice.remedy) }
+    if let advice = TimeoutAdvice(configuration.settings) {
+      add(.warning, advice.problem, "\(advice.remedy); \(Self.fixedTimeout)")
+    }
   }
 
   mutating func take(_ errors: ConfigurationErrors) {
@@ -77,8 +86,10 @@ struct Diagnosis {
 
   /// How close each agent has come to losing its lease by being late.
   ///
-  /// - Parameter usual: The timeout that suits the configuration.
-  mutating func takeLateness(_ status: StatusReport, usual: Duration) {
+  /// - Parameters:
+  ///   - usual: The timeout that suits the configuration.
+  ///   - adapts: Whether the configuration sets no timeout.
+  mutating func takeLateness(_ status: StatusReport, usual: Duration, adapts: Bool = false) {
     for node in status.nodes {
       guard let lateness = node.lateness else { continue }
       let worst: Duration = .milliseconds(lateness.worstMilliseconds)
@@ -91,7 +102,8 @@ struct Diagnosis {
       let remedy: String =
         usual > worst && usual > tolerated * 2
         ? "set `heartbeat: { timeout: \(DurationText.format(usual)) }`" : "set a longer `heartbeat.timeout`"
-      add(.warning, "\(text); \(tolerated.readable) can cost it the lease", "\(remedy), or find what stalls that host")
+      let advice: String = "\(remedy), or find what stalls that host" + (adapts ? "; \(Self.fixedTimeout)" : "")
+      add(.warning, "\(text); \(tolerated.readable) can cost it the lease", advice)
     }
   }
 

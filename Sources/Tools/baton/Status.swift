@@ -64,8 +64,12 @@ struct Status: ParsableCommand {
   }
 
   private func text(_ report: StatusReport) throws(ControlError) -> String {
-    guard group != nil else { return statusText(report, verbose: verbose, on: Terminal.canvas) }
-    return groupText(try single(report), in: report, verbose: verbose, on: Terminal.canvas)
+    guard group != nil else {
+      return statusText(report, headline: daemon.client.headline(of: report), verbose: verbose, on: Terminal.canvas)
+    }
+    let shown: GroupReport = try single(report)
+    let outage: OutageHeadline? = daemon.client.outage(of: [shown], at: report.time)
+    return groupText(shown, in: report, outage: outage, verbose: verbose, on: Terminal.canvas)
   }
 
   private func printReport(_ report: StatusReport, pretty: Bool) throws(ControlError) {

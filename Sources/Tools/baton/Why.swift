@@ -36,7 +36,8 @@ struct Why: ParsableCommand {
       if json {
         try printJSON(report, pretty: true)
       } else {
-        Terminal.write(whyText(report, on: Terminal.canvas))
+        let outage: OutageHeadline? = client.outage(of: [report.group], at: report.time)
+        Terminal.write(whyText(report, outage: outage, on: Terminal.canvas))
       }
     }
   }

@@ -5,6 +5,7 @@ try_firewalls() {
   local firewall current='' obstacle=''
   [[ $2 != *.rpm ]] || obstacle="needs hosts without rpm"
   for firewall in firewalld ufw "ufw, deny outgoing"; do
+    try_behind "$1" "$2" diagnose names_closed_port
     try_behind "$1" "$2" handover resets_at_handover
     limit=$by_silence try_behind "$1" "$2" "cut cable" resets_after_silence
     # ufw drops all packets while it reloads, and a busy machine takes seconds for that.
@@ -63,6 +64,19 @@ firewall_commands() {
 
 # manual_rules COMMENT: the manual's commands below that comment.
 manual_rules() { sed -n "/^# $1\$/,/^\(\`\`\`\)\?\$/{/^[a-z]/p}" Docs/Guide/Operating.md | grep . || echo "echo 'the manual has no rules for $1'; false"; }
+
+# The firewall has port 80 open and port 81 closed, and forwards nothing.
+names_closed_port() {
+  local output remedy="ufw allow 81/tcp" forwarding="ufw route allow"
+  [ "$firewall" != firewalld ] || { remedy="--add-port=81/tcp" forwarding=net.ipv4.vs.conntrack; }
+  cat "$LAB/alpha/root/etc/baton/baton.yaml" - >"$LAB/alpha/root/etc/baton/trial.yaml" <<YAML
+    probes: { open: { tcp: "127.0.0.1:80" }, closed: { tcp: "127.0.0.1:81" } }
+    services: { http: { port: 80, servers: [192.0.2.31] } }
+YAML
+  output=$(lab_on alpha baton diagnose --config /etc/baton/trial.yaml || true)
+  echo "$output"
+  [[ $output == *"$remedy"* && $output == *"$forwarding"* && $output != *"TCP port 80"* ]]
+}
 
 # Opens a connection to alpha that stays idle, and waits until beta knows of it.
 connect_client() {

@@ -60,10 +60,31 @@ import Testing
   @Test func `a manual handover names only the node that ends it, held or not`() {
     let status: StatusReport = status {
       ($0.manualHandover, $0.nodes[1].failbackHeld) = (.init(failbackTo: "gamma"), true)
+      ($0.nodes[2].state, $0.nodes[2].eligible) = (.backup, true)
     }
     for text in texts(status) {
       #expect(text.contains("`baton handover web --to gamma`") && !text.contains("--to beta"))
     }
+  }
+
+  @Test(arguments: ["not heard", "maintenance"])
+  func `no handover is advised to a node that could not take the group`(reason: String) {
+    var group = Samples.web
+    group.manualHandover = .init(failbackTo: "beta")
+    group.rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: nil, barred: "beta")
+    (group.nodes[1].failbackDampedSeconds, group.nodes[1].effectivePriority) = (17, 200)
+    #expect(group.moveNotes.count { $0.contains("`baton handover web --to beta`") } == 3)
+    group.nodes[1].state = reason == "maintenance" ? .backup : nil
+    group.nodes[1].eligible = false
+    group.nodes[1].noStandbyReason = reason
+    #expect(group.moveNotes.count { $0.hasSuffix("; beta cannot take over now: \(reason)") } == 3)
+  }
+
+  @Test func `a barred or damped node of lower rank has no failback to wait for`() {
+    var group = Samples.web
+    group.rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: nil, barred: "beta")
+    group.nodes[1].failbackDampedSeconds = 17
+    #expect(group.moveNotes == [])
   }
 
   @Test func `the forecast counts an unhealthy node that would keep the group`() {
@@ -78,7 +99,7 @@ import Testing
   }
 
   @Test func `a damped failback is named with its time and its way out`() {
-    for text in texts(status { $0.nodes[1].failbackDampedSeconds = 17 }) {
+    for text in texts(status { ($0.nodes[1].failbackDampedSeconds, $0.nodes[1].effectivePriority) = (17, 200) }) {
       #expect(text.contains("failback to beta waits 17 s more, since it has lost web repeatedly"))
     }
   }

@@ -13,7 +13,6 @@ import Testing
     status.lease?.gate = .off
     status.unappliedFile = UnappliedFile(path: "baton.yaml", cause: .unsafe, reason: "cluster cannot change")
     status.groups[0].warnings = ["a route is missing"]
-    status.groups[0].connections = ConnectionsReport(listed: 0, aborted: 8, tickled: 0)
     status.groups[0].primaries = ["alpha", "beta"]
     status.groups[0].primaryConflict = true
     status.groups[1].provider = ProviderReport(program: "/bin/cloud", addresses: [])
@@ -22,7 +21,7 @@ import Testing
     for words in [
       "no such address", "3 events could not be kept on disk", "gate (self-fencing) is off",
       "baton.yaml is not in force: cluster cannot change", "web: a route is missing",
-      "alpha has reset 8 connections", "two primaries", "bad token",
+      "two primaries", "bad token",
     ] {
       #expect(text.contains(words))
     }

@@ -10,9 +10,9 @@ struct StatusTextTests {
     #expect(
       statusText(Samples.status, verbose: true, on: Canvas()) == """
         shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min, heartbeat interval 100 ms)
+        database is down: no master
         lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
         web: 2001:db8::100 on eth0 is missing
-        database: no master
         database: 10.0.0.200 on eth1 is present though alpha is not master
         path 2 to beta: no heartbeats received
         the configuration of beta differs from this node's
@@ -40,7 +40,7 @@ struct StatusTextTests {
         PEER  GROUP  ROLE     PROBES
         beta  web    standby  http: connection refused
 
-        rejected datagrams: 3 forged, 12 replayed
+        rejected datagrams since the agent started 3 h ago: 3 forged, 12 replayed
 
         """
     )
@@ -50,7 +50,9 @@ struct StatusTextTests {
   func brief() {
     var status = Samples.status
     let troubled: String = statusText(status, on: Canvas())
-    for word in ["LOSS IN", "LAST SEEN", "ON FAILURE", "rejected datagrams: 3 forged\n"] {
+    for word in [
+      "LOSS IN", "LAST SEEN", "ON FAILURE", "rejected datagrams since the agent started 3 h ago: 3 forged\n",
+    ] {
       #expect(troubled.contains(word), "\(troubled)")
     }
     status.nodes.removeLast()
@@ -63,6 +65,7 @@ struct StatusTextTests {
     #expect(
       statusText(status, on: Canvas()) == """
         shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min)
+        Healthy: alpha is master of web, and beta is ready to take over.
 
         NODE   STATE  PATH                        RTT
         alpha  local
@@ -184,7 +187,7 @@ struct StatusTextTests {
 
         NODE   STATE        PRIORITY   ELIGIBLE  TERM  PROBES
         alpha  master       150        yes         12  all passed
-        beta   backup       60 of 100  yes         12  http: connection refused
+        beta   standby      60 of 100  yes         12  http: connection refused
         gamma  unreachable  50         -            -  -
 
         PROBE  KIND  STATE    RESULT  LATENCY  ON FAILURE  FOR         TARGET

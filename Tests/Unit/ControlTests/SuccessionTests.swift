@@ -100,6 +100,7 @@ import Testing
   @Test func `status and diagnose show every finding once`() {
     var status = Samples.status
     status.lease?.timesLate = 1
+    status.groups.removeLast()
     status.groups[0].nodes[1].eligible = false
     #expect(Set(status.findings.map(\.severity)) == [.notice, .warning, .exposed, .bad])
     var diagnosis = Diagnosis()

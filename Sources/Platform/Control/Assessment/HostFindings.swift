@@ -49,7 +49,10 @@ extension StatusReport {
     }
     list.add(.notice, lease.renewalProblem.map { "lease is renewed by transactions in nf_tables: \($0)" })
     if lease.timesLate > 0 {
-      list.add(.notice, "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time"))")
+      list.add(
+        .notice,
+        "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time")) \(sinceStart)"
+      )
     }
     return list
   }

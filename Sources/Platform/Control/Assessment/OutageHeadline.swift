@@ -1,45 +1,75 @@
-// The page's headline during an outage: which groups are down, for how long and why, in the terms of `baton report`.
+// The headline during an outage: which groups are down, for how long and why, in the terms of `baton report`.
 
 import Base
-import Control
 
-struct OutageHeadline {
+package struct OutageHeadline {
+  private struct Entry {
+    let group: GroupReport
+    /// Nil until the journal has the outage.
+    let outage: AvailabilityReport.Outage?
+
+    /// Whether only failing probes suggest the outage, or the voters that this node does not hear could have a master.
+    var isUncertain: Bool {
+      guard group.master == nil else { return outage == nil }
+      guard let votes = group.votes else { return false }
+      let silent: Int = votes.others.count { $0.answer == .silent }
+      return silent + (votes.arbiter == nil ? 0 : 1) >= votes.majority
+    }
+
+    /// How the outage began, and why it lasts.
+    var cause: String {
+      if outage == nil, group.master != nil, let probe = group.probeFailingEverywhere {
+        return "probe \(probe) fails on every live node"
+      }
+      let obstacles: [String] = group.nodes.filter { $0.state != nil }.compactMap { member in
+        member.noStandbyReason.map { "\(member.node) cannot take over: \($0)" }
+      }
+      return ([outage?.cause ?? group.servedText] + obstacles).joined(separator: "; ")
+    }
+  }
+
   /// The most groups that are named.
   private static let limit: Int = 3
 
   private let now: Timestamp
-  /// The outage is nil until the journal has it.
-  private let down: [(group: GroupReport, outage: AvailabilityReport.Outage?)]
+  private let down: [Entry]
 
   /// Nil while every group is served.
-  init?(_ status: StatusReport, _ availability: [AvailabilityReport]) {
-    now = status.time
+  package init?(_ groups: [GroupReport], at now: Timestamp, _ availability: [AvailabilityReport]) {
+    self.now = now
     // The status is newer than the availability, so it decides when an outage is over.
-    down = status.groups.filter(\.mayBeDown).compactMap { group in
+    down = groups.filter(\.mayBeDown).compactMap { (group: GroupReport) -> Entry? in
       let outage = availability.first { $0.group == group.name }?.outages.last { $0.until == nil }
-      return outage != nil || group.master == nil && group.state != .initial ? (group, outage) : nil
+      let isDown: Bool = group.master == nil ? group.state != .initial : group.probeFailingEverywhere != nil
+      return outage != nil || isDown ? Entry(group: group, outage: outage) : nil
     }
     if down.isEmpty { return nil }
   }
 
-  var groups: Set<String> { Set(down.map(\.group.name)) }
+  package var groups: Set<String> { Set(down.map(\.group.name)) }
 
   /// `web is down`
-  var title: String { "\(names) \(isUncertain ? "may be" : down.count == 1 ? "is" : "are") down" }
+  package var title: String { "\(names) \(isUncertain ? "may be" : down.count == 1 ? "is" : "are") down" }
 
-  var html: HTML {
-    guard down.count == 1, let only = down.first else {
-      let lines: [HTML] = down.prefix(Self.limit).map { group, outage in
-        "<p class=\"cause\"><b>\(group.name)\(span(outage)):</b> \(cause(group, outage))</p>"
-      }
-      return "<h1>\(title)</h1>\(lines)"
-    }
-    let heading: String = "\(names) \(isUncertain ? "may have" : "has") been down\(span(only.outage))"
-    return "<h1>\(only.outage == nil ? title : heading)</h1><p class=\"cause\">\(cause(only.group, only.outage))</p>"
+  /// `web has been down for 40 s`, or the title if there is no single length.
+  package var heading: String {
+    guard down.count == 1, let outage = down[0].outage else { return title }
+    return "\(names) \(isUncertain ? "may have" : "has") been down\(span(outage))"
+  }
+
+  /// The cause for each group that is named. The subject, `web for 40 s`, is nil if there is only one.
+  package var causes: [(subject: String?, text: String)] {
+    down.prefix(Self.limit).map { (down.count == 1 ? nil : $0.group.name + span($0.outage), $0.cause) }
+  }
+
+  /// The heading and the causes as plain text.
+  package var lines: [String] {
+    guard down.count > 1 else { return ["\(heading): \(down[0].cause)"] }
+    return [heading] + causes.map { "  \($0.subject ?? ""): \($0.text)" }
   }
 
   /// The findings without those that repeat the headline, or forecast what has already happened.
-  func remaining(_ findings: [Finding]) -> [Finding] {
+  package func remaining(_ findings: [Finding]) -> [Finding] {
     let (names, repeated) = (groups, Set(down.map(\.group.servedText)))
     return findings.compactMap { finding in
       let isForecast: Bool = finding.severity == .exposed && finding.text.hasPrefix("if ")
@@ -52,31 +82,31 @@ struct OutageHeadline {
 
   private var names: String { abridged(down.map(\.group.name), to: Self.limit) }
 
-  /// Whether the voters that this node does not hear could have a master among them.
-  private var isUncertain: Bool {
-    down.allSatisfy { group, _ in
-      guard group.master == nil, let votes = group.votes else { return false }
-      let silent: Int = votes.others.count { $0.answer == .silent }
-      return silent + (votes.arbiter == nil ? 0 : 1) >= votes.majority
-    }
-  }
+  private var isUncertain: Bool { down.allSatisfy(\.isUncertain) }
 
   private func span(_ outage: AvailabilityReport.Outage?) -> String {
     outage.map { " for \(coarse(now - $0.from))" } ?? ""
   }
-
-  /// How the outage began, and why it lasts.
-  private func cause(_ group: GroupReport, _ outage: AvailabilityReport.Outage?) -> String {
-    let obstacles: [String] = group.nodes.filter { $0.state != nil }.compactMap { member in
-      member.noStandbyReason.map { "\(member.node) cannot take over: \($0)" }
-    }
-    return ([outage?.cause ?? group.servedText] + obstacles).joined(separator: "; ")
-  }
 }
 
 extension GroupReport {
-  /// Whether it lacks a master that is eligible and has its routes.
-  var mayBeDown: Bool {
-    master == nil || !nodes.contains { $0.state == .master && $0.eligible == true && ($0.unrouted ?? 0) == 0 }
+  /// Whether it lacks a master that is eligible and has its routes, or its service fails everywhere.
+  package var mayBeDown: Bool {
+    master == nil || probeFailingEverywhere != nil
+      || !nodes.contains { $0.state == .master && $0.eligible == true && ($0.unrouted ?? 0) == 0 }
+  }
+
+  /// The name of a probe of the service that fails on all live nodes. A `weight` leaves those nodes eligible.
+  fileprivate var probeFailingEverywhere: String? {
+    let live: [GroupNodeReport] = nodes.filter { $0.state != nil }
+    // With VRRP, the master may be a router whose probes are not known.
+    guard live.contains(where: { $0.node == master }) else { return nil }
+    return probes.first { (probe: ProbeReport) in
+      !["interface", "gateway", "file", "disk"].contains(probe.kind)
+        && !["ignore", "judge"].contains(probe.consequence)
+        && live.allSatisfy { member in
+          member.probes.contains { $0.name == probe.name && $0.outcome != "passed" && $0.outcome != "unknown" }
+        }
+    }?.name
   }
 }

@@ -46,8 +46,7 @@ extension GroupReport {
   /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
   package var failbackNotes: [String] {
     let note = { (node: String) -> String in
-      let way: String = safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node)`"
-      return "failback to \(node) is held after a manual handover; \(way) moves it back"
+      "failback to \(node) is held after a manual handover; \(handoverAdvice(to: node, "moves it back"))"
     }
     let lasting: [String]? = manualHandover.map { [note($0.failbackTo)] }
     if let move = pendingMove, !move.isUrgent { return [move.note(group: name)] + (lasting ?? []) }
@@ -61,9 +60,27 @@ extension GroupReport {
       guard let seconds = node.failbackDampedSeconds else { return nil }
       let wait: String = "\(seconds) s more, since it has lost \(name) repeatedly"
       if isAnycast { return "\(node.node) waits \(wait)" }
-      let way: String = safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node.node)`"
-      return "failback to \(node.node) waits \(wait); \(way) moves it now"
+      guard wouldFailBack(to: node.node) else { return nil }
+      return "failback to \(node.node) waits \(wait); \(handoverAdvice(to: node.node, "moves it now"))"
     }
+  }
+
+  /// Whether a node would preempt the master if nothing held it back.
+  func wouldFailBack(to node: String) -> Bool {
+    guard preempt, node != master, let candidate = member(node) else { return false }
+    guard let holder = master.flatMap(member) else { return true }
+    let (own, other) = (candidate.effectivePriority ?? candidate.priority, holder.effectivePriority ?? holder.priority)
+    return own == other ? candidate.rank ?? 0 < holder.rank ?? .max : own > other
+  }
+
+  /// The handover to a node and its effect, or why that node could not take the group.
+  func handoverAdvice(to node: String, _ effect: String) -> String {
+    let standby: GroupNodeReport? = (standbys + manualStandbys).first { $0.node == node }
+    if let standby, obstacle(to: standby) == nil {
+      return "\(safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node)`") \(effect)"
+    }
+    let reason: String? = standby.flatMap { obstacle(to: $0) } ?? member(node)?.noStandbyReason
+    return "\(node) cannot take over now" + (reason.map { ": \($0)" } ?? "")
   }
 
   /// The provider's state on the reporting node; nil if unknown, or if a finding already reports it.
@@ -106,17 +123,21 @@ extension GroupReport {
     electedMaster.map { ("master ", $0) } ?? (isAnycast ? "anycast, " : "", servedText)
   }
 
-  /// What people call a node's state in it.
-  package func word(for state: State) -> String {
+  /// What people call a node's state in it. A backup that could take over is a standby, as in the list of standbys.
+  package func word(for state: State, of node: String) -> String {
     switch state {
     case .master where isAnycast: "serving"
     case .backup where isAnycast: "withdrawn"
+    case .backup where (standbys + manualStandbys).contains { $0.node == node }: "standby"
     default: state.rawValue
     }
   }
 }
 
 extension StatusReport {
+  /// The period that the agent's counters cover.
+  package var sinceStart: String { "since the agent started \(coarse(.milliseconds(uptimeMilliseconds))) ago" }
+
   /// The state of the reporting node in a group, and why. Maintenance comes first: the reason of the last transition may be older.
   package func localState(in group: GroupReport, for span: String) -> String {
     if let role = group.otherRole(of: node) { return "the database on \(node) is a \(role)" }
@@ -126,7 +147,7 @@ extension StatusReport {
     case .master where group.isAnycast: "\(node) has been serving for \(span)"
     case .backup where group.isAnycast: "\(node) does not serve\(maintenance.on ? ": in maintenance" : reason)"
     case .backup where maintenance.on: "\(node) is backup: in maintenance"
-    case .backup, .master: "\(node) has been \(group.state.rawValue) for \(span)\(reason)"
+    case .backup, .master: "\(node) has been \(group.word(for: group.state, of: node)) for \(span)\(reason)"
     case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
     }
   }

@@ -86,10 +86,10 @@ extension GroupReport {
         "the takeover is provisional: \(node) keeps its connections if it is back within \(rideThrough.limit.readable)"
       ]
     }
-    guard let node = rideThrough.barred else { return [] }
+    guard let node = rideThrough.barred, wouldFailBack(to: node) else { return [] }
     return [
       "failback to \(node) is held because its agent has died repeatedly; "
-        + "`baton handover \(name) --to \(node)` moves it back"
+        + handoverAdvice(to: node, "moves it back")
     ]
   }
 }

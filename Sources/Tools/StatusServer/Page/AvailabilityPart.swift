@@ -67,7 +67,7 @@ struct AvailabilityPart {
         """
     }
     return """
-      <svg role="img" aria-label="The last \(scale.labels[0]): \(counted(report.outages.count, "outage"))">\
+      <svg role="img" aria-label="The last \(scale.labels[0]): \(counted(report.outages.count { !$0.isHandover }, "outage"))">\
       <rect class="served" width="100%" height="14"/>\(gaps)\(bars)\(ticks)</svg>
       """
   }

@@ -46,7 +46,6 @@ struct GroupsPart {
       \(group.lastServedNote(at: status.time, coarse).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.moveNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
       \(group.providerNote(on: status.node).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
-      \(group.connections?.note.map { "<p class=\"resets\">\(status.node) has \($0)</p>" as HTML } ?? "")\
       \(availability[group.name].map { AvailabilityPart($0).html } ?? "")\(details(group))</li>
       """
   }
@@ -57,7 +56,7 @@ struct GroupsPart {
       let priority = node.effectivePriority.map { $0 == node.priority ? "\($0)" : "\($0) of \(node.priority)" }
       let failing = node.probes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
       return """
-        <tr><th scope="row">\(node.node)</th><td>\(node.state.map(group.word) ?? "unreachable")</td>\
+        <tr><th scope="row">\(node.node)</th><td>\(node.state.map { group.word(for: $0, of: node.node) } ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\
         <td>\(node.probes.isEmpty ? "none" : failing.isEmpty ? "all passed" : failing.joined(separator: ", "))</td></tr>
         """

@@ -29,21 +29,18 @@ struct Page: Sendable {
     }
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
     let findings: [Finding] = (status.findings + (view.services?.findings ?? [])).merged
-    let (tone, verdict) = Self.judge(findings)
-    let outage = OutageHeadline(status, view.availability)
-    let summary: HTML = tone == "good" ? "<p>\(Self.summary(status.groups))</p>" : ""
-    let headline: HTML = outage?.html ?? "<h1>\(verdict)</h1>\(summary)"
-    let title = "\(stale == nil ? outage?.title ?? verdict : "no response"): \(status.cluster)"
+    let headline = Headline(status, availability: view.availability, services: view.services)
+    let title = "\(stale == nil ? headline.title : "no response"): \(status.cluster)"
     self.title = title
     parts = [
       Part(
         name: "verdict",
         html: stale.map { Self.verdict(status, $0, title) }
-          ?? Self.verdict(status, view.changes, outage == nil ? tone : "bad", headline, title)
+          ?? Self.verdict(status, view.changes, headline, title)
       ),
-      Part(name: "findings", html: Self.list(stale == nil ? outage?.remaining(findings) ?? findings : findings)),
+      Part(name: "findings", html: Self.list(stale == nil ? headline.findings : findings)),
       Part(name: "hosts", html: HostsPart(status: status, findings: findings).html),
-      Part(name: "groups", html: GroupsPart(status, view.availability, down: outage?.groups ?? []).html),
+      Part(name: "groups", html: GroupsPart(status, view.availability, down: headline.outage?.groups ?? []).html),
       Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
       Part(name: "actions", html: ActionsPart(status: status, services: view.services, isStale: stale != nil).html),
@@ -67,25 +64,25 @@ struct Page: Sendable {
     """
   }
 
-  /// The tone and the words of a state.
-  private static func judge(_ findings: [Finding]) -> (tone: String, verdict: String) {
-    switch findings.first?.severity {
-    case nil, .notice: ("good", "Healthy")
-    case .warning, .exposed: ("warning", "Degraded")
-    case .bad: ("bad", "Critical")
+  private static func html(_ headline: Headline) -> HTML {
+    guard let outage = headline.outage else {
+      return "<h1>\(headline.title)</h1>\(headline.summary.map { "<p>\($0)</p>" as HTML } ?? "")"
     }
+    let causes: [HTML] = outage.causes.map { subject, text in
+      "<p class=\"cause\">\(subject.map { "<b>\($0):</b> " as HTML } ?? "")\(text)</p>"
+    }
+    return "<h1>\(outage.heading)</h1>\(causes)"
   }
 
   private static func verdict(
     _ status: StatusReport,
     _ changes: [MasterChange],
-    _ tone: String,
-    _ headline: HTML,
+    _ headline: Headline,
     _ title: String
   ) -> HTML {
     """
-    <header id="verdict" class="\(tone)" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
-    <div role="status">\(headline)</div>\
+    <header id="verdict" class="\(headline.severity == .notice ? "good" : headline.severity.tone)" data-title="\(title)"><p class="cluster">\(status.cluster)</p>\
+    <div role="status">\(html(headline))</div>\
     \(changes.map { line($0, at: status.time) })\
     <p class="faint">as seen from \(status.node) at <time datetime="\(status.time)">\(clock(status)) UTC</time></p></header>
     """
@@ -114,15 +111,6 @@ struct Page: Sendable {
       <p class="change"><b>Last \(kind) \(time):</b> \(change.group) from \(change.from) to \(change.to)\(outage)\
       \(cause.map { " (\($0))" } ?? "")</p>
       """
-  }
-
-  /// The summary for a healthy cluster.
-  private static func summary(_ groups: [GroupReport]) -> String {
-    guard groups.count == 1, let group = groups.first else {
-      return "All \(groups.count) groups are served, and can lose a node."
-    }
-    guard let standby = group.standbyNames.first else { return "\(group.name) is \(group.servedText)." }
-    return "\(group.master ?? "No node") is master of \(group.name), and \(standby) is ready to take over."
   }
 
   private static func clock(_ status: StatusReport) -> Substring { "\(status.time)".dropFirst(11).prefix(8) }

@@ -41,7 +41,7 @@ struct ListenerCheck {
   }
 
   /// The listening sockets of the service that a probe asks on this host.
-  private func sockets(of probe: ProbeSpecification.Kind) -> [Listener] {
+  func sockets(of probe: ProbeSpecification.Kind) -> [Listener] {
     switch probe {
     // Patroni's port is not the database's.
     case .http(let http) where http.role != nil: return sockets(ofPrograms: ["postgres", "postmaster"])

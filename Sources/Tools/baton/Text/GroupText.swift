@@ -3,8 +3,14 @@
 import Base
 import Control
 
-func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
-  var blocks = [groupHeadline(group, in: report, verbose: verbose, canvas)]
+func groupText(
+  _ group: GroupReport,
+  in report: StatusReport,
+  outage: OutageHeadline? = nil,
+  verbose: Bool = false,
+  on canvas: Canvas
+) -> String {
+  var blocks = [groupHeadline(group, in: report, outage, verbose: verbose, canvas)]
   if !group.virtualAddresses.isEmpty {
     blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   }
@@ -18,23 +24,32 @@ func groupText(_ group: GroupReport, in report: StatusReport, verbose: Bool = fa
   return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
 }
 
-private func groupHeadline(_ group: GroupReport, in report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
+private func groupHeadline(
+  _ group: GroupReport,
+  in report: StatusReport,
+  _ outage: OutageHeadline?,
+  verbose: Bool,
+  _ canvas: Canvas
+) -> [String] {
   let holder: String = group.holder.prefix + canvas.paint(group.holder.subject, group.master == nil ? .bad : .good)
   let term: String = group.isAnycast ? "" : "\(group.master == report.node ? " (local)" : ""), term \(group.term)"
   let state: String = report.localState(in: group, for: (report.time - group.since).readable)
   let isFault: Bool = group.state == .fault && group.otherRole(of: report.node) == nil
-  var lines: [String] = [
+  var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
+  lines += [
     "\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, isFault ? .bad : .plain),
   ]
   // The line above names the fault already.
   let own: [Finding] = group.findings(on: report.node).filter { !$0.isFault }
-  for finding in (report.findings.filter(\.groups.isEmpty) + own).merged {
+  for finding in (report.findings.filter(\.groups.isEmpty) + (outage?.remaining(own) ?? own)).merged {
     lines.append(canvas.paint(finding.text, finding.style))
   }
   lines += group.moveNotes
   if let note = group.providerNote(on: report.node) { lines.append(note) }
   if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }
-  if let note = group.connections?.note { lines.append(canvas.paint("\(report.node) has \(note)", .faint)) }
+  if verbose, let note = group.connections?.note {
+    lines.append(canvas.paint("\(report.node) has \(note) \(report.sinceStart)", .faint))
+  }
   guard verbose, !group.isAnycast else { return lines }
   if let note = group.lastServedNote(at: report.time, \.readable) { lines.append(canvas.paint(note, .faint)) }
   if let connections = group.connections {
@@ -99,7 +114,8 @@ private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
         : Cell(outcomesText(failing), .warning)
     table.add(
       Cell(node.node, .title),
-      node.otherRole.map { Cell($0) } ?? node.state.map { stateCell($0, in: group) } ?? Cell("unreachable", .faint),
+      node.otherRole.map { Cell($0) } ?? node.state.map { stateCell($0, of: node.node, in: group) }
+        ?? Cell("unreachable", .faint),
       priorityCell(node.effectivePriority, of: node.priority),
       node.awaitsHandover == true
         ? Cell("by handover") : node.eligible.map { eligibilityCell($0, lacking: node.lacking ?? 0) } ?? .none,
@@ -171,8 +187,8 @@ private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
 }
 
 /// How a group came to stand as it does: the answer, then the chain with how long each link lasted.
-func whyText(_ report: WhyReport, on canvas: Canvas) -> String {
-  let lines = [canvas.paint(report.headline, .title)]
+func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, on canvas: Canvas) -> String {
+  let lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) } + [canvas.paint(report.headline, .title)]
   guard !report.transitions.isEmpty else { return lines.joined(separator: "\n") + "\n" }
   var table = Table("TIME", ">DURATION", "EVENT")
   for (index, event) in report.transitions.enumerated() {

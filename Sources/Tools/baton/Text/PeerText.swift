@@ -29,7 +29,7 @@ private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
   }
   if part.awaitsHandover == true { return Cell("standby by handover") }
   guard let state = part.state else { return .none }
-  return group.standbys.contains(part) ? Cell("standby") : stateCell(state, in: group)
+  return stateCell(state, of: part.node, in: group)
 }
 
 private func probesCell(_ part: GroupNodeReport) -> Cell {

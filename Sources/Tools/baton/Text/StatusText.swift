@@ -5,18 +5,11 @@ import Base
 import Control
 
 /// The text of a whole status. Without `verbose`, details appear only where they are unusual.
-func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas) -> String {
-  var blocks = [headline(report, verbose: verbose, canvas), nodeTable(report, verbose: verbose).lines(on: canvas)]
+func statusText(_ report: StatusReport, headline: Headline? = nil, verbose: Bool = false, on canvas: Canvas) -> String {
+  let top: [String] = opening(report, headline ?? Headline(report), verbose: verbose, canvas)
+  var blocks = [top, nodeTable(report, verbose: verbose).lines(on: canvas)]
   if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
   if report.bgp != nil { blocks.append(sessionTable(report, verbose: verbose).lines(on: canvas)) }
-  let reset: [ConnectionsReport] = report.groups.compactMap(\.connections)
-  let total = ConnectionsReport(
-    listed: 0,
-    aborted: reset.reduce(0) { $0 &+ $1.aborted },
-    tickled: reset.reduce(0) { $0 &+ $1.tickled },
-    drained: reset.reduce(0) { $0 &+ $1.drained }
-  )
-  if let note = total.note { blocks.append([canvas.paint("\(report.node) has \(note)", .faint)]) }
   let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
   if !probes.isEmpty, !report.isOfWitness { blocks.append(probes.lines(on: canvas)) }
   let peers: Table = peerTable(report, verbose: verbose)
@@ -29,7 +22,10 @@ func statusText(_ report: StatusReport, verbose: Bool = false, on canvas: Canvas
   if !rejected.isEmpty {
     let list = rejected.map { "\($0.value) \(rejectionNames[$0.key] ?? $0.key)" }.joined(separator: ", ")
     blocks.append([
-      canvas.paint("rejected datagrams: \(list)", rejected.allSatisfy { routine.contains($0.key) } ? .faint : .warning)
+      canvas.paint(
+        "rejected datagrams \(report.sinceStart): \(list)",
+        rejected.allSatisfy { routine.contains($0.key) } ? .faint : .warning
+      )
     ])
   }
   return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
@@ -41,7 +37,7 @@ private let rejectionNames: [String: String] = [
   "version": "unsupported version", "foreign": "not Baton's", "dropped": "dropped by the kernel",
 ]
 
-private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
+private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool, _ canvas: Canvas) -> [String] {
   let interval = Duration.nanoseconds(Int64(report.intervalMilliseconds * 1_000_000)).readable
   let uptime = Duration.milliseconds(report.uptimeMilliseconds).readable
   let details: String = verbose ? ", heartbeat interval \(interval)\(report.realtime ? ", real-time" : "")" : ""
@@ -49,6 +45,7 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
     "\(canvas.paint(report.cluster, .title)) as seen from \(canvas.paint(report.node, .title))"
       + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
+  lines += headline.lines.map { canvas.paint($0, headline.severity == .notice ? .good : headline.severity.style) }
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
   } else if verbose, let lease = report.lease {
@@ -60,7 +57,7 @@ private func headline(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -
     lines.append(canvas.paint("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
   }
   // Findings stay out of the tables, where a narrow terminal would cut off the remedy at their end.
-  return lines + report.findings.map { canvas.paint($0.line, $0.style) }
+  return lines + headline.findings.map { canvas.paint($0.line, $0.style) }
 }
 
 extension Finding {
@@ -168,7 +165,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       addresses.first.map { Cell($0) } ?? .none,
       Cell("\(group.term)"),
       group.otherRole(of: report.node).map { Cell($0) }
-        ?? stateCell(group.isOnlyVotedFor ? .witness : group.state, in: group),
+        ?? stateCell(group.isOnlyVotedFor ? .witness : group.state, of: report.node, in: group),
       group.isOnlyVotedFor ? .none : priorityCell(group.effectivePriority, of: group.priority),
       Cell((report.time - group.since).readable),
       safety
@@ -195,9 +192,8 @@ private func roleCells(_ group: GroupReport) -> (master: Cell, standby: Cell, sa
   return (Cell(group.master ?? "none", style), Cell(list(ready), ready.isEmpty ? .warning : .plain), Cell(group.safety))
 }
 
-/// An anycast group has no master or backup, so its states have other names.
-func stateCell(_ state: GroupReport.State, in group: GroupReport) -> Cell {
-  Cell(group.word(for: state), stateCell(state).style)
+func stateCell(_ state: GroupReport.State, of node: String, in group: GroupReport) -> Cell {
+  Cell(group.word(for: state, of: node), stateCell(state).style)
 }
 
 func stateCell(_ state: GroupReport.State) -> Cell {

@@ -1,0 +1,49 @@
+// `baton diagnose` on a host whose firewall keeps clients away.
+
+import Testbed
+import Testing
+
+extension BatonTests {
+  @Suite struct FirewallDiagnosisTests {
+    private func warnings(_ pair: DaemonPair, after commands: String...) throws -> String {
+      for command in commands { try Tool.run(["ip", "netns", "exec", pair.alpha.namespace, "sh", "-c", command]) }
+      let output = try pair.diagnose(on: pair.alpha).output
+      return output.split(separator: "\n").filter { $0.contains("firewall") }.joined(separator: "\n")
+    }
+
+    @Test func `a closed port is named, unless it may be a status page beside an open one`() throws {
+      try DaemonPair.inLab { pair in
+        var plan = DaemonPlan()
+        plan.probes = "{ web: { tcp: '127.0.0.1:8404' }, other: { tcp: '192.0.2.1:81' } }"
+        try pair.write(plan, on: pair.alpha)
+        let script = "import socket,time; s=[socket.create_server(('',p)) for p in (80,8404)]; time.sleep(60)"
+        let program = try pair.program(["python3", "-c", script], on: pair.alpha)
+        defer { program.end() }
+        _ = try warnings(pair, after: "iptables -w -A INPUT -p tcp -j DROP")
+        try pair.wait(for: "a warning about the service's port") {
+          (try? warnings(pair))?.contains("drops clients of \(Lab.virtualAddress) on TCP port 80:") ?? false
+        }
+        let remedy = "iptables -I INPUT -p tcp --dport 80 -j ACCEPT"
+        #expect(try warnings(pair).contains(remedy))
+        #expect(try warnings(pair, after: remedy) == "")
+      }
+    }
+
+    @Test func `a FORWARD policy of DROP is named for nat, and not for direct routing`() throws {
+      try DaemonPair.inLab { pair in
+        func write(_ method: String) throws {
+          var plan = DaemonPlan()
+          plan.services = "{ http: { port: 80, forwarding: \(method), servers: [10.77.0.31] } }"
+          try pair.write(plan, on: pair.alpha)
+        }
+        try write("dr")
+        let docker = "iptables -P FORWARD DROP; iptables -N DOCKER-USER; iptables -A FORWARD -j DOCKER-USER"
+        #expect(try warnings(pair, after: docker, "iptables -A FORWARD -i docker0 -j ACCEPT") == "")
+        try write("nat")
+        let remedy = "iptables -I DOCKER-USER -p tcp -s 10.77.0.31 --sport 80 -j ACCEPT"
+        #expect(try warnings(pair).contains(remedy))
+        #expect(try warnings(pair, after: remedy) == "")
+      }
+    }
+  }
+}

@@ -1,0 +1,74 @@
+// The headline that status shares with the page, and the words below it.
+
+import Base
+import Control
+import Testing
+
+@testable import baton
+
+@Suite struct HeadlineTests {
+  /// The probe of web fails on both live nodes.
+  private func failing(consequence: String) -> StatusReport {
+    var status = Samples.status
+    status.groups = [Samples.web]
+    status.groups[0].probes[0].consequence = consequence
+    for index in 0..<2 {
+      status.groups[0].nodes[index].probes = [PeerProbeReport(name: "http", outcome: "timeout")]
+      status.groups[0].nodes[index].eligible = consequence != "ineligible"
+    }
+    return status
+  }
+
+  @Test func `an outage comes first, and nothing forecasts it`() {
+    let status = failing(consequence: "ineligible")
+    let from = status.time + .seconds(-100)
+    var history = ServiceHistory()
+    history.take(.taken, at: from.instant)
+    history.take(.released(OutageCause(.software, "nginx died")), at: (status.time + .seconds(-3)).instant)
+    let availability = Availability([history], isComplete: false, from: from.instant, until: status.time.instant)
+    let report = AvailabilityReport(availability, of: status.groups[0], from: from, until: status.time)
+    let headline = Headline(status, availability: [report])
+    var diagnosis = Diagnosis()
+    diagnosis.take(status, outage: headline.outage)
+    for text in [
+      String(statusText(status, headline: headline, on: Canvas()).drop { $0 != "\n" }.dropFirst()),
+      groupText(status.groups[0], in: status, outage: headline.outage, on: Canvas()),
+      whyText(Samples.why, outage: headline.outage, on: Canvas()),
+      String(diagnosisText(diagnosis, on: Canvas()).trimmingPrefix("FAIL  ")),
+    ] {
+      #expect(text.hasPrefix("web has been down for 3 s: nginx died\n") && !text.contains("fails now"), "\(text)")
+    }
+  }
+
+  @Test(arguments: [("weight -40", true), ("ineligible", true), ("ignore", false), ("judge", false)])
+  func `a service that fails everywhere comes first without the journal`(consequence: String, isFirst: Bool) {
+    var status = failing(consequence: consequence)
+    #expect((Headline(status).lines == ["web may be down: probe http fails on every live node"]) == isFirst)
+    status.groups[0].probes[0].kind = "file"
+    #expect(Headline(status).outage == nil)
+  }
+
+  @Test func `counts of connections appear only on request, with their period`() {
+    var group = Samples.web
+    group.connections = ConnectionsReport(listed: 0, aborted: 8, tickled: 0)
+    #expect(!groupText(group, in: Samples.status, on: Canvas()).contains("has reset"))
+    let text = groupText(group, in: Samples.status, verbose: true, on: Canvas())
+    #expect(text.contains("alpha has reset 8 connections since the agent started 3 h ago"))
+  }
+
+  @Test func `a node that could take over is called standby`() {
+    var group = Samples.web
+    #expect(group.word(for: .backup, of: "beta") == "standby")
+    group.nodes[1].eligible = false
+    #expect(group.word(for: .backup, of: "beta") == "backup")
+  }
+
+  @Test(arguments: [true, false])
+  func `advice to set a timeout says that it ends the adaptation`(adapts: Bool) {
+    var status = Samples.status
+    status.nodes[0].lateness = LatenessReport(worst: .milliseconds(60), tolerated: .milliseconds(70))
+    var diagnosis = Diagnosis()
+    diagnosis.takeLateness(status, usual: .seconds(3), adapts: adapts)
+    #expect(diagnosis.items.first?.advice?.contains("no longer adapts") == adapts)
+  }
+}
