@@ -106,8 +106,8 @@ struct NftablesRule: PacketFilterRule {
   private static func tracked(_ key: UInt32?, of packet: TrialPacket) -> Value? {
     guard let state = packet.state else { return nil }
     if key == NFT_CT_STATE.rawValue { return .known(bytes(of: state.rawValue)) }
-    // A new connection has none of the status bits, such as `dnat`, unless a rule has changed its packet.
-    return key == NFT_CT_STATUS.rawValue && state == .new ? .known(bytes(of: 0)) : nil
+    // A new or invalid packet has none of the status bits, such as `dnat`, unless a rule has changed it.
+    return key == NFT_CT_STATUS.rawValue && state != .established ? .known(bytes(of: 0)) : nil
   }
 
   /// In host order.
