@@ -54,7 +54,9 @@ announce() {
     $2 == "state" && $4 == "master" && may_drain { waits = 1 }
     $2 == "stopObstacle" && $4 != "" {
       lack = $4 == "no-majority" ? "voter to spare" : "standby"
-      print "baton: warning: group " group " has no " lack ", so its VIPs " effect " " unit " " action "s"
+      vips = "its VIPs"
+      if ($4 == "missing-addresses") { lack = "standby whose configuration has all its VIPs"; vips = "some" }
+      print "baton: warning: group " group " has no " lack ", so " vips " " effect " " unit " " action "s"
     }
     END { if (waits) print "baton: " doing " " unit "; groups with a drain first let open connections finish" }' >&2
 }

@@ -57,7 +57,7 @@ final class ClusterMember {
       signOfLife: signOfLife
     )
     self.services = services
-    services.show(loaded: loaded.path, unapplied: nil)
+    services.show(loaded: loaded.path)
     services.router.connect(reloader: reloader)
     server = try Self.serve(runtime, configuration, services)
     let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
@@ -181,6 +181,7 @@ final class ClusterMember {
   ) {
     var changes: [String]?
     var file: UnappliedFile?
+    var onDisk: ClusterSettings?
     var diagnostics: [Diagnostic] = []
     switch successor {
     case .invalid(let mistakes): (file, diagnostics) = (UnappliedFile(path: path, mistakes: mistakes), mistakes)
@@ -204,23 +205,24 @@ final class ClusterMember {
         diagnostics = new.configuration.warnings
       } else {
         file = file ?? changed.map(UnappliedFile.init(changed:))
+        if changed != nil { onDisk = new.configuration.settings }
       }
     }
     if requester != nil {
       for diagnostic in diagnostics { services.journal.warn("\(diagnostic.withoutValues)") }
       if let file { services.journal.warn("reload refused, keeping the old configuration: \(file.reason)") }
     }
-    show(file)
+    show(file, onDisk: onDisk)
     return (file, diagnostics, changes)
   }
 
-  private func show(_ file: UnappliedFile?) {
+  private func show(_ file: UnappliedFile?, onDisk: ClusterSettings?) {
     let isRefused: Bool = file?.isRefused ?? false
     if isRefused != (unapplied?.isRefused ?? false) {
       node.execute { $0.driver.handle(.host(.fileRefused(isRefused))) }
     }
     unapplied = file
-    services.show(loaded: path, unapplied: file)
+    services.show(loaded: path, unapplied: file, onDisk: onDisk)
   }
 
   private func apply(_ new: LoadedConfiguration, _ ports: BoundHealthPorts, noting event: HostEvent) {

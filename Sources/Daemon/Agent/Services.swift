@@ -122,7 +122,9 @@ final class Services: Sendable {
   }
 
   /// Has the status show which file was loaded, and which one is not in force.
-  func show(loaded: String, unapplied: UnappliedFile?) { status.show(loaded: loaded, unapplied: unapplied) }
+  func show(loaded: String, unapplied: UnappliedFile? = nil, onDisk: ClusterSettings? = nil) {
+    status.show(loaded: loaded, unapplied: unapplied, onDisk: onDisk)
+  }
 
   /// Lets hooks end, and has everything written that is still to be written. Waits for both.
   func close() throws {

@@ -44,6 +44,11 @@ extension BatonTests {
         try pair.wait(for: "both hosts to see what beta lacks") {
           pair.lab.hosts.allSatisfy { pair.group(on: $0)?.nodes.last?.missingAddresses == extra }
         }
+        for (onDisk, obstacle) in [(DaemonPlan(), nil), (plan, "missing-addresses")] as [(DaemonPlan, String?)] {
+          try pair.write(onDisk, on: alpha)
+          _ = try pair.baton(alpha, "reload", "--check")
+          #expect(pair.group(on: alpha)?.stopObstacle?.rawValue == obstacle)
+        }
         let refused: [(Host, [String])] = [
           (alpha, ["handover", "web"]), (beta, ["handover", "web"]), (alpha, ["maintenance", "on", "--wait"]),
         ]

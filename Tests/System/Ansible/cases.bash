@@ -10,6 +10,8 @@ try_all() {
   try_aside "second run" changes_nothing
   try "configuration: a reload" reloads
   try "configuration: a restart is needed" restarts
+  try_aside "VIP: kept while the successor lacks it, then removed" keeps_address
+  try_aside "VIP: added by an upgrade" adds_address "$next"
   try_aside "wrong configuration, in check mode" refuses_configuration --check
   try_aside "wrong configuration" refuses_configuration
   try_aside "configuration: refused for safety" refuses_for_safety
@@ -77,6 +79,47 @@ restarts() {
   within 5 is_settled
   lab_on alpha setpriv --reuid daemon --regid daemon --groups baton baton status
   changes_nothing
+}
+
+# with_addresses PACKAGE GROUP [VIP]: the configuration has this `control.group`, and perhaps a second VIP.
+with_addresses() {
+  configure "$1"
+  echo "  control: { group: $2 }" >>"$LAB/variables.yml"
+  [ $# = 2 ] || sed -i "s|on eth0|&, $3/24 on eth0|" "$LAB/variables.yml"
+}
+
+answers() { ip netns exec "$LAB_ID-client" ping -c 1 -W 1 "$1"; }
+
+keeps_address() {
+  with_addresses "$package" baton 192.0.2.20
+  play --limit alpha
+  with_addresses "$package" daemon 192.0.2.20
+  fails play --limit alpha
+  grep "no other host can take web with all its addresses" "$LAB/play"
+  fails has_moved
+  answers 192.0.2.20
+  play --limit beta
+  play
+  # The standby drops the VIP first, which must not hold the master up.
+  with_addresses "$package" baton
+  play --limit beta
+  play
+  is_never_alone
+  within 5 is_settled
+  on_both baton reload --check
+  fails answers 192.0.2.20
+}
+
+# adds_address FILE.deb: the master comes first, and can restart only once the standby has the new VIP too.
+adds_address() {
+  with_addresses "$1" baton 192.0.2.20
+  play
+  for host in alpha beta; do runs_installed "$host" "$1"; done
+  answers 192.0.2.20
+  with_addresses "$package" baton
+  play
+  is_never_alone
+  within 5 is_settled
 }
 
 refuses_configuration() {

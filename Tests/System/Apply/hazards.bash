@@ -6,6 +6,9 @@ try_hazards() {
   try "hazard: a misspelt interface" refuses_interface
   try "hazard: the client's address" refuses_address
   try "hazard: an interface without carrier" rolls_back_at_once
+  # The VIP goes to the standby and back, and each move may cost the request that is under way.
+  may_lose=4 try "VIP: removed by restarts" removes_by_restart
+  may_lose=4 try "VIP: the successor lacks one" keeps_address
 }
 
 refuses_firewall() {
@@ -45,4 +48,38 @@ rolls_back_at_once() {
   ends_with 1 operate baton apply /srv/next.yaml
   has_said "beta cannot use every VIP"
   is_in_force alpha beta gamma
+}
+
+second=192.0.2.20
+answers() { ip netns exec "$LAB_ID-client" ping -c 1 -W 1 "$1"; }
+obstacle_is() { lab_on alpha baton status --json | grep "\"stopObstacle\" *: *$1"; }
+
+# needing_restart [VIP...]: writes /srv/next.yaml on alpha.
+needing_restart() {
+  { describe "tcp: 127.0.0.1:80" "$@"; echo "control: { group: daemon }"; } | tee "$LAB/wanted" >"$LAB/alpha/root/srv/next.yaml"
+}
+
+# The standby has dropped the second VIP by the time that the master restarts.
+removes_by_restart() {
+  edit "tcp: 127.0.0.1:80" "$second"
+  operate baton apply
+  needing_restart
+  operate baton apply /srv/next.yaml
+  has_said "alpha: restart"
+  is_in_force alpha beta gamma
+  fails answers "$second"
+}
+
+# The standby never gets the second VIP, so the master restarts only with a file that drops it.
+keeps_address() {
+  edit "tcp: 127.0.0.1:80" "$second"
+  operate baton apply --skip beta
+  within 5 obstacle_is '"missing-addresses"'
+  needing_restart "$second"
+  ends_with 1 operate baton apply /srv/next.yaml --skip beta --timeout 1s
+  has_said "its configuration lacks $second"
+  answers "$second"
+  needing_restart
+  operate baton apply /srv/next.yaml --skip beta
+  is_in_force alpha gamma
 }

@@ -62,6 +62,14 @@ import Testing
     #expect(obstacle { ($0.state, $0.master, $0.votes) = (.witness, nil, votes) } == nil)
   }
 
+  @Test func `a VIP that the successor lacks forbids a stop while it stays`() {
+    #expect(obstacle { $0.nodes[1].missingAddresses = "10.0.0.5" } == nil, "gamma has all VIPs")
+    let status = status { ($0.nodes[1].missingAddresses, $0.nodes[2].missingAddresses) = ("10.0.0.5", "10.0.0.6") }
+    #expect(status.withStopVerdict.groups[0].stopObstacle == .missingAddresses)
+    #expect(status.addingStopVerdict { $1.node == "beta" }.safeToStop == false)
+    #expect(status.addingStopVerdict { $1.node == "gamma" }.safeToStop == true)
+  }
+
   @Test func `only the voters that the successor reaches count`() {
     func status(voters: [String], betaLacks: [String]?) -> StatusReport {
       var others = voters.map { VoteReport.Voter(node: $0, answer: .granted) }

@@ -295,6 +295,7 @@ final class FakeHost: RemoteHost {
         isEligible: ranking.contains(own.node) ? true : nil,
         standbys: Array(ranking.dropFirst()),
         stopObstacle: ranking == [own.node] ? .noStandby : nil,
+        successor: ranking.first { $0 != own.node },
         present: ranking.first == own.node ? Set(group.virtualAddresses.map { "\($0.address)" }) : [],
         hasQuorum: group.safety == .quorum,
         hasManualHandover: cluster.chosen != nil,

@@ -4,9 +4,11 @@
 import Base
 import ConfigFile
 import Control
+import Election
 import Journal
 import NIOCore
 import Probes
+import Settings
 import System
 
 /// Reports on the cluster as seen from here. Used on the control loop only.
@@ -24,7 +26,7 @@ package final class StatusService: Sendable {
   /// On the boot clock, so that a step of the wall clock leaves the uptime alone.
   private let started: Instant = BootClock.now
   private let connected: NIOLoopBoundBox<(any NodeAccess)?>
-  private let files: NIOLoopBoundBox<(loaded: String?, unapplied: UnappliedFile?)>
+  private let files: NIOLoopBoundBox<(loaded: String?, unapplied: UnappliedFile?, upcoming: UpcomingAddresses)>
 
   package init(
     _ journal: JournalService,
@@ -39,7 +41,7 @@ package final class StatusService: Sendable {
     self.arbiter = arbiter
     self.eventLoop = eventLoop
     connected = .makeBoxSendingValue(nil, eventLoop: eventLoop)
-    files = .makeBoxSendingValue((nil, nil), eventLoop: eventLoop)
+    files = .makeBoxSendingValue((nil, nil, UpcomingAddresses(nil)), eventLoop: eventLoop)
   }
 
   /// Any thread may call this.
@@ -48,8 +50,11 @@ package final class StatusService: Sendable {
   }
 
   /// Learns which file was loaded, and which one on disk is not in force. Any thread may call this.
-  package func show(loaded: String, unapplied: UnappliedFile?) {
-    eventLoop.execute { [files] in files.value = (loaded, unapplied) }
+  ///
+  /// - Parameter onDisk: The settings of a valid file that is not in force.
+  package func show(loaded: String, unapplied: UnappliedFile?, onDisk: ClusterSettings?) {
+    let upcoming = UpcomingAddresses(onDisk)
+    eventLoop.execute { [files] in files.value = (loaded, unapplied, upcoming) }
   }
 
   /// The node; throws while there is none.
@@ -103,7 +108,12 @@ package final class StatusService: Sendable {
     report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
-    (report.configurationFile, report.unappliedFile) = files.value
-    return report.withStopVerdict
+    (report.configurationFile, report.unappliedFile) = (files.value.loaded, files.value.unapplied)
+    return report.addingStopVerdict { (name: String, successor: GroupNodeReport) -> Bool in
+      guard let index = snapshot.settings.nodes.firstIndex(where: { $0.name == successor.node }),
+        let missing: MissingAddresses = snapshot.node.group(name)?.missing[index]
+      else { return false }
+      return files.value.upcoming.include(missing, of: name, isRegrouped: successor.elsewhere != nil)
+    }
   }
 }

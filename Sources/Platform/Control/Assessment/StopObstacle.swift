@@ -6,26 +6,47 @@ package enum StopObstacle: String, LenientWord {
   /// Only a VRRP router outside the cluster could take over.
   case unknownStandby = "unknown-standby"
   case noMajority = "no-majority"
+  /// The successor's configuration lacks a VIP that stays.
+  case missingAddresses = "missing-addresses"
 
   package static var standIn: StopObstacle { .noStandby }
 
-  fileprivate init?(_ group: GroupReport, stopping node: String) {
-    // VIPs that the successor's configuration lacks do not count: a rollout removes a VIP on the standbys first.
-    if group.state == .master, group.cover(for: node).isEmpty {
+  fileprivate init?(_ group: GroupReport, stopping node: String, losesVIPs: (GroupNodeReport) -> Bool) {
+    let successor: GroupNodeReport? = group.successor(afterStopOf: node)
+    if group.state == .master, successor == nil {
       self = group.hasUnknownStandbys ? .unknownStandby : .noStandby
-    } else {
-      guard group.needsVote(of: node) else { return nil }
+    } else if group.needsVote(of: node) {
       self = .noMajority
+    } else {
+      // This comes last, because `apply` judges it anew by its own file and must still see the other obstacles.
+      guard group.state == .master, let successor, successor.missingAddresses != nil, losesVIPs(successor) else {
+        return nil
+      }
+      self = .missingAddresses
     }
+  }
+}
+
+extension GroupReport {
+  /// The node that serves the group once this one has stopped. A stop prefers a node that has all VIPs.
+  package func successor(afterStopOf node: String) -> GroupNodeReport? {
+    let candidates: [GroupNodeReport] = cover(for: node)
+    return candidates.first { $0.missingAddresses == nil } ?? candidates.first
   }
 }
 
 extension StatusReport {
   /// The report with `safeToStop` and each `stopObstacle`. The daemon adds them, and tools only to an older daemon's.
-  package var withStopVerdict: StatusReport {
+  package var withStopVerdict: StatusReport { addingStopVerdict { _, _ in unappliedFile == nil } }
+
+  /// - Parameter losesVIPs: Whether the file on disk still has one of the `missingAddresses` of a group's successor. The
+  ///   others do not count, because a rollout removes a VIP on the standbys first.
+  package func addingStopVerdict(losesVIPs: (_ group: String, _ successor: GroupNodeReport) -> Bool) -> StatusReport {
     guard safeToStop == nil else { return self }
     var report: StatusReport = self
-    for index in groups.indices { report.groups[index].stopObstacle = StopObstacle(groups[index], stopping: node) }
+    for (index, group) in groups.enumerated() {
+      report.groups[index].stopObstacle = StopObstacle(group, stopping: node) { losesVIPs(group.name, $0) }
+    }
     report.safeToStop = report.groups.allSatisfy { $0.stopObstacle == nil }
     return report
   }

@@ -66,17 +66,20 @@ enum UndoScript {
       }
       [ "$(base64 -w 0 "$file")" = "$written" ] || exit 0
       may_stop() {
+        baton reload --check >/dev/null 2>&1 || true
         status=$(baton status --json) || [ $? != 3 ] || return 0
         [[ $status =~ \"safeToStop\"\ *:\ *true ]]
       }
+      # The daemon judges a stop by the file on disk, which the check above has it read.
+      [ $order = stop ] || put "$old" "$file"
       if \#(undo.needsStandby) && ! may_stop; then
+        [ $order = stop ] || put "$written" "$file"
         echo "the unconfirmed step of baton apply stays: stopping $unit could take VIPs down"
         exit
       fi
       if [ $order = stop ]; then
         systemctl --quiet disable --now $unit
       else
-        put "$old" "$file"
         load || { put "$written" "$file"; echo "cannot $order $unit with the former file; see its log"; exit 1; }
         sleep 0.1
         put "$old" "$record"

@@ -37,6 +37,8 @@ package struct ClusterFile: Sendable {
 
   var settings: ClusterSettings { configuration.settings }
   var names: Set<String> { Set(settings.nodes.map(\.name)) }
+  /// The VIPs of all groups, spelt as in a status.
+  var addresses: [String] { settings.groups.flatMap(\.virtualAddresses).map { "\($0.address)" } }
   /// As it is written.
   var keyFile: String { tree["key-file"]?.word ?? "" }
 

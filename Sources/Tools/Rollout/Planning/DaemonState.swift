@@ -23,6 +23,10 @@ package struct DaemonState: Hashable, Sendable {
     /// The nodes that could take over, best first.
     var standbys: [String] = []
     var stopObstacle: StopObstacle?
+    /// The node that would serve it if this one stopped.
+    var successor: String?
+    /// The master's VIPs that the successor's configuration lacks, as a text.
+    var missingOnSuccessor: String?
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
     var hasQuorum: Bool = false
@@ -53,19 +57,6 @@ package struct DaemonState: Hashable, Sendable {
 
   /// The groups that this node has by a manual handover.
   var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
-
-  /// Why the VIPs would go down if this node stopped now; nil if they would not.
-  var obstacleToLeaving: String? {
-    for (name, group) in groups.sorted(by: { $0.key < $1.key }) {
-      switch group.stopObstacle {
-      case .noStandby: return "no other node can take \(name) from \(node)"
-      case .noMajority: return "\(name) has no majority without \(node)"
-      // Waiting would never reveal a foreign VRRP backup.
-      case .unknownStandby, nil: continue
-      }
-    }
-    return nil
-  }
 }
 
 extension DaemonState {
@@ -89,11 +80,14 @@ extension DaemonState {
       )
     }
     for group in report.withStopVerdict.groups {
+      let successor: GroupNodeReport? = group.successor(afterStopOf: report.node)
       groups[group.name] = Group(
         master: group.master,
         isEligible: group.member(report.node)?.eligible,
         standbys: group.standbys.map(\.node),
         stopObstacle: group.stopObstacle,
+        successor: successor?.node,
+        missingOnSuccessor: successor?.missingAddresses,
         present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
         hasQuorum: group.safety == "quorum",
         isAnycast: group.isAnycast,

@@ -45,8 +45,7 @@ struct Preflight {
   /// The texts by node, without an entry for a host that cannot tell.
   private func introducedHazards() throws(RolloutError) -> [String: [String]] {
     let known = Set<String>(cluster.running.compactMap(\.daemon).flatMap(\.addresses.keys))
-    let wanted: [String] = target.settings.groups.flatMap(\.virtualAddresses).map { "\($0.address)" }
-    let new: [String] = wanted.filter { !known.contains($0) }
+    let new: [String] = target.addresses.filter { !known.contains($0) }
     var coming: [String: [HazardReport]] = [:]
     for host in hosts {
       coming[host.node] = try fleet.host(host.node).hazards(of: target.bytes(for: host), at: host.place, asking: new)

@@ -118,7 +118,7 @@ struct StepRunner {
     let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
     if step.action == .stop || step.action == .restart, !options.isForced {
       try wait(hint: "`baton status` says why; --force accepts the outage") { () throws(RolloutError) in
-        try daemons([step.node])[step.node]?.obstacleToLeaving
+        StopCheck(step: step).obstacle(in: try daemons(before.hosts.keys))
       }
     }
     let former: DaemonState? = try daemons([step.node])[step.node]

@@ -121,8 +121,8 @@ class Service:
         has_standby = self.wait(patience, lambda status: not alone(status))
         if not has_standby and not self.module.params["restart_without_standby"]:
             self.module.fail_json(
-                msg="%s was not restarted: no other host can take %s, or too few would vote, so its addresses would not "
-                "answer meanwhile. "
+                msg="%s was not restarted: no other host can take %s with all its addresses, or too few would vote, so "
+                "addresses would not answer meanwhile. "
                 "`baton status` says why. To restart all the same, set baton_restart_without_standby: true"
                 % (self.unit, ", ".join(alone(self.status() or before)))
             )

@@ -60,3 +60,4 @@
     mode: "06{{ '4' if baton_present_file.stat.rgrp | default(true) else '0' }}{{ '4' if baton_present_file.stat.roth | default(true) else '0' }}"
     # Ansible puts the new file into its user's home, where others than root could change it. That is about the place alone.
     validate: baton check --without-key %s
+  register: baton_written

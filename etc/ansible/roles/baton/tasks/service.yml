@@ -1,4 +1,17 @@
 ---
+# A master that has loaded a new VIP may restart only when its standby has that VIP too. The next task reports a refusal.
+- name: Reload all hosts before an upgrade restarts the first
+  ansible.builtin.command: baton reload
+  register: baton_reload
+  changed_when: baton_reload.rc == 0
+  failed_when: false
+  throttle: 1
+  when:
+    - baton_from_repository is changed or baton_from_file is changed
+    - baton_written is changed
+    - baton_status.rc == 0
+    - not baton_is_witness
+
 - name: Bring package, key and configuration into force, or leave the old configuration
   block:
     # One host at a time, because each one looks for a standby before it restarts. The module finds out by itself what is to

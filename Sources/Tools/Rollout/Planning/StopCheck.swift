@@ -1,0 +1,48 @@
+// The daemon judges a stop by its file on disk, but a step writes its file only after this check, and daemons before 0.4.0
+// ignore the VIPs that a successor lacks. So those are compared here.
+
+import Base
+import Control
+
+/// Decides whether a step may stop or restart its node. Pure.
+struct StopCheck {
+  let step: Step
+
+  /// Why VIPs would go down if the node stopped now; nil if none would.
+  func obstacle(in daemons: [String: DaemonState]) -> String? {
+    for (name, group) in (daemons[step.node]?.groups ?? [:]).sorted(by: { $0.key < $1.key }) {
+      switch group.stopObstacle {
+      case .noStandby: return "no other node can take \(name) from \(step.node)"
+      case .noMajority: return "\(name) has no majority without \(step.node)"
+      // Waiting would never reveal a foreign VRRP backup.
+      case .unknownStandby: continue
+      case .missingAddresses, nil:
+        guard group.master == step.node, let successor = group.successor,
+          let lost = lostAddresses(of: group, on: daemons[successor])
+        else { continue }
+        return printable("\(successor) would take \(name) from \(step.node), but its configuration lacks \(lost)")
+      }
+    }
+    return nil
+  }
+
+  /// - Parameter successor: Nil for a skipped host, of which only the master's report tells.
+  private func lostAddresses(of group: DaemonState.Group, on successor: DaemonState?) -> String? {
+    let staying: Set<String> = step.file.map { group.present.intersection($0.addresses) } ?? group.present
+    if let successor {
+      let lost: Set<String> = staying.subtracting(successor.addresses.keys)
+      return lost.isEmpty ? nil : listed(lost)
+    }
+    guard let missing = group.missingOnSuccessor else { return nil }
+    return staying.compactMap { IPAddress($0) }.contains { Self.mayInclude(missing, $0) } ? missing : nil
+  }
+
+  /// Reads a text such as `10.0.0.5, 10.0.0.8-10.0.0.9`. One that is cut short, or names no address, may mean any.
+  static func mayInclude(_ text: String, _ address: IPAddress) -> Bool {
+    text.split(separator: ", ").contains { (span: Substring) -> Bool in
+      let ends: [IPAddress] = span.split(separator: "-").compactMap { IPAddress(String($0)) }
+      guard !span.contains(" "), let first = ends.first, let last = ends.last else { return true }
+      return first <= address && address <= last
+    }
+  }
+}
