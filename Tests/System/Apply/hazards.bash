@@ -5,6 +5,7 @@ try_hazards() {
   try "hazard: a firewall on a stopped standby" refuses_firewall
   try "hazard: a misspelt interface" refuses_interface
   try "hazard: the client's address" refuses_address
+  try "VIP: a wrong digit" refuses_typo
   try "hazard: an interface without carrier" rolls_back_at_once
   # The VIP goes to the standby and back, and each move may cost the request that is under way.
   may_lose=4 try "VIP: removed by restarts" removes_by_restart
@@ -36,6 +37,21 @@ refuses_address() {
   ends_with 5 operate baton apply /srv/next.yaml
   has_said "is in use"
   operate baton apply /srv/next.yaml --force --dry-run
+  is_in_force alpha beta gamma
+}
+
+refuses_typo() {
+  vip=192.0.3.10 describe >"$LAB/alpha/root/srv/next.yaml"
+  ends_with 5 operate baton apply /srv/next.yaml
+  has_said "is in no network"
+  has_said "removes $vip"
+  operate baton apply /srv/next.yaml --force --dry-run
+  is_in_force alpha beta gamma
+  # Such a VIP may be added, and replaced by another.
+  edit "tcp: 127.0.0.1:80" 192.0.3.10
+  operate baton apply
+  edit "tcp: 127.0.0.1:80" 192.0.4.10
+  operate baton apply
   is_in_force alpha beta gamma
 }
 

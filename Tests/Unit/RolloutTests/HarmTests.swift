@@ -68,6 +68,30 @@ import Testing
     try cluster.apply(new)
   }
 
+  @Test func `a VIP in no network needs force only in place of one that is in a network`() throws {
+    let cluster = try FakeCluster(running: old)
+    for host in cluster.hosts {
+      for address in ["192.0.3.10", "192.0.4.10"] {
+        host.hazards[address] = .strayAddress(address: address, interface: "eth0")
+      }
+    }
+    let typo = old.replacing("192.0.2.10", with: "192.0.3.10")
+    let refusal = try failure { try cluster.apply(typo) }
+    #expect(refusal.details == ["alpha: 192.0.3.10", "beta: 192.0.3.10"] && cluster.changes == 0)
+    #expect(refusal.hint?.contains("removes 192.0.2.10") == true)
+    try cluster.apply(typo) { ($0.isForced, $0.isDryRun) = (true, true) }
+    // It is added, stays while the other goes, and is replaced by another of its kind.
+    try cluster.apply(old.replacing("on eth0", with: "on eth0, 192.0.3.10/24 on eth0"))
+    try cluster.apply(typo)
+    try cluster.apply(old.replacing("192.0.2.10", with: "192.0.4.10"))
+  }
+
+  @Test func `a VIP needs force to move to an interface without its network`() throws {
+    let cluster = try FakeCluster(running: old)
+    cluster["beta"].hazards = ["eth1": .strayAddress(address: "192.0.2.10", interface: "eth1")]
+    #expect(try failure { try cluster.apply(old.replacing("eth0", with: "eth1")) }.details == ["beta: eth1"])
+  }
+
   @Test func `the obstacles of all hosts are listed together`() throws {
     let cluster = try FakeCluster(running: nil)
     let text = configuration(witness: "gamma", group: "hooks: { master: /usr/local/bin/notify }")
@@ -105,10 +129,12 @@ import Testing
   @Test func `hazards keep their names between releases`() throws {
     let text = """
       [{"blockedPath":{"index":1,"peer":"beta"}}, {"unusableAddress":{"address":"192.0.2.10","interface":"eht0"}},
-       {"missingResource":{"name":"bgp"}}, {"takenAddress":{"address":"::1"}}]
+       {"missingResource":{"name":"bgp"}}, {"takenAddress":{"address":"::1"}},
+       {"strayAddress":{"address":"::2","interface":"eth0"}}]
       """
     let all: [Hazard] = [
       .blockedPath(index: 1, peer: "beta"), noInterface, .missingResource(name: "bgp"), .takenAddress(address: "::1"),
+      .strayAddress(address: "::2", interface: "eth0"),
     ]
     #expect(try JSONDecoder().decode([Hazard].self, from: Data(text.utf8)) == all)
   }

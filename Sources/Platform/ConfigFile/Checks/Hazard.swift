@@ -9,6 +9,8 @@ package enum Hazard: Hashable, Codable, Sendable {
   case blockedPath(index: Int, peer: String?)
   /// Clients would not reach a VIP on this host.
   case unusableAddress(address: String, interface: String)
+  /// A VIP is in no network of its interface, which may be intended.
+  case strayAddress(address: String, interface: String)
   /// A group cannot be served without this interface, port or session.
   case missingResource(name: String)
   /// Another host answers for a VIP.

@@ -116,12 +116,14 @@ struct HostAdvice {
       !group.routes.contains(where: { $0.value.reaches(address) })
     else { return }
     let clients = IPNetwork(of: address, prefixLength: virtual.value.prefixLength)
+    let hazard: Hazard = .strayAddress(address: "\(address)", interface: interface)
     if hasRoute == false {
       diagnostics.warning(
         at: virtual.position,
         "clients in \(quoted("\(clients)")) may get no answer: \(quoted(interface)) has no address there, and "
           + "`prefix-route` is off",
-        "leave `prefix-route` out, or add a route to them"
+        "leave `prefix-route` out, or add a route to them",
+        hazard: hazard
       )
       return
     }
@@ -137,7 +139,8 @@ struct HostAdvice {
       at: virtual.position,
       "\(quoted("\(address)")) is in no network of \(quoted(interface))"
         + (networks.isEmpty ? "" : ", which has \(alternatives(networks, "and"))"),
-      "check the address, or write `prefix-route: true` if its network is on that link"
+      "check the address, or write `prefix-route: true` if its network is on that link",
+      hazard: hazard
     )
   }
 

@@ -19,10 +19,26 @@ struct HazardRules {
     case .takenAddress: return true
     case .missingResource: return isPresent == false
     case .unusableAddress(let address, let interface): return !(isPresent ?? (daemon?.addresses[address] == interface))
+    case .strayAddress: return !replaced(by: hazard, on: node).isEmpty
     case .blockedPath(_, let peer):
       let peers: Set<String> = peer.map { [$0] } ?? target.names.subtracting([node])
       return peers.contains { isCut(node, from: $0, in: target, by: coming) && !wasCut(node, from: $0) }
     }
+  }
+
+  /// The VIPs in a network of their interface that a node gives up while it gains one in no network. That looks like a
+  /// typo, whereas merely adding such a VIP takes nothing from clients.
+  func replaced(by hazard: Hazard, on node: String) -> [String] {
+    guard case .strayAddress(let stray, let interface) = hazard, let old = cluster.hosts[node]?.daemon?.addresses,
+      old[stray] != interface
+    else { return [] }
+    let kept: Set<String> = Set(target.addresses).subtracting([stray])
+    // Any host's warning counts, since the master has a route to the network of each VIP that it holds.
+    let known = Set<Hazard>(present.values.joined())
+    return old.filter { (address: String, interface: String) -> Bool in
+      !kept.contains(address) && !known.contains(.strayAddress(address: address, interface: interface))
+        && !known.contains(.unusableAddress(address: address, interface: interface))
+    }.map(\.key)
   }
 
   private func wasCut(_ node: String, from peer: String) -> Bool {

@@ -15,7 +15,7 @@ struct Preflight {
 
   func check(_ rounds: [Round], isForced: Bool) throws(RolloutError) {
     let steps: [Step] = rounds.flatMap(\.steps).filter { $0.action != .stop }
-    let hazards: [String: [String]] = try introducedHazards()
+    let (hazards, replaced): ([String: [String]], Set<String>) = try introducedHazards()
     var refusing: [String] = []
     var obstacles: [String] = []
     for node in cluster.hosts.keys.sorted() {
@@ -34,16 +34,20 @@ struct Preflight {
     }
     guard !refusing.isEmpty else { return }
     let mayForce: Bool = !isForced && hazards.values.contains { !$0.isEmpty }
+    let risk: String =
+      replaced.isEmpty
+      ? "this risks two masters, a lost VIP or another host's address"
+      : printable("this change removes \(listed(replaced)), and clients may not reach the VIP that it adds")
     throw RolloutError(
       .invalid,
       "\(listed(refusing)) \(refusing.count == 1 ? "refuses" : "refuse") the file; nothing was changed",
       details: obstacles,
-      hint: mayForce ? "this risks two masters, a lost VIP or another host's address; --force accepts that" : nil
+      hint: mayForce ? "\(risk); --force accepts that" : nil
     )
   }
 
-  /// The texts by node, without an entry for a host that cannot tell.
-  private func introducedHazards() throws(RolloutError) -> [String: [String]] {
+  /// The texts by node, without an entry for a host that cannot tell, and the VIPs that a stray one replaces.
+  private func introducedHazards() throws(RolloutError) -> ([String: [String]], Set<String>) {
     let known = Set<String>(cluster.running.compactMap(\.daemon).flatMap(\.addresses.keys))
     let new: [String] = target.addresses.filter { !known.contains($0) }
     var coming: [String: [HazardReport]] = [:]
@@ -62,10 +66,12 @@ struct Preflight {
       present: present
     )
     var texts: [String: [String]] = [:]
+    var replaced: Set<String> = []
     for (node, reports) in coming {
+      replaced.formUnion(reports.flatMap { rules.replaced(by: $0.hazard, on: node) })
       texts[node] = reports.filter { rules.introduces($0.hazard, on: node) }.map { printable($0.text) }.uniqued()
     }
-    return texts
+    return (texts, replaced)
   }
 
   /// A host's first refusal, or else its warnings about the operator's file.
