@@ -10,6 +10,7 @@ try_hazards() {
   # The VIP goes to the standby and back, and each move may cost the request that is under way.
   may_lose=4 try "VIP: removed by restarts" removes_by_restart
   may_lose=4 try "VIP: the successor lacks one" keeps_address
+  may_lose=30 try "VIP: it keeps moving" stops_flapping
 }
 
 refuses_firewall() {
@@ -98,4 +99,24 @@ keeps_address() {
   needing_restart
   operate baton apply /srv/next.yaml --skip beta
   is_in_force alpha gamma
+}
+
+# A probe lowers the priority of whichever node has the VIP.
+stops_flapping() {
+  local host
+  for host in alpha beta; do
+    printf '#!/bin/sh\n! ip -o address | grep -qwF %s\n' "$vip" >"$LAB/$host/root/usr/local/bin/lacks-vip"
+    chmod 755 "$LAB/$host/root/usr/local/bin/lacks-vip"
+  done
+  describe "exec: [/usr/local/bin/lacks-vip], weight: -150" >"$LAB/alpha/root/srv/next.yaml"
+  ends_with 1 operate baton apply /srv/next.yaml
+  has_said "web keeps moving"
+  is_in_force alpha beta gamma
+  # Once that file is in force, the repair is not blamed for the moves.
+  for host in alpha beta; do
+    cp "$LAB/alpha/root/srv/next.yaml" "$(file_of "$host" baton.yaml)"
+    lab_on "$host" baton reload
+  done
+  trio
+  is_in_force alpha beta gamma
 }

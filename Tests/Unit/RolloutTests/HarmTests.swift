@@ -110,7 +110,7 @@ import Testing
       host.alterReport = { if $0.addresses.values.contains("eht0") { $0.groups["web"]?.lacking = 1 } }
     }
     #expect(try failure { try cluster.apply(misspelt) { $0.isForced = isForced } }.kind == .failed)
-    #expect(cluster.orders.contains("alpha reload") == isForced && cluster.now < .seconds(1))
+    #expect(cluster.orders.contains("alpha reload") == isForced && cluster.now < RolloutOptions().timeout / 4)
     try cluster.expectInForce(old)
   }
 

@@ -38,6 +38,10 @@ package struct DaemonState: Hashable, Sendable {
     var preempts: Bool = true
     /// The configured ones, by node.
     var priorities: [String: Int] = [:]
+    /// Rises by one with every change of master.
+    var term: UInt64 = 0
+    /// Whether this node's state has changed so recently that the group may still be moving.
+    var hasJustChanged: Bool = false
   }
 
   var cluster: String
@@ -94,7 +98,9 @@ extension DaemonState {
         lacking: group.member(report.node)?.lacking ?? 0,
         hasManualHandover: group.manualHandover != nil,
         preempts: group.preempt,
-        priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first }
+        priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first },
+        term: group.term,
+        hasJustChanged: report.time + .seconds(-30) < group.since
       )
       for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }
     }

@@ -48,6 +48,7 @@ struct StepRunner {
     var number: Int = 0
     var access = AccessGuard(self)
     if !isRollback { try access.adopt() }
+    let moves = try MoveGuard(self, steps: rounds.flatMap(\.steps))
     for (index, round) in rounds.enumerated() {
       for step in round.steps {
         number += 1
@@ -56,7 +57,9 @@ struct StepRunner {
         if isRollback {
           try perform(step)
         } else {
-          try access.attempt(step, isLast: number == total) { () throws(RolloutError) in try perform(step) }
+          try moves.attempt(step) { () throws(RolloutError) in
+            try access.attempt(step, isLast: number == total) { () throws(RolloutError) in try perform(step) }
+          }
         }
       }
       try settle(round) { RoundVerification(round: round, before: before).shortfall($0) }
@@ -84,7 +87,7 @@ struct StepRunner {
     }
   }
 
-  private func daemons(_ nodes: some Sequence<String>) throws(RolloutError) -> [String: DaemonState] {
+  func daemons(_ nodes: some Sequence<String>) throws(RolloutError) -> [String: DaemonState] {
     var found: [String: DaemonState] = [:]
     for node in nodes {
       guard let place = before.hosts[node]?.place else { continue }

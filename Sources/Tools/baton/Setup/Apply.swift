@@ -12,8 +12,8 @@ struct Apply: ParsableCommand {
     abstract: "Bring a configuration into force on all nodes, over ssh.",
     discussion: """
       Shows the difference and what will move, checks the file on every host, and then changes one host at a time, \
-      standbys first. New nodes get the key and are started; removed ones are stopped. If a step fails, the old file \
-      is put back everywhere. After an interruption, run it again.
+      standbys first. New nodes get the key and are started; removed ones are stopped. If a step fails, or a group \
+      keeps moving after it, the old file is put back everywhere. After an interruption, run it again.
 
       Needs ssh access to the other nodes as root, or as a user who may use sudo. A password for sudo is asked once.
       """

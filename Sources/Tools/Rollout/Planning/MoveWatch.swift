@@ -1,0 +1,53 @@
+// A hook or probe that fails only on the master passes every check of a step, and then moves its group back and forth. Such
+// a group shows in its term.
+
+import Health
+import Settings
+
+/// Counts the moves of groups, and decides how long to wait for more. Pure.
+struct MoveWatch {
+  private struct Count {
+    /// How long the group's probes may take to cause a move.
+    let reaction: Duration
+    var term: UInt64?
+    var moves: UInt64 = 0
+    var lastMove: Duration = .zero
+  }
+
+  private var counts: [String: Count] = [:]
+
+  /// A step may move a group once, and a single fault moves it away and back.
+  static let limit: UInt64 = 3
+  private static let margin: Duration = .seconds(1)
+  private static let longestReaction: Duration = .seconds(10)
+
+  /// - Parameters:
+  ///   - former: The settings before a step. The probes of a group that the step has not changed are not waited for.
+  ///   - excused: The groups that are not watched.
+  init(_ settings: ClusterSettings, after former: ClusterSettings? = nil, except excused: Set<String> = []) {
+    let unchanged = Set<GroupSettings>(former?.groups ?? [])
+    for group in settings.groups where !group.delivery.isAnycast && !excused.contains(group.name) {
+      let times: [Duration] = group.probes.map { $0.interval * max($0.fall, $0.rise) + $0.debounce }
+      let slowest: Duration = unchanged.contains(group) ? .zero : times.max() ?? .zero
+      counts[group.name] = Count(reaction: min(slowest + Self.margin, Self.longestReaction))
+    }
+  }
+
+  /// - Parameter time: Counts from the end of the step.
+  mutating func note(_ daemons: [String: DaemonState], at time: Duration) {
+    for (name, var count) in counts {
+      guard let term = daemons.values.compactMap({ $0.groups[name]?.term }).max() else { continue }
+      if let last = count.term, term > last { (count.moves, count.lastMove) = (count.moves + term - last, time) }
+      count.term = max(term, count.term ?? 0)
+      counts[name] = count
+    }
+  }
+
+  /// The groups that keep moving.
+  var flapping: Set<String> { Set(counts.filter { $0.value.moves >= Self.limit }.keys) }
+
+  /// Whether all other groups have come to rest. Each move lengthens the wait, since damping may delay the next one.
+  func isOver(at time: Duration) -> Bool {
+    counts.values.allSatisfy { $0.moves >= Self.limit || time >= $0.lastMove + $0.reaction * (Int($0.moves) + 1) }
+  }
+}
