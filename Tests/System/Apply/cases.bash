@@ -15,6 +15,8 @@ try_changes() {
 
 try_obstacles() {
   try "sudo wants a password, without a terminal" refuses_password
+  try "hint: sudo wants a tty" names_requiretty
+  try "hint: a probe needs root" names_user
   try "one host refuses the file" refuses_file
   # The VIP goes to the standby and back, and each move may cost the request that is under way.
   may_lose=2 try "the new probe fails on the master" rolls_back
@@ -118,6 +120,25 @@ refuses_password() {
   ends_with 1 operate setsid --wait runuser -u admin -- baton apply /srv/next.yaml
   has_said "cannot run bash as root on gamma"
   is_in_force alpha beta gamma
+}
+
+names_requiretty() {
+  echo "Defaults requiretty" >"$LAB/gamma/root/etc/sudoers.d/tty"
+  trap 'rm "$LAB/gamma/root/etc/sudoers.d/tty"' EXIT
+  describe >"$LAB/alpha/root/srv/next.yaml"
+  ends_with 1 operate runuser -u admin -- baton apply /srv/next.yaml
+  has_said 'Defaults:admin !requiretty'
+  echo 'Defaults:admin !requiretty' >>"$LAB/gamma/root/etc/sudoers.d/tty"
+  operate runuser -u admin -- baton apply /srv/next.yaml
+}
+
+names_user() {
+  describe 'exec: [/bin/kill, -s, "0", "1"]' >"$LAB/alpha/root/srv/next.yaml"
+  ends_with 1 operate baton apply /srv/next.yaml
+  has_said "user: root"
+  fails has_said --force
+  edit 'exec: [/bin/kill, -s, "0", "1"], user: root'
+  operate baton apply
 }
 
 # The master, which comes last, lacks the probe's program.

@@ -68,6 +68,18 @@ import Testing
     try cluster.expectInForce(new)
   }
 
+  @Test(arguments: [
+    ("exec: [/usr/bin/killall, -0, haproxy]", true, false), ("exec: [/usr/bin/check]", true, true),
+    ("exec: [/usr/bin/killall, -0, haproxy], user: root", false, true), ("tcp: 127.0.0.1:81", false, true),
+  ])
+  func `a failing probe names its remedy`(probe: String, namesRoot: Bool, namesForce: Bool) throws {
+    let cluster = try FakeCluster(running: configuration())
+    for host in cluster.hosts { for path in ["/usr/bin/killall", "/usr/bin/check"] { host.put([], at: path) } }
+    cluster["beta"].failingProbes = probe
+    let hint = try #require(try failure { try cluster.apply(configuration(probe: probe)) }.hint)
+    #expect(hint.contains("`user: root`") == namesRoot && hint.contains("--force") == namesForce)
+  }
+
   @Test func `the old witness returns when its successor does not start`() throws {
     let cluster = try FakeCluster(running: old)
     cluster["delta"].refusedByDaemon = "shop"

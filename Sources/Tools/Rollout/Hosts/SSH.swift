@@ -63,6 +63,14 @@ package struct SSH {
     ChildProcess.output(of: ["ssh", "-T", "-G"] + destination).split(separator: "\n").map(String.init)
   }
 
+  /// Files travel on the shell's standard input, so it never has a terminal, even if the operator has one.
+  static func remedy(forSudo session: ShellSession, on node: String) -> String {
+    guard printableLines(session.preamble).contains(where: { $0.contains("must have a tty") }) else {
+      return "log in as root (--user root), or as a user who may use sudo; a password for sudo needs a terminal"
+    }
+    return "set `Defaults:\(session.user ?? "USER") !requiretty` with visudo on \(node)"
+  }
+
   private func open(_ command: [String], node: String, way: String) throws(RolloutError) -> any RemoteHost {
     let session: ShellSession
     do throws(SystemError) {
@@ -79,7 +87,7 @@ package struct SSH {
           .failed,
           "cannot run bash as root on \(node) \(way)",
           details: printableLines(session.preamble),
-          hint: "log in as root (--user root), or as a user who may use sudo; a password for sudo needs a terminal"
+          hint: Self.remedy(forSudo: session, on: node)
         )
       }
       throw RolloutError(

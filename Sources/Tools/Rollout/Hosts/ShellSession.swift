@@ -18,12 +18,15 @@ package final class ShellSession {
   /// The host's address at which sshd has accepted the connection.
   private(set) var serverAddress: IPAddress?
   private(set) var clientAddress: IPAddress?
+  /// The account that has logged in, before sudo.
+  private(set) var user: String?
 
   /// How long the shell outlives a connection that has fallen silent, in seconds. With it ends its lock.
   static let idleTimeout: Int = 30
   private static let replyMark: String = "baton-reply"
   private static let readyMark: String = "baton-ready"
   private static let connectionMark: String = "baton-connection"
+  private static let userMark: String = "baton-user"
   private static let passwordPrompt: String = "baton-password:"
   /// Twice the largest configuration, encoded.
   private static let longestReply: Int = 64 << 20
@@ -40,11 +43,13 @@ package final class ShellSession {
     ].joined(separator: "; ")
   }
 
-  /// A script for sh that runs `$0` in bash as root. It is quoted like `loop`.
+  /// A script for sh that runs `$0` in bash as root. It is quoted like `loop`. The locale keeps sudo's refusals
+  /// recognisable.
   static func becomeRoot(mayAsk: Bool) -> String {
     let sudo: String = mayAsk ? "sudo -S -p \(passwordPrompt)" : "sudo -n"
     return [
-      "echo", "echo \(connectionMark) $SSH_CONNECTION", #"test "$(id -u)" = 0 || set -- \#(sudo)"#,
+      "export LC_ALL=C", "echo", "echo \(connectionMark) $SSH_CONNECTION", "echo \(userMark) $(id -un)",
+      #"test "$(id -u)" = 0 || set -- \#(sudo)"#,
       #"exec "$@" bash --norc -c "$0" 2>&1"#,
     ].joined(separator: "; ")
   }
@@ -97,6 +102,8 @@ package final class ShellSession {
       } else if words.first == Self.connectionMark[...] {
         clientAddress = words.count == 5 ? IPAddress(String(words[1].prefix { $0 != "%" }))?.unmapped : nil
         serverAddress = words.count == 5 ? IPAddress(String(words[3].prefix { $0 != "%" }))?.unmapped : nil
+      } else if words.first == Self.userMark[...] {
+        user = words.count == 2 ? printable(words[1]) : nil
       } else {
         preamble += line.prefix(200) + [UInt8(ascii: "\n")]
       }

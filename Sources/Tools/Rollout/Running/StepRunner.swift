@@ -1,6 +1,8 @@
 // Carries out a plan, and waits after each step until the daemons confirm it. Nothing is decided here.
 
 import Base
+import Health
+import Settings
 
 /// What the operator has asked of a run.
 package struct RolloutOptions: Sendable {
@@ -208,7 +210,9 @@ struct StepRunner {
       }
       guard answer.isSuccess else {
         let message: String = "probe \(probe.name) of \(probe.group) fails on \(step.node)"
-        throw RolloutError(.failed, message, details: answer.lines, hint: "if that is as it should be, pass --force")
+        let kind: ProbeSpecification.Kind? = step.file?.settings.groups.first { $0.name == probe.group }?
+          .probes.first { $0.name == probe.name }?.kind
+        throw RolloutError(.failed, message, details: answer.lines, hint: remedy(forProbe: kind, said: answer.lines))
       }
     }
     try watch(Set(before.hosts.keys), started: step.action == .start ? step.node : nil) {
