@@ -40,6 +40,18 @@ import Testing
     try cluster.expectInForce(new)
   }
 
+  @Test(arguments: [false, true])
+  func `an edit that the fingerprint omits is found by the daemon, or else by its time`(isOld: Bool) throws {
+    let cluster = try FakeCluster(running: configuration())
+    let text: String = configuration(top: "control: { group: daemon }")
+    cluster.edit(text)
+    cluster["alpha"].isOld = isOld
+    // As after the clock was set back, the daemon seems to have loaded the file since.
+    if !isOld { cluster["alpha"].alterReport = { [unowned cluster] in $0.loaded = cluster.tick() } }
+    try cluster.apply()
+    try cluster.expectInForce(text)
+  }
+
   @Test func `no node joins while a skipped one runs`() throws {
     let cluster = try FakeCluster(running: configuration())
     cluster["alpha"].isUp = false

@@ -233,6 +233,11 @@ final class FakeHost: RemoteHost {
     return isOld ? nil : own + taken
   }
 
+  func unappliedFiles(at place: Place) -> [String] {
+    guard let running, let bytes = files[place.path]?.bytes else { return [] }
+    return (try? cluster.file(bytes))?.hasSameSettings(as: running.file) == true ? [] : [place.path]
+  }
+
   func probe(_ name: String, of group: String, at place: Place) -> HostAnswer {
     HostAnswer(isSuccess: !has(failingProbes, running?.file.bytes ?? []))
   }
@@ -275,7 +280,8 @@ final class FakeHost: RemoteHost {
       fingerprint: own.file.fingerprint,
       loaded: own.loaded,
       peers: [:],
-      groups: [:]
+      groups: [:],
+      configurationFile: isOld ? nil : own.place.path
     )
     for node in own.file.settings.nodes where node.name != own.node {
       let peer: FakeDaemon? = heard.first { $0.node == node.name }

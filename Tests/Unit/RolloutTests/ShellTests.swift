@@ -33,6 +33,13 @@ import Testing
     #expect(throws: RolloutError.self) { try host.write(bytes, to: path + "/below", access: .rootOnly) }
   }
 
+  @Test func `a file's time has milliseconds`() throws {
+    let written = try ShellHost(node: "alpha", try session()).write([1], to: directory + "/file", access: .rootOnly)
+    var status = stat()
+    #expect(stat(directory + "/file", &status) == 0)
+    #expect(written.changed.milliseconds == Int64(status.st_ctim.tv_sec * 1000 + status.st_ctim.tv_nsec / 1_000_000))
+  }
+
   @Test func `a file keeps its mode, and a link its target`() throws {
     let host = ShellHost(node: "alpha", try session())
     _ = try host.write([1], to: directory + "/file", access: .rootOnly)

@@ -31,6 +31,8 @@ package protocol RemoteHost: AnyObject {
 
   /// Nil if none runs there.
   func daemon(at place: Place) throws(RolloutError) -> DaemonState?
+  /// Has the daemon compare its files with what it runs, and returns the paths of those that differ. Needs 0.2.0.
+  func unappliedFiles(at place: Place) throws(RolloutError) -> [String]
   /// Has the daemon try a probe once.
   func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer
   /// Has a group handed over to this host's node.

@@ -13,7 +13,7 @@ package struct SSH {
   /// Runs its first argument in bash, as root. Without a terminal sudo must not ask: PAM may count that as a failed login.
   private static let becomeRoot: String = ShellSession.becomeRoot(mayAsk: SudoPassword.hasTerminal)
   /// The packages of the other programs that a host needs.
-  private static let packages: [String: String] = ["systemctl": "systemd", "flock": "util-linux"]
+  private static let packages: [String: String] = ["systemctl": "systemd", "flock": "util-linux", "find": "findutils"]
   /// Settings that tell whether ~/.ssh/config has an entry for a name.
   private static let hostSettings: [String] = ["user", "port", "identityfile", "proxyjump", "proxycommand"]
   /// Without these, a host that is off or a path that fails would be waited for without end.
@@ -79,7 +79,9 @@ package struct SSH {
       throw RolloutError(.failed, "cannot reach \(node): \(error)", hint: "install the OpenSSH client")
     }
     guard session.begin(password: { password.answer(for: node, wasRefused: $0) }),
-      let tools = session.run("for tool in baton systemctl flock; do type $tool >/dev/null 2>&1 || echo $tool; done")
+      let tools = session.run(
+        "for tool in baton systemctl flock find; do type $tool >/dev/null 2>&1 || echo $tool; done"
+      )
     else {
       // ssh(1) ends with 255 for its own failures, and has said why.
       guard session.end() == .exited(255) else {

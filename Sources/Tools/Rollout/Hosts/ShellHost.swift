@@ -1,4 +1,4 @@
-// A host's requests as lines of bash. They use coreutils, systemctl, and need no more of `baton` than 0.1.0 has.
+// A host's requests as lines of bash. They use coreutils, find and systemctl, and need no more of `baton` than 0.1.0 has.
 
 import Base
 import ConfigFile
@@ -56,11 +56,14 @@ final class ShellHost: RemoteHost {
 
   // MARK: Files
 
-  private static let printChangeTime: String = #"stat -L -c %.3Z -- "$1""#
+  /// Some implementations of stat(1) print only whole seconds. The path is absolute.
+  private static let printChangeTime: String = #"find -L "$1" -maxdepth 0 -printf '%C@\n'"#
 
-  /// Reads a line such as `1700000000.123`.
+  /// Reads a line such as `1700000000.1234567890`.
   private static func time(_ line: some Collection<UInt8>) -> Timestamp? {
-    Int64(String(decoding: line.filter { $0 != UInt8(ascii: ".") }, as: UTF8.self)).map(Timestamp.init(milliseconds:))
+    let parts: [Substring] = String(decoding: line, as: UTF8.self).split(separator: ".")
+    guard parts.count == 2, parts[1].count >= 3 else { return nil }
+    return Int64(String(parts[0]) + parts[1].prefix(3)).map(Timestamp.init(milliseconds:))
   }
 
   func read(_ path: String) throws(RolloutError) -> HostFile? {
@@ -172,6 +175,15 @@ final class ShellHost: RemoteHost {
     return DaemonState(report, events: records)
   }
 
+  func unappliedFiles(at place: Place) throws(RolloutError) -> [String] {
+    let output: [UInt8] = try run(
+      [#"baton reload --check --json --runtime-directory "$1" 2>/dev/null"#],
+      [place.runtimeDirectory]
+    ).output
+    // After a downgrade, the host's `baton` may be too old to ask.
+    return (try? JSONDecoder().decode(ReloadReport.self, from: Data(output)))?.refusals.map(\.path) ?? []
+  }
+
   func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer {
     try answer([#"baton probe --runtime-directory "$1" -- "$2""#], [place.runtimeDirectory, "\(group)/\(name)"])
   }
@@ -210,7 +222,7 @@ final class ShellHost: RemoteHost {
   }
 
   func log(at place: Place) throws(RolloutError) -> [String] {
-    let since: String = #"--since "@$(stat -c %.6Y "$lock")""#
+    let since: String = #"--since "@$(find "$lock" -printf %T@)""#
     return try answer([#"journalctl --quiet --no-pager --output cat --lines 8 --unit "$1" \#(since)"#], [place.unit])
       .lines
   }

@@ -53,6 +53,8 @@ package struct DaemonState: Hashable, Sendable {
   var groups: [String: Group]
   /// Whether it says that the file on disk takes a restart.
   var needsRestart: Bool = false
+  /// The path of its configuration; nil from 0.1.0, which cannot compare its files either.
+  var configurationFile: String?
   var version: String = "\(Version.current)"
   /// Its BGP sessions, by their peers.
   var sessions: [String: BGPSessionReport] = [:]
@@ -71,7 +73,7 @@ extension DaemonState {
     // The others are warnings.
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     (peers, groups) = ([:], [:])
-    version = report.version
+    (version, configurationFile) = (report.version, report.configurationFile)
     needsRestart = report.unappliedFile?.cause == .needsRestart
     for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
     for other in report.nodes where !other.isHere {

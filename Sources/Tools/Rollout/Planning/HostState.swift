@@ -84,6 +84,8 @@ struct HostState: Sendable {
   var canReload: Bool = true
   /// Nil unless the node runs.
   var daemon: DaemonState?
+  /// The files that the daemon says it does not run.
+  var unapplied: [String] = []
   var disk: StoredConfiguration?
   var record: StoredConfiguration?
   /// The key files that any of the configurations names, by their paths.
@@ -94,9 +96,11 @@ struct HostState: Sendable {
   /// Whether the daemon has read its files since this one was written.
   func hasLoaded(_ file: HostFile) -> Bool { daemon.map { file.changed <= $0.loaded } ?? false }
 
-  /// Whether the file on disk is the one in force.
+  /// Whether the file on disk is the one in force. The time still counts, because the daemon overlooks a changed comment,
+  /// and one of 0.1.0 gives no verdict.
   var isCurrent: Bool {
-    disk.map { hasLoaded($0.file) && $0.content?.fingerprint == daemon?.fingerprint } ?? false
+    guard let disk, let daemon, !unapplied.contains(where: { $0 == daemon.configurationFile }) else { return false }
+    return hasLoaded(disk.file) && disk.content?.fingerprint == daemon.fingerprint
   }
 
   /// The file in force, if this host alone proves which it is.

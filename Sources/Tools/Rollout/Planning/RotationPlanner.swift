@@ -104,6 +104,6 @@ struct RotationPlanner {
   private func roundsDone(on host: HostState, of new: SharedKey) -> Int {
     guard let stored = host.keys(of: file) else { return 0 }
     let written: Int = Self.rounds(in: stored, of: new)
-    return host.daemon == nil || host.hasLoaded(stored.file) ? written : written - 1
+    return host.daemon == nil || host.unapplied.isEmpty && host.hasLoaded(stored.file) ? written : written - 1
   }
 }

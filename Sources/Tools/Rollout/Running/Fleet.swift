@@ -143,6 +143,7 @@ private struct HostSurvey {
     state.daemon = isOwn(daemon) ? daemon : nil
     if isWitness { state.canReload = try host.canReload(place) }
     state.disk = try host.read(place.path).map(StoredConfiguration.init)
+    if state.daemon?.configurationFile != nil { state.unapplied = try host.unappliedFiles(at: place) }
     state.record = try host.read(place.recordPath).map(StoredConfiguration.init)
     state.foreignKeyPaths = isWitness ? foreignKeyPaths : []
     // A host that has left may serve another cluster by now.
