@@ -31,7 +31,7 @@ extension ConfigurationReport {
     }
     lines += failoverLines
     if let advice = TimeoutAdvice(settings) {
-      lines += ["Hiccups     \(advice.problem)", "            \(advice.remedy)"]
+      lines += ["Hiccups     \(advice.problem)"] + advice.remedies.map { "            " + $0 }
     }
     lines += lease.lines
     lines += safetyLines

@@ -7,7 +7,8 @@ import Settings
 /// What `baton check` and `baton diagnose` say of groups that a short stall moves for good.
 package struct TimeoutAdvice {
   package let problem: String
-  package let remedy: String
+  /// The timeout, and ride-through where that is the alternative.
+  package let remedies: [String]
 
   /// Longer than the freeze of a virtual machine's snapshot, and about what keepalived waits.
   package static let usual: Duration = .seconds(3)
@@ -22,9 +23,20 @@ package struct TimeoutAdvice {
     problem =
       "ride-through is off for \(abridged(exposed, to: Self.mostNamed)): "
       + "on a calm host, a stall of \(settings.timing.lease.readable) causes a failover"
-    remedy =
+    let remedy: String =
       "with `heartbeat: { timeout: \(DurationText.format(timeout)) }` a shorter hiccup moves nothing, "
       + "and a host's death takes that long to detect"
+    remedies = [remedy] + [Self.alternative(for: settings)].compactMap(\.self)
+  }
+
+  /// The advice for groups with hooks that could ride through a hiccup instead; nil if there is no such group.
+  package static func alternative(for settings: ClusterSettings) -> String? {
+    let names: [String] = settings.groups.filter {
+      $0.rideThrough == .zero && !$0.hooks.isEmpty && $0.obstacleToRideThrough(isGated: settings.isGated) == nil
+    }.map(\.name)
+    guard !names.isEmpty else { return nil }
+    return "if the hooks of \(abridged(names, to: mostNamed)) are harmless to repeat, "
+      + "`ride-through: \(DurationText.format(GroupSettings.defaultRideThrough))` keeps connections without a longer timeout"
   }
 
   package static func timeout(for settings: ClusterSettings) -> Duration {

@@ -66,7 +66,8 @@ struct Diagnose: ParsableCommand {
         diagnosis.takeLateness(
           status,
           usual: TimeoutAdvice.timeout(for: own.settings),
-          adapts: own.settings.timeout == nil
+          adapts: own.settings.timeout == nil,
+          alternative: TimeoutAdvice.alternative(for: own.settings)
         )
       }
       for path in compare {

@@ -74,7 +74,7 @@ struct Diagnosis {
       add(.warning, warning.message, warning.suggestion)
     }
     if let advice = TimeoutAdvice(configuration.settings) {
-      add(.warning, advice.problem, "\(advice.remedy); \(Self.fixedTimeout)")
+      add(.warning, advice.problem, (advice.remedies + [Self.fixedTimeout]).joined(separator: "; "))
     }
   }
 
@@ -89,7 +89,9 @@ struct Diagnosis {
   /// - Parameters:
   ///   - usual: The timeout that suits the configuration.
   ///   - adapts: Whether the configuration sets no timeout.
-  mutating func takeLateness(_ status: StatusReport, usual: Duration, adapts: Bool = false) {
+  ///   - alternative: The advice for groups that need no longer timeout.
+  mutating func takeLateness(_ status: StatusReport, usual: Duration, adapts: Bool = false, alternative: String? = nil)
+  {
     for node in status.nodes {
       guard let lateness = node.lateness else { continue }
       let worst: Duration = .milliseconds(lateness.worstMilliseconds)
@@ -102,7 +104,8 @@ struct Diagnosis {
       let remedy: String =
         usual > worst && usual > tolerated * 2
         ? "set `heartbeat: { timeout: \(DurationText.format(usual)) }`" : "set a longer `heartbeat.timeout`"
-      let advice: String = "\(remedy), or find what stalls that host" + (adapts ? "; \(Self.fixedTimeout)" : "")
+      let notes: [String] = [adapts ? Self.fixedTimeout : nil, alternative].compactMap { $0 }
+      let advice: String = (["\(remedy), or find what stalls that host"] + notes).joined(separator: "; ")
       add(.warning, "\(text); \(tolerated.readable) can cost it the lease", advice)
     }
   }

@@ -47,6 +47,13 @@ private let vrrp = ", protocol: vrrp, virtual-router: 51"
     #expect(try TimeoutAdvice(read(keys, top: "heartbeat: { timeout: 1s }").settings) == nil)
   }
 
+  @Test(arguments: [("", true), (", preempt: false", true), (vrrp, false), (", direct-return: true", false)])
+  func `hooks get ride-through as the alternative wherever it is accepted`(keys: String, isNamed: Bool) throws {
+    let lines = ConfigurationReport(try read(keys + ", hooks: { master: /bin/true }")).lines
+    #expect(lines.contains { $0.contains("heartbeat: { timeout:") })
+    #expect(lines.contains { $0.contains("harmless to repeat, `ride-through: 3s`") } == isNamed)
+  }
+
   @Test(arguments: [
     (vrrp, "", "VRRP has no handover"), ("", "gate: off", "needs nf_tables"),
     (", direct-return: true", "", "real servers"),
