@@ -43,12 +43,37 @@ private func `a check that stopped keepalived fails instead`(stop: String) throw
     ("if ! pidof nginx; then\n  service keepalived stop\nfi", "fails over by stopping keepalived"),
     ("pidof nginx || kill `cat /run/keepalived.pid`", "fails over by stopping keepalived"),
     ("systemctl is-active keepalived", "looks for keepalived"),
-    ("# pkill keepalived\npidof nginx || logger 'stop keepalived'", nil),
+    ("# pkill keepalived\npidof nginx || logger 'stop keepalived'", "mentions keepalived (lines 1, 2)"),
+    ("import os\nos.system(\"systemctl stop keepalived\")", "stopping keepalived (line 2)"),
+    ("subprocess.run(['docker', 'stop', 'keepalived'])", "stopping keepalived"),
+    ("UNIT=Keepalived\r\nmonit stop $UNIT", "mentions keepalived (line 1)"),
+    ("\u{7f}ELF\0keepalived", nil), ("pidof nginx", nil),
   ] as [(String, String?)]
 )
 private func `a script beside the file is read`(text: String, remark: String?) throws {
   let pair = try ImportedPair(script: "/etc/keepalived/up.sh", scripts: ["lb1/up.sh": text, "lb2/up.sh": text])
   #expect(remark.map(pair.says) ?? pair.remarks.isEmpty)
+}
+
+@Test(arguments: [
+  ("/usr/bin/watch", "lb1/watch"), ("/usr/bin/watch", "/usr/bin/watch"), ("watch", "/usr/local/bin/watch"),
+  ("/usr/bin/python3.11 /opt/watch", "lb1/watch"), ("/usr/bin/timeout 2 /opt/watch", "/opt/watch"),
+  ("/etc/keepalived/bin/watch", "lb1/bin/watch"), ("/bin/true && /opt/watch", "/opt/watch"),
+  ("/opt/outer", "/opt/watch"),
+])
+private func `a script is read wherever it lies and however it is started`(command: String, path: String) throws {
+  let scripts = [path: "#!/bin/sh\nmonit stop keepalived; /opt/outer", "/opt/outer": "#!/bin/sh\n. /opt/watch"]
+  #expect(try ImportedPair(script: command, scripts: scripts).says("watch` mentions keepalived (line 2)"))
+  #expect(try ImportedPair("notify_fault \"\(command)\"", scripts: scripts).says("watch` mentions keepalived"))
+}
+
+@Test(arguments: [
+  ("/usr/bin/monit stop keepalived", true), ("/etc/init.d/keepalived status", true), ("/opt/keepalived.sh", false),
+  ("/bin/grep -q up /etc/keepalived/state", false), ("/bin/grep -q up /run/state", false),
+])
+private func `a command mentions keepalived by more than a file name`(command: String, isReported: Bool) throws {
+  let pair = try ImportedPair(script: command, scripts: ["/opt/keepalived.sh": "true", "/run/state": "keepalived"])
+  #expect(pair.says("keepalived") == isReported)
 }
 
 @Test func `a script that is not at hand is named`() throws {

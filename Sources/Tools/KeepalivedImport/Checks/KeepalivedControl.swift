@@ -2,7 +2,7 @@
 
 import Base
 
-/// Finds commands that stop keepalived or depend on it.
+/// Finds commands and scripts that stop keepalived, depend on it or mention it.
 enum KeepalivedControl {
   static let adviceForHooks: String = "add a probe for the service to the group, which moves the VIP when it fails"
   private static let adviceForChecks: String = "let it `exit 1` there instead, and give its probe no `weight`"
@@ -22,7 +22,7 @@ enum KeepalivedControl {
   }
 
   /// What the programs of a host do with keepalived, as far as their text can be read.
-  static func findings(in file: HostFile, readScript: (String) -> String?) -> [Finding] {
+  static func findings(in file: HostFile, readScript: @escaping (String) -> String?) -> [Finding] {
     let trackers: [Tracker] = file.instances.flatMap(\.trackers) + file.syncGroups.flatMap(\.trackers)
     let tracked = Set<String>(trackers.filter { $0.kind == .script }.map(\.name))
     let members: [VirtualServer.Member] = file.virtualServers.flatMap(\.members)
@@ -33,14 +33,14 @@ enum KeepalivedControl {
     for program in notifications.flatMap({ $0.programs.values.sorted { $0.place.line < $1.place.line } }) {
       uses.append(Use(command: program.command, place: program.place))
     }
-    for program in members.compactMap({ $0.programs["server-down"] }) {
-      uses.append(Use(command: program.command, place: program.place, isSuspect: true))
+    for (event, program) in members.flatMap({ $0.programs.sorted { $0.key < $1.key } }) {
+      uses.append(Use(command: program.command, place: program.place, isSuspect: event == "server-down"))
     }
     for check in members.flatMap(\.checks) where check.kind == .program {
       uses.append(Use(command: ShellLine(check.command).command, place: check.place))
     }
-    let folder: String = SourceFile(path: file.path, text: "").directory
-    return uses.compactMap { finding(about: $0, folder: folder.isEmpty ? "." : folder, readScript) }
+    var reader = ScriptReader(folder: SourceFile(path: file.path, text: "").directory, read: readScript)
+    return uses.flatMap { findings(about: $0, &reader) }
   }
 
   private struct Use {
@@ -51,50 +51,49 @@ enum KeepalivedControl {
     var isSuspect: Bool = false
   }
 
-  private static func finding(about use: Use, folder: String, _ readScript: (String) -> String?) -> Finding? {
-    let own: [[String]] = [use.command] + use.command.filter { $0.contains(" ") }.flatMap(commands)
-    let scripts: [String] = own.flatMap { words in
-      words.indices.filter { isScript(at: $0, in: words) }.map { words[$0] }
-    }
-    let texts: [String?] = scripts.map { path in
-      // The hosts' files were copied here, and their scripts perhaps with them.
-      let inside: String = path.hasPrefix("/etc/keepalived/") ? String(path.dropFirst(16)) : ShellLine.name(of: path)
-      return readScript(folder + "/" + inside) ?? readScript(path)
-    }
-    let all: [[String]] = own + texts.compactMap(\.self).flatMap(commands)
-    let subject: String = scripts.first.map(quoted) ?? "this command"
+  private static func findings(about use: Use, _ reader: inout ScriptReader) -> [Finding] {
+    let (scripts, isIncomplete): ([ScriptReader.Script], Bool) = reader.scripts(runBy: use.command)
+    // The name of a script or of a file beside keepalived.conf says nothing about what the command does.
+    let line: String = use.command.joined(separator: " ").split(separator: " ").filter { word in
+      !word.contains(ScriptReader.keepalivedFolder) && !word.hasSuffix(".sh") && !word.hasSuffix(".py")
+        && !scripts.contains { $0.path == word && !$0.path.contains("/init.d/") }
+    }.joined(separator: " ")
+    var found: [Finding] = [finding(in: line, of: nil, use)].compactMap(\.self)
+    found += scripts.compactMap { finding(in: $0.text, of: $0.path, use) }
+    guard use.isSuspect, isIncomplete else { return found }
+    let text: String =
+      "the script was not found here; if it fails over by stopping keepalived, that causes no failover under Baton"
+    let advice: String = "copy it beside the host's keepalived.conf and import again, or look yourself"
+    return found + [Finding(.warning, at: use.place, text, advice: advice)]
+  }
+
+  /// - Parameter script: The path of the script that has this text; nil for the command itself.
+  private static func finding(in text: String, of script: String?, _ use: Use) -> Finding? {
+    let lines: [Substring] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    let mentions: [Int] = lines.indices.filter { lines[$0].lowercased().contains("keepalived") }
+    guard !mentions.isEmpty else { return nil }
+    let all: [[String]] = mentions.flatMap { commands(in: lines[$0]) }
+    let subject: String = script.map(quoted) ?? "this command"
+    // The lines are not quoted, because they may contain passwords.
+    let numbers: String = abridged(mentions.map { "\($0 + 1)" }, to: 5)
+    let place: String = script == nil ? "" : " (\(mentions.count == 1 ? "line" : "lines") \(numbers))"
     if all.contains(where: stops) {
-      let text: String = "\(subject) fails over by stopping keepalived, which causes no failover under Baton"
+      let text: String = "\(subject) fails over by stopping keepalived\(place), which causes no failover under Baton"
       return Finding(.decision, at: use.place, text, advice: use.isCheck ? adviceForChecks : adviceForHooks)
     }
     if all.contains(where: controls) {
-      let text: String = "\(subject) looks for keepalived or controls it, and keepalived will not run"
+      let text: String = "\(subject) looks for keepalived or controls it\(place), and keepalived will not run"
       return Finding(.decision, at: use.place, text, advice: "remove that part; `baton status` tells the state")
     }
-    guard use.isSuspect, texts.contains(nil) else { return nil }
-    return Finding(
-      .warning,
-      at: use.place,
-      "the script was not found here; if it fails over by stopping keepalived, that causes no failover under Baton",
-      advice: "copy it beside the host's keepalived.conf and import again, or look yourself"
-    )
+    let advice: String = "check that it works without keepalived; stopping keepalived causes no failover under Baton"
+    return Finding(.warning, at: use.place, "\(subject) mentions keepalived\(place)", advice: advice)
   }
 
-  /// The program or what an interpreter is given, unless the distribution has installed it.
-  private static func isScript(at index: Int, in words: [String]) -> Bool {
-    let path: String = words[index]
-    guard path.hasPrefix("/"), !path.contains(" ") else { return false }
-    if path.hasSuffix(".sh") || path.hasSuffix(".py") { return true }
-    let isRun: Bool = index == 0 || ["sh", "bash", "sudo"].contains(ShellLine.name(of: words[index - 1]))
-    return isRun && !["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/dev/"].contains { path.hasPrefix($0) }
-  }
-
-  /// The words of each line that is no comment, and of each part of it between `;`, `&&` and `||`.
-  private static func commands(in text: String) -> [[String]] {
-    text.split(whereSeparator: \.isNewline).flatMap { line -> [[String]] in
-      let tokens = ShellTokens(String(line)).tokens.prefix { !$0.text.hasPrefix("#") }
-      let parts = tokens.split { $0.isOperator && [";", "&&", "||"].contains($0.text) }
-      return parts.map { part in part.flatMap { $0.text.split(separator: "`").map(String.init) } }
+  /// The words of each part of a line between `;`, `&&` and `||`, up to a comment.
+  private static func commands(in line: Substring) -> [[String]] {
+    let code: String = line.split(whereSeparator: \.isWhitespace).prefix { !$0.hasPrefix("#") }.joined(separator: " ")
+    return code.replacing("&&", with: ";").replacing("||", with: ";").split(separator: ";").map {
+      ScriptReader.words(in: $0)
     }
   }
 
@@ -106,6 +105,7 @@ enum KeepalivedControl {
     let found: Set<String> = names(words)
     let tools: Set<String> = [
       "systemctl", "service", "rc-service", "supervisorctl", "killall", "pkill", "kill", "pidof", "pgrep", "ps",
+      "docker", "podman",
     ]
     return words.contains { $0.hasSuffix("/init.d/keepalived") }
       || !found.isDisjoint(with: ["keepalived", "keepalived.service", "keepalived.pid"])
