@@ -39,7 +39,7 @@ struct ProbeText {
     case .interface: settings = [Setting("interface", .text(tracker.name)), Setting("rise", .number(1))]
     case .process: addProcess()
     case .file: return addFile(weight: weight)
-    case .script: addScript()
+    case .script: addScript(weight: weight)
     }
     if isReversed {
       settings.append(Setting("on-failure", .text("ignore")))
@@ -119,7 +119,7 @@ struct ProbeText {
 
   // MARK: Scripts
 
-  private mutating func addScript() {
+  private mutating func addScript(weight: Int) {
     guard let check else { return }
     let line = ShellLine(check.subject)
     guard !line.command.isEmpty else {
@@ -145,8 +145,10 @@ struct ProbeText {
     }
     settings = native.settings
     remark = "was: " + check.subject
-    // These probes notice a failure at once. keepalived needed `fall` looks, and rarely saw a restart at all.
-    if ["process", "http"].contains(native.key) { addDebounce(max(.seconds(1), interval * (fall - 1))) }
+    // These probes notice a failure at once. keepalived needed `fall` looks, and rarely saw a restart at all. Its first
+    // look came after half an interval on average, and a weight then took seconds more to move the VIP.
+    let least: Duration = weight == 0 || stoppedKeepalived ? min(interval / 2, .seconds(1)) : .seconds(1)
+    if ["process", "http"].contains(native.key) { addDebounce(max(least, interval * (fall - 1))) }
     if native.key == "file", fall > 1 { addDebounce(interval * (fall - 1)) }
     guard ["process", "file"].contains(native.key) else {
       return addRhythm(interval, timeout: min(native.timeout ?? timeout, timeout))
