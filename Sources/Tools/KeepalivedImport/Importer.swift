@@ -10,6 +10,10 @@ import Base
 package struct Import: Sendable {
   /// Baton's file. With mistakes, it lacks what could not be read.
   package let text: String
+  /// The same without `heartbeat.timeout`.
+  package let fastText: String
+  /// The average outages after a power failure under keepalived, for each instance and each of its possible masters.
+  package let keepalivedOutages: [Duration]
   /// The nodes' names, as Baton's file has them.
   package let nodes: [String]
   /// What there is to say, in the order of the files.
@@ -30,7 +34,7 @@ package struct ImportOptions: Sendable {
   /// Whether the groups go on speaking VRRP, so that the hosts can be exchanged one by one.
   package var keepsVRRP = false
   package var limits = ImportLimits()
-  /// The text of a script, to see whether it stops keepalived; nil where there is none.
+  /// The text of a script, to see whether it mentions keepalived; nil where there is none.
   package var readScript: @Sendable (_ path: String) -> String? = { _ in nil }
 
   /// The hook that sends mail, which is installed beside `shim`.
@@ -74,6 +78,10 @@ extension Import {
     findings += builder.findings
     if options.keepsVRRP { findings = findings.map(\.besideVRRP) }
     text = builder.cluster.text
+    var fast: ClusterFile = builder.cluster
+    fast.timeout = nil
+    fastText = fast.text
+    keepalivedOutages = builder.takeovers.map(\.outage)
     nodes = list.hosts.map(\.name)
     // A file that is read for several hosts says everything several times.
     self.findings = findings.uniqued()

@@ -91,7 +91,7 @@ private func `the same interfaces are tracked`(lines: String, address: String, p
 @Test func `a slow instance does not slow the others down`() throws {
   let slow: String = "vrrp_instance SLOW {§interface eth0§advert_int 10§virtual_ipaddress { 192.0.2.20/24 }§}"
   let pair = try ImportedPair("advert_int 1", outside: [slow])
-  #expect(pair.mentions("heartbeat: { timeout: 3") && pair.says("`advert_int` is not the same"))
+  #expect(pair.mentions("heartbeat: { timeout: 3148ms") && pair.says("`advert_int` is not the same"))
 }
 
 @Test(arguments: [

@@ -33,8 +33,12 @@ struct Advertising {
   }
 
   /// How long the instance waits for a silent master: the Master_Down_Interval of RFC 3768 and RFC 5798, section 6.1.
-  var timeout: Duration {
-    let skew: Duration = (version == 2 ? .seconds(1) : interval) * (256 - instance.priority) / 256
+  ///
+  /// - Parameters:
+  ///   - priority: Its effective priority.
+  ///   - interval: The master's interval.
+  func masterDown(priority: Int, interval: Duration) -> Duration {
+    let skew: Duration = (version == 2 ? .seconds(1) : interval) * (256 - priority) / 256
     return interval * (words.missedAdvertisements ?? defaults.missedAdvertisements ?? 3) + skew
   }
 

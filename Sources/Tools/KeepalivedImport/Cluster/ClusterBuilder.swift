@@ -7,6 +7,7 @@ struct ClusterBuilder {
   let hosts: [Host]
   private(set) var cluster: ClusterFile
   var findings: [Finding] = []
+  private(set) var takeovers: [Takeover] = []
   /// What each host calls the interfaces of all groups, also where that is the same: a new name holds for the whole
   /// file.
   private var interfaceNames: [Int: [String: String]] = [:]
@@ -21,8 +22,6 @@ struct ClusterBuilder {
     cluster.startupDelay = longest(files.compactMap(\.startupDelay), as: "startup-delay", limit: .seconds(3600))
     cluster.carrierDelay = longest(files.compactMap(\.carrierDelay), as: "carrier-delay", limit: .seconds(60))
     cluster.isRealtime = files.contains(where: \.isRealtime)
-    if !options.keepsVRRP { cluster.interval = interval(files.flatMap(\.instances)) }
-    cluster.timeout = timeout(files, keepsVRRP: options.keepsVRRP)
     if options.keepsVRRP { refuseSyncGroups(files) }
     for bundle in Bundle.all(on: hosts, isApart: options.keepsVRRP) {
       var group = GroupBuilder(bundle: bundle, hosts: hosts)
@@ -31,7 +30,11 @@ struct ClusterBuilder {
       findings += group.findings
       cluster.groups.append(group.result)
       rename(group.interfaces)
+      takeovers += group.takeovers
     }
+    let heartbeat: HeartbeatChoice? =
+      options.keepsVRRP ? HeartbeatChoice(besideVRRP: takeovers) : HeartbeatChoice(replacing: takeovers)
+    (cluster.interval, cluster.timeout) = (heartbeat?.interval, heartbeat?.timeout)
     nameGroups()
     addServices()
     noteUntracked()
@@ -43,28 +46,6 @@ struct ClusterBuilder {
     guard let delay = delays.max(), delay > limit else { return delays.max() }
     findings.append(Finding(.warning, at: nil, "`\(key)` is cut to Baton's limit of \(DurationText.format(limit))"))
     return limit
-  }
-
-  /// The shortest silence that moves an instance, so that no hiccup moves a group which keepalived would have left
-  /// alone. Beside VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
-  private func timeout(_ files: [HostFile], keepsVRRP: Bool) -> Duration? {
-    let all: [Advertising] = files.flatMap { file in
-      file.instances.map { Advertising(instance: $0, defaults: file.packets) }
-    }
-    guard let least = all.map({ keepsVRRP ? $0.interval * 2 - .milliseconds(10) : $0.timeout }).min() else {
-      return nil
-    }
-    let timeout: Duration = min(.milliseconds(least.nanoseconds / 10_000_000 * 10), .seconds(100))
-    // Baton waits 1.75 intervals in any case.
-    return timeout * 4 > (cluster.interval ?? .milliseconds(100)) * 7 ? timeout : nil
-  }
-
-  /// A second is keepalived's default and its smallest whole number, and says nothing of how often Baton should speak.
-  /// Anything else was chosen. There is one heartbeat for all groups, and none may become slower.
-  private func interval(_ instances: [Instance]) -> Duration? {
-    let least: Duration? = instances.map { $0.advertInterval > .zero ? $0.advertInterval : .seconds(1) }.min()
-    guard let least, least != .seconds(1) else { return nil }
-    return min(max(least, .milliseconds(5)), .seconds(60))
   }
 
   /// A group speaks as one virtual router. As several groups, the members would end up on different hosts.

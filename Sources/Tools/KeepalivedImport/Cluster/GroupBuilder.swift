@@ -9,6 +9,7 @@ struct GroupBuilder {
   /// What each host calls the group's interfaces.
   var interfaces: [Int: [String: String]] = [:]
   var findings: [Finding] = []
+  private(set) var takeovers: [Takeover] = []
 
   init(bundle: Bundle, hosts: [Host]) {
     (self.bundle, self.hosts) = (bundle, hosts)
@@ -48,6 +49,7 @@ struct GroupBuilder {
     var preemption = Preemption(bundle: bundle, hosts: hosts, isWeighted: isWeighted)
     preemption.decide(for: &result, tied: ranking.tied)
     findings += preemption.findings
+    takeovers = bundle.routers.flatMap { Takeover.all(of: $0, in: result, hosts: hosts, raised: probes.raised) }
     announce()
     findings += HostDifferences.inGroup(bundle, hosts: hosts)
     var hooks = HookBuilder(bundle: bundle, hosts: hosts, priorities: ranking.result, shim: options.shim)

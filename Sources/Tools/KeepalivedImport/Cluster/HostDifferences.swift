@@ -12,7 +12,7 @@ enum HostDifferences {
       Compared(
         "`advert_int`",
         keepsVRRP ? [] : instances.map(\.advertInterval),
-        "Baton has one heartbeat for all groups, and it follows the shortest"
+        "Baton has one timeout for all groups, and it follows the shortest"
       ),
       Compared("the delay at startup", files.map { $0.startupDelay ?? .zero }, "`startup-delay` is the longest one"),
       Compared(

@@ -18,7 +18,7 @@ extension ClusterFile {
       span.map { "\(key): \(DurationText.format($0))" }
     }
     if timeout != nil {
-      lines.append("# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.")
+      lines.append("# A shorter stall moves nothing. Without `timeout`, Baton's own election fails over faster.")
     }
     if !heartbeat.isEmpty { lines.append("heartbeat: { \(heartbeat.joined(separator: ", ")) }  # was: advert_int") }
     if let startupDelay, startupDelay > .zero {

@@ -6,7 +6,7 @@ extension KnownWords {
     (.translated("`priority`, for each node"), ["priority"]),
     (.translated("`virtual-addresses`"), ["virtual_ipaddress", "virtual_ipaddress_excluded"]),
     (.translated("`nodes`"), ["unicast_peer", "unicast_src_ip", "mcast_src_ip"]),
-    (.translated("`heartbeat.timeout`, and `heartbeat.interval` if it is not 1"), ["advert_int"]),
+    (.translated("`heartbeat.timeout`, and `heartbeat.interval` if it is below 0.1"), ["advert_int"]),
     (.translated("`heartbeat.timeout`"), ["down_timer_adverts"]),
     (.translated("`preempt`"), ["nopreempt", "preempt"]),
     (.translated("`preempt-delay`"), ["preempt_delay"]),

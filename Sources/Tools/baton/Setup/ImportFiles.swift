@@ -56,6 +56,9 @@ struct ImportFiles: ParsableCommand {
   )
   var output = FirstFiles.usualPath
 
+  @Flag(help: "Omit keepalived's timeout, for a failover in 0.2 s. This needs ride-through in every group.")
+  var fast: Bool = false
+
   @Flag(help: "Write the file despite parse errors, omitting what could not be read.")
   var force = false
 
@@ -68,7 +71,7 @@ struct ImportFiles: ParsableCommand {
       var options = ImportOptions(nodes: try givenNodes(), name: name, shim: Self.shim)
       options.keepsVRRP = electionProtocol == .vrrp
       options.readScript = { path in
-        (try? FileContent(path: path, limit: 64 << 10)).map { String(decoding: $0.bytes, as: UTF8.self) }
+        (try? FileContent(path: path, limit: 1 << 20)).map { String(decoding: $0.bytes, as: UTF8.self) }
       }
       let result = Import(try files.map(Self.read), options: options, findIncluded: IncludedFiles.find)
       try finish(result)
@@ -90,20 +93,28 @@ struct ImportFiles: ParsableCommand {
         exit: Exit.invalidConfiguration
       )
     }
+    let parsed = try? NodeConfiguration.parse(
+      text: result.text,
+      fileName: output,
+      hostName: "",
+      node: result.nodes.first
+    )
+    let speed: ImportSpeed? = parsed.map {
+      ImportSpeed($0.settings, keepalived: result.keepalivedOutages, isFastWanted: fast)
+    }
+    let text: String = speed?.omitsTimeout == true ? result.fastText : result.text
+    let ending: [String] =
+      speed?.lines ?? (fast ? ["`--fast` has kept the timeout, since the file does not load."] : [])
     if output == "-" {
-      Terminal.complain(report.lines)
-      Terminal.write(result.text)
+      Terminal.complain(report.lines + ending)
+      Terminal.write(text)
     } else {
       let files = FirstFiles(output)
-      try files.write(text: result.text)
-      let written = try? NodeConfiguration.parse(
-        text: result.text,
-        fileName: output,
-        hostName: "",
-        node: result.nodes.first
+      try files.write(text: text)
+      let steps = MoveSteps(nodes: result.nodes, files, settings: speed?.written)
+      Terminal.write(
+        (report.lines + steps.lines + (ending.isEmpty ? [] : [""] + ending)).joined(separator: "\n") + "\n"
       )
-      let steps = MoveSteps(nodes: result.nodes, files, settings: written?.settings)
-      Terminal.write((report.lines + steps.lines).joined(separator: "\n") + "\n")
     }
     guard mistakes > 0 else { return }
     throw FirstFilesError(

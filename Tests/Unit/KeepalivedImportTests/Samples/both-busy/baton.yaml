@@ -3,8 +3,8 @@
 # `baton check` says what follows from this file.
 cluster: main
 key-file: key  # beside this file
-# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.
-heartbeat: { timeout: 3210ms }  # was: advert_int
+# A shorter stall moves nothing. Without `timeout`, Baton's own election fails over faster.
+heartbeat: { timeout: 2740ms }  # was: advert_int
 
 nodes:
   lb1: { address: 192.0.2.11 }  # lb1/keepalived.conf

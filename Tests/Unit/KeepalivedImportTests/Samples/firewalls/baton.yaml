@@ -3,8 +3,8 @@
 # `baton check` says what follows from this file.
 cluster: main
 key-file: key  # beside this file
-# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.
-heartbeat: { timeout: 3410ms }  # was: advert_int
+# A shorter stall moves nothing. Without `timeout`, Baton's own election fails over faster.
+heartbeat: { timeout: 2740ms }  # was: advert_int
 
 nodes:
   fw1: { addresses: [198.51.100.11, 10.0.0.11] }  # fw1/keepalived.conf

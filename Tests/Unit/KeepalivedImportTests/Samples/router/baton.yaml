@@ -3,8 +3,8 @@
 # `baton check` says what follows from this file.
 cluster: main
 key-file: key  # beside this file
-# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.
-heartbeat: { interval: 500ms, timeout: 1700ms }  # was: advert_int
+# A shorter stall moves nothing. Without `timeout`, Baton's own election fails over faster.
+heartbeat: { timeout: 1420ms }  # was: advert_int
 
 nodes:
   r1: { address: 192.0.2.11 }  # r1/keepalived.conf

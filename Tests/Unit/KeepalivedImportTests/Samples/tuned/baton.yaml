@@ -3,8 +3,8 @@
 # `baton check` says what follows from this file.
 cluster: main
 key-file: key  # beside this file
-# A shorter silence moves nothing, as with keepalived. Without `timeout`, failovers are faster.
-heartbeat: { interval: 3s, timeout: 10240ms }  # was: advert_int
+# A shorter stall moves nothing. Without `timeout`, Baton's own election fails over faster.
+heartbeat: { timeout: 8010ms }  # was: advert_int
 startup-delay: 10s
 carrier-delay: 1500ms
 realtime: true

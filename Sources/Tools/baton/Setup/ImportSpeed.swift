@@ -1,0 +1,132 @@
+// What `baton import` says about the time of a failover, and whether `--fast` can shorten it.
+
+import Base
+import Health
+import Settings
+
+/// The choice between keepalived's timeout and Baton's own.
+struct ImportSpeed {
+  private let settings: ClusterSettings
+  private let keepalived: [Duration]
+  private let isFastWanted: Bool
+
+  /// - Parameters:
+  ///   - settings: The imported file with its timeout.
+  ///   - keepalived: The average outage after a power failure under keepalived, for each instance.
+  init(_ settings: ClusterSettings, keepalived: [Duration], isFastWanted: Bool) {
+    (self.settings, self.keepalived, self.isFastWanted) = (settings, keepalived, isFastWanted)
+  }
+
+  /// One timeout covers all groups, and a group without ride-through would lose its connections in every short stall.
+  private var exposed: [GroupSettings] { settings.groups.filter { $0.rideThrough == .zero } }
+
+  var omitsTimeout: Bool { isFastWanted && exposed.isEmpty }
+
+  /// The settings of the file that is written.
+  var written: ClusterSettings {
+    var result: ClusterSettings = settings
+    if omitsTimeout { result.timeout = nil }
+    return result
+  }
+
+  /// The end of the report.
+  var lines: [String] { (isFastWanted && !omitsTimeout ? obstacles : []) + stallLines + probeLines + [lastLine] }
+
+  private var speaksVRRP: Bool { settings.groups.contains { $0.vrrp != nil } }
+
+  /// The cases in which a stall has other effects than under keepalived.
+  private var stallLines: [String] {
+    if speaksVRRP {
+      return [
+        "VRRP limits the timeout, so a master that stalls for \(settings.timing.lease.readable) releases its VIPs."
+      ]
+    }
+    guard omitsTimeout else { return [] }
+    let limit: String = GroupSettings.defaultRideThrough.readable
+    return [
+      "A master that stalls is replaced, and gets its VIPs and connections back if it returns within \(limit).",
+      "For ten minutes after such a stall, a power failure of that host takes longer to detect.",
+    ]
+  }
+
+  // MARK: Obstacles
+
+  private var obstacles: [String] {
+    let names: [[String]: [GroupSettings]] = Dictionary(grouping: exposed, by: obstacle)
+    let entries: [String] = exposed.map(obstacle).uniqued().flatMap { lines -> [String] in
+      let groups: String = names[lines, default: []].map(\.name).joined(separator: ", ")
+      return ["  \(groups): \(lines[0])", "    → \(lines[1])"]
+    }
+    return ["`--fast` needs ride-through in every group, because all share one timeout. It is off in these:"] + entries
+      + ["Once no group is in the way, remove `heartbeat.timeout` from the file.", ""]
+  }
+
+  /// Why a group has no ride-through, and the advice.
+  private func obstacle(in group: GroupSettings) -> [String] {
+    if let cause = group.obstacleToRideThrough(isGated: settings.isGated) {
+      let remedy: String =
+        group.vrrp == nil
+        ? "without the timeout, a stall of \(Timing(interval: settings.interval).lease.readable) would move it"
+        : "switch to the native protocol when all hosts run Baton"
+      return [cause, remedy]
+    }
+    var causes: [(cause: String, condition: String)] = []
+    if !group.hooks.isEmpty { causes.append(("its hooks would run at every stall", "they are harmless to repeat")) }
+    if !group.preempt { causes.append(("it has `preempt: false`", "a master may take it back after a stall")) }
+    let time: String = DurationText.format(GroupSettings.defaultRideThrough)
+    return [
+      causes.map(\.cause).joined(separator: ", and "),
+      "set `ride-through: \(time)` if " + causes.map(\.condition).joined(separator: ", and "),
+    ]
+  }
+
+  // MARK: Times
+
+  /// The timeout plays no part when only the service dies.
+  private var probeLines: [String] {
+    let times: [Duration] = settings.groups.flatMap(\.probes).compactMap { probe in
+      if case .ignore = probe.consequence { return nil }
+      switch probe.kind {
+      case .watch(.process): return probe.debounce
+      case .watch: return nil
+      // A crash counts after the debounce if it breaks the probe's connection, and after `fall` if there is none.
+      default: return max(probe.debounce, DetectionBound(probe).error - probe.debounce)
+      }
+    }
+    guard let longest = times.max(), longest > .zero else { return [] }
+    return ["The checks take up to \(longest.readable) to notice a crashed service, with or without `--fast`."]
+  }
+
+  private var lastLine: String {
+    let own: String = Self.text(settings.groups.flatMap(outages))
+    let fast: String = Self.text([outage(timeout: nil)])
+    let before: String = "(keepalived: \(Self.text(keepalived)))"
+    if omitsTimeout { return "With `--fast`, a power failure costs about \(fast) instead of \(own) \(before)." }
+    let cost: String = "A power failure costs about \(own) \(before)"
+    if speaksVRRP { return "\(cost); `--fast` gives \(fast) only without VRRP." }
+    if isFastWanted { return "\(cost), not \(fast): `--fast` has kept the timeout." }
+    return exposed.isEmpty
+      ? "\(cost), or \(fast) if you import with `--fast`." : "\(cost); `--fast` lists the obstacles to \(fast)."
+  }
+
+  /// The average outages of a group. With VRRP they depend on the priority of the backup.
+  private func outages(of group: GroupSettings) -> [Duration] {
+    guard let router = group.vrrp else { return [outage(timeout: settings.timeout)] }
+    return group.ranking(of: settings.nodes).prefix(2).suffix(group.preempt ? 1 : 2).map { backup in
+      let skew: Duration = (router.version == .v2 ? .seconds(1) : router.interval) * (256 - backup.priority) / 256
+      return router.interval * 5 / 2 + skew
+    }
+  }
+
+  private func outage(timeout: Duration?) -> Duration {
+    Timing(interval: settings.interval, timeout: timeout).detectionTime() - settings.interval / 2
+  }
+
+  /// "3.1 s" or "2.9 s to 3.1 s". Parts of a second are rounded up to tenths, which covers moving the VIPs.
+  private static func text(_ times: [Duration]) -> String {
+    [times.min(), times.max()].compactMap(\.self).map { time -> String in
+      guard time >= .milliseconds(100), time <= .milliseconds(900) else { return time.readable }
+      return "0.\(Int((time / .milliseconds(100)).rounded(.up))) s"
+    }.uniqued().joined(separator: " to ")
+  }
+}
