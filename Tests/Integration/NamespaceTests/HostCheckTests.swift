@@ -99,6 +99,7 @@ extension BatonTests {
         var plan = DaemonPlan()
         plan.virtualAddresses = [network]
         try pair.write(plan, on: pair.alpha)
+        try pair.ip(pair.alpha.namespace, "address", "add", "fd77::1/64", "dev", "eth0", "nodad")
         #expect(try hazards(pair, asking: address).isEmpty)
         try pair.ip(pair.beta.namespace, "address", "add", network, "dev", "eth0", "nodad")
         #expect(try hazards(pair).isEmpty)
