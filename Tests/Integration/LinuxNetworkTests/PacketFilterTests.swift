@@ -28,12 +28,12 @@ extension KernelTests {
         "ct status dnat accept", "tcp dport { 22, 443 } accept", "tcp dport { 22, 70-79, 81-90 } accept",
         "tcp dport != 70-90 accept", "udp dport 80 accept", "iif lo accept", "iifname d1 accept",
         "ip saddr 10.0.0.2 accept", "ip saddr 127.0.0.0/8 accept", "ip daddr 10.0.0.8/29 accept",
-        "limit rate 1/second log", "tcp flags ack accept",
+        "limit rate 1/second log", "tcp flags ack accept", "meta pkttype multicast accept", "ip dscp set cs1",
       ]
       let open = [
         "ct state new accept", "ct state vmap { new : accept, invalid : drop }", "tcp dport { 22, 80 } accept",
         "tcp dport { 22, 70-80 } accept", "tcp dport != { 22, 443 } accept", "iif d0 accept",
-        "ip daddr 10.0.0.4/30 accept",
+        "ip daddr 10.0.0.4/30 accept", "meta pkttype host accept",
         "ip saddr 192.0.2.0/24 accept", "meta mark 1 accept", "tcp dport 80 limit rate 1/second accept",
         "ip daddr . tcp dport { 10.0.0.5 . 80 } accept",
       ]
@@ -55,11 +55,13 @@ extension KernelTests {
         "-i lo -j ACCEPT",
         "-p tcp -m multiport --dports 22,70:79,81 -j ACCEPT", "-s 10.0.0.2 -j ACCEPT", "-p tcp ! --syn -j ACCEPT",
         "-j LOG",
-        "-j RETURN", "-j REJECT",
+        "-j RETURN", "-j REJECT", "-m pkttype --pkt-type multicast -j ACCEPT",
+        "-m addrtype --dst-type MULTICAST -j ACCEPT", "-m addrtype ! --dst-type LOCAL -j ACCEPT",
       ]
       let open = [
         "-p tcp --dport 80 -m conntrack --ctstate NEW -m comment --comment web -j ACCEPT", "-i d+ -j ACCEPT",
         "-p tcp -m multiport --dports 22,70:90 -j ACCEPT", "-s 192.0.2.0/24 -j ACCEPT", "-d 10.0.0.4/30 -j ACCEPT",
+        "-m pkttype ! --pkt-type broadcast -j ACCEPT", "-m addrtype --dst-type LOCAL -j ACCEPT",
       ]
       for step in ["-P INPUT DROP", "-N more", "-A INPUT -j more"] { try namespace.command("\(tool) -w \(step)") }
       for rule in closed + open {
@@ -67,9 +69,24 @@ extension KernelTests {
         #expect(try (obstacle(to: Self.request, in: namespace) != nil) == closed.contains(rule), "\(rule)")
       }
       try namespace.command("\(tool) -w -F more")
+      try namespace.command("\(tool) -w -t mangle -A PREROUTING -j TOS --set-tos 16")
       #expect(try obstacle(to: Self.request, in: namespace)?.isLegacy == tool.hasSuffix("legacy"))
       try namespace.command("\(tool) -w -t nat -A PREROUTING -p tcp --dport 80 -j DNAT --to-destination 172.17.0.2")
       #expect(try obstacle(to: Self.request, in: namespace) == nil, "a published port does not pass the input chain")
+    }
+
+    @Test(arguments: ["iptables-nft", "iptables-legacy"])
+    func `the gap for an accepting rule follows the denials of some clients`(tool: String) throws {
+      let namespace = try Namespace()
+      func gap(after steps: String...) throws -> String? {
+        for step in steps { try namespace.command("\(tool) -w \(step)") }
+        return try obstacle(to: Self.request, in: namespace).map { "\($0.gap.chain) \($0.gap.index ?? -1)" }
+      }
+      let ban = "-s 192.0.2.9 -j refuse"
+      #expect(try gap(after: "-P INPUT DROP", "-N refuse", "-A refuse -j DROP", "-A INPUT \(ban)") == "INPUT -1")
+      #expect(try gap(after: "-A INPUT -j refuse") == "INPUT 1")
+      #expect(try gap(after: "-N site", "-I INPUT 2 -j site", "-A site \(ban)") == "INPUT 2")
+      #expect(try gap(after: "-A site -m limit --limit 5/s -j REJECT") == "site 1")
     }
 
     @Test(arguments: ["ip6tables-nft", "ip6tables-legacy"])

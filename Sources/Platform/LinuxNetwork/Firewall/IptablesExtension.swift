@@ -11,6 +11,10 @@ struct IptablesExtension {
   func matches(_ packet: TrialPacket) -> Bool? {
     switch name {
     case "comment": true
+    // The first packet is within any rate limit.
+    case "limit": true
+    case "pkttype": packetType(packet)
+    case "addrtype" where revision == 1: addressType(packet)
     case "tcp": [ports(of: packet, inversionsAt: 11), flags(of: packet)].allHold
     case "udp": ports(of: packet, inversionsAt: 8)
     case "multiport" where revision == 1: multiport(packet)
@@ -26,6 +30,8 @@ struct IptablesExtension {
     case "REJECT": .drop
     case "NFQUEUE", "SYNPROXY": .accept
     case "LOG", "NFLOG", "TRACE", "AUDIT", "MARK", "CONNMARK", "TCPMSS", "CHECKSUM", "SET": nil
+    // These change only what a trial packet leaves unknown.
+    case "TOS", "DSCP", "ECN", "TTL", "HL", "CLASSIFY", "SECMARK", "CONNSECMARK", "TCPOPTSTRIP": nil
     case "CT", "NOTRACK": packet.state == nil ? nil : .change
     default: .change
     }
@@ -65,6 +71,23 @@ struct IptablesExtension {
       return asked.contains { first <= $0 && $0 <= last }
     }
     return isListed != (inversion != 0)
+  }
+
+  /// `xt_pkttype_info`: the type and the inversion.
+  private func packetType(_ packet: TrialPacket) -> Bool? {
+    guard let type = packet.linkType, let asked = data.read(UInt32.self, at: 0),
+      let inversion = data.read(UInt32.self, at: 4)
+    else { return nil }
+    return (asked == UInt32(type)) != (inversion != 0)
+  }
+
+  /// `xt_addrtype_info_v1`, of which only `--dst-type` is evaluated. A local address counts as unicast only with IPv6.
+  private func addressType(_ packet: TrialPacket) -> Bool? {
+    let (unicast, local, invertsDestination): (UInt16, UInt16, UInt32) = (2, 4, 2)
+    guard packet.route == .arriving, number(at: 0) == 0, let types = number(at: 2), types & unicast == 0,
+      let flags = data.read(UInt32.self, at: 4), flags & ~invertsDestination == 0
+    else { return nil }
+    return (types & local != 0) != (flags != 0)
   }
 
   /// `xt_conntrack_mtinfo2` and 3, of which only `--ctstate` is evaluated.

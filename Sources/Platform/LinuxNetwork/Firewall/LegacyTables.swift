@@ -48,7 +48,9 @@ enum LegacyTables {
       if let name = rule.chainName {
         // A jump names the offset of a chain's first rule, so the chain's own name stands for an empty one.
         chains.append(PacketFilter.Chain(key: .init(table: table, name: name), hook: nil))
-        chains.append(PacketFilter.Chain(key: .init(table: table, name: "\(offset + rule.length)"), hook: nil))
+        chains.append(
+          PacketFilter.Chain(key: .init(table: table, name: "\(offset + rule.length)"), hook: nil, title: name)
+        )
       } else if let last = chains.indices.last {
         if place(56, offset) != nil {
           chains[last].drops = rule.standardVerdict == .drop

@@ -34,6 +34,7 @@ struct NftablesRule: PacketFilterRule {
     for (name, data) in expressions where matches.last != .some(false) {
       var verdict: PacketFilter.Verdict?
       switch name {
+      case "payload" where Self.writesTrafficClass(data): break
       case "payload":
         guard let register = data.number(NFTA_PAYLOAD_DREG) else { return (matches.allHold, .change) }
         registers[register] = Self.load(data, of: packet)
@@ -55,6 +56,9 @@ struct NftablesRule: PacketFilterRule {
         guard let register = data.number(NFTA_LOOKUP_DREG) else { continue }
         registers[register] = nil
         if register == NFT_REG_VERDICT.rawValue { verdict = found?.isMember == nil ? .change : found?.verdict }
+      case "limit":
+        // The first packet is within any rate limit, but `limit rate over` is meant for later ones.
+        matches.append((data.number(NFTA_LIMIT_FLAGS) ?? 0) & NFT_LIMIT_F_INV.rawValue == 0 ? true : nil)
       case "match": matches.append(IptablesExtension(data).matches(packet))
       case "target": verdict = IptablesExtension(data).verdict(on: packet)
       case "immediate":
@@ -75,6 +79,12 @@ struct NftablesRule: PacketFilterRule {
     return (matches.allHold, nil)
   }
 
+  /// The first four bytes of an IP header hold the DSCP, and nothing that a trial packet knows.
+  private static func writesTrafficClass(_ data: NetlinkAttributes) -> Bool {
+    data.number(NFTA_PAYLOAD_DREG) == nil && data.number(NFTA_PAYLOAD_BASE) == NFT_PAYLOAD_NETWORK_HEADER.rawValue
+      && data.number(NFTA_PAYLOAD_OFFSET) == 0 && (data.number(NFTA_PAYLOAD_LEN) ?? .max) <= 4
+  }
+
   private static func load(_ data: NetlinkAttributes, of packet: TrialPacket) -> Value? {
     guard let offset = data.number(NFTA_PAYLOAD_OFFSET), let count = data.number(NFTA_PAYLOAD_LEN), offset < 256,
       count < 256
@@ -90,6 +100,7 @@ struct NftablesRule: PacketFilterRule {
     switch key {
     case NFT_META_L4PROTO.rawValue?: .known([packet.protocolNumber])
     case NFT_META_NFPROTO.rawValue?: .known([packet.protocolFamily])
+    case NFT_META_PKTTYPE.rawValue?: packet.linkType.map { Value.known([$0]) }
     case NFT_META_IIF.rawValue?: index(of: packet.input)
     case NFT_META_OIF.rawValue?: index(of: packet.output)
     case NFT_META_IIFNAME.rawValue?: TrialPacket.name(of: packet.input)

@@ -26,6 +26,16 @@ package struct PacketFilter {
     package let isLegacy: Bool
     /// The names of all chains in the table, which show the tool that manages it.
     package let siblings: Set<String>
+    package let gap: Gap
+  }
+
+  /// Where a rule would accept a dropped packet, while the rules that deny only some clients stay in force.
+  package struct Gap: Hashable, Sendable {
+    package let chain: String
+    /// The index of the rule that it must precede, from 0; nil for the end of the chain.
+    package let index: Int?
+    /// Whether such a rule precedes it in that chain.
+    let followsDenial: Bool
   }
 
   enum Verdict: Equatable {
@@ -66,6 +76,8 @@ package struct PacketFilter {
     /// Whether what reaches its end is dropped.
     var drops: Bool = false
     var rules: [any PacketFilterRule] = []
+    /// The name that users know, where the key has another.
+    var title: String? = nil
   }
 
   /// What a chain may do to a packet.
@@ -95,10 +107,41 @@ package struct PacketFilter {
       for (chain, end) in zip(passed, ends) where end.isSubset(of: chain.drops ? [.dropped, .through] : [.dropped]) {
         let table: Table = chain.key.table
         let siblings = Set<String>(chains.keys.filter { $0.table == table }.map(\.name))
-        return Obstacle(table: table.title, chain: chain.key.name, isLegacy: table.isLegacy, siblings: siblings)
+        return Obstacle(
+          table: table.title,
+          chain: chain.key.name,
+          isLegacy: table.isLegacy,
+          siblings: siblings,
+          gap: gap(for: packet, in: chain, &known)
+        )
       }
     }
     return nil
+  }
+
+  /// Finds the rule that the packet certainly does not get past. The gap lies in a chain that this rule jumps to only if
+  /// that has denials of its own, since denials elsewhere may share a chain that merely logs and drops.
+  private func gap(for packet: TrialPacket, in chain: Chain, _ known: inout [Key: Set<Fate>]) -> Gap {
+    let name: String = chain.title ?? chain.key.name
+    var followsDenial: Bool = false
+    for (index, rule) in chain.rules.enumerated() {
+      let (isMatch, verdict) = rule.judge(packet)
+      guard isMatch != false, let verdict else { continue }
+      var isLast: Bool = isMatch == true
+      var mayDrop: Bool = verdict == .drop
+      if case .jump(let target, let returns) = verdict, let inner = chains[Key(table: chain.key.table, name: target)] {
+        let ends: Set<Fate> = fates(of: packet, in: inner.key, &known)
+        mayDrop = ends.contains(.dropped)
+        if returns, ends.contains(.through) { isLast = false }
+        if isLast {
+          let deeper: Gap = gap(for: packet, in: inner, &known)
+          if deeper.followsDenial { return deeper }
+        }
+      }
+      if isLast { return Gap(chain: name, index: index, followsDenial: followsDenial) }
+      if mayDrop { followsDenial = true }
+    }
+    return Gap(chain: name, index: nil, followsDenial: followsDenial)
   }
 
   /// Follows a packet through a chain and those that it jumps to, each of them once. The kernel refuses loops.

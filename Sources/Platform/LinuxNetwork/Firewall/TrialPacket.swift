@@ -105,6 +105,9 @@ package struct TrialPacket: Sendable {
     return hooks.map { UInt32($0.rawValue) }
   }
 
+  /// `PACKET_HOST`, since it is sent to this host's MAC address; nil for a packet that leaves.
+  var linkType: UInt8? { route == .leaving ? nil : 0 }
+
   /// `NFPROTO_…`
   var protocolFamily: UInt8 { UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6) }
 
