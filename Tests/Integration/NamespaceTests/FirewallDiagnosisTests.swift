@@ -23,9 +23,50 @@ extension BatonTests {
         try pair.wait(for: "a warning about the service's port") {
           (try? warnings(pair))?.contains("drops clients of \(Lab.virtualAddress) on TCP port 80:") ?? false
         }
-        let remedy = "iptables -I INPUT -p tcp --dport 80 -j ACCEPT"
+        let remedy = "iptables -I INPUT 1 -d \(Lab.virtualAddress) -p tcp --dport 80 -j ACCEPT"
         #expect(try warnings(pair).contains(remedy))
         #expect(try warnings(pair, after: remedy) == "")
+      }
+    }
+
+    @Test func `the port of a watched process is opened for the VIP, after the denials`() throws {
+      try DaemonPair.inLab { pair in
+        let file = "\(pair.alpha.directory)/server.pid"
+        var plan = DaemonPlan()
+        plan.probes = "{ web: { process: { pidfile: '\(file)' } } }"
+        try pair.write(plan, on: pair.alpha)
+        let script =
+          "import os,socket,time; s=socket.create_server(('',81)); "
+          + "os.write(os.open('\(file)',os.O_WRONLY|os.O_CREAT),b'%d' % os.getpid()); time.sleep(60)"
+        let program = try pair.program(["python3", "-c", script], on: pair.alpha)
+        defer { program.end() }
+        let chain = "add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }"
+        _ = try warnings(pair, after: "nft '\(chain); add rule inet t c udp dport 7112 accept'")
+        let rule = "ip daddr \(Lab.virtualAddress) tcp dport 81 accept"
+        try pair.wait(for: "a warning") { (try? warnings(pair))?.contains("nft add rule inet t c \(rule)") ?? false }
+        let remedy = "nft insert rule inet t c index 2 \(rule)"
+        let denials = "nft 'add rule inet t c ip saddr 192.0.2.9 drop; add rule inet t c reject'"
+        #expect(try warnings(pair, after: denials).contains(remedy))
+        #expect(try warnings(pair, after: remedy) == "")
+      }
+    }
+
+    @Test func `a name server needs both transports, and a socket for the VIP`() throws {
+      try DaemonPair.inLab { pair in
+        var plan = DaemonPlan()
+        plan.probes = "{ dns: { dns: '127.0.0.1:53', query: localhost } }"
+        try pair.write(plan, on: pair.alpha)
+        func serve(at address: String, until words: String) throws {
+          let script =
+            "import socket,time; a=('\(address)',53); t=socket.create_server(a); "
+            + "u=socket.socket(type=socket.SOCK_DGRAM); u.bind(a); time.sleep(60)"
+          let program = try pair.program(["python3", "-c", script], on: pair.alpha)
+          defer { program.end() }
+          try pair.wait(for: words) { (try? pair.diagnose(on: pair.alpha))?.output.contains(words) ?? false }
+        }
+        _ = try warnings(pair, after: "iptables -w -A INPUT -p tcp --dport 53 -j DROP")
+        try serve(at: "127.0.0.1", until: "but not at \(Lab.virtualAddress)")
+        try serve(at: "0.0.0.0", until: "on TCP port 53:")
       }
     }
 

@@ -67,15 +67,20 @@ manual_rules() { sed -n "/^# $1\$/,/^\(\`\`\`\)\?\$/{/^[a-z]/p}" Docs/Guide/Oper
 
 # The firewall has port 80 open and port 81 closed, and forwards nothing.
 names_closed_port() {
-  local output remedy="ufw allow 81/tcp" forwarding="ufw route allow"
-  [ "$firewall" != firewalld ] || { remedy="--add-port=81/tcp" forwarding=net.ipv4.vs.conntrack; }
+  local output remedy="ufw allow proto tcp to 192.0.2.10 port 81" forwarding="ufw route allow"
+  [ "$firewall" != firewalld ] || { remedy="address=192.0.2.10 port port=81 protocol=tcp accept" forwarding=net.ipv4.vs.conntrack; }
   cat "$LAB/alpha/root/etc/baton/baton.yaml" - >"$LAB/alpha/root/etc/baton/trial.yaml" <<YAML
     probes: { open: { tcp: "127.0.0.1:80" }, closed: { tcp: "127.0.0.1:81" } }
     services: { http: { port: 80, servers: [192.0.2.31] } }
 YAML
   output=$(lab_on alpha baton diagnose --config /etc/baton/trial.yaml || true)
   echo "$output"
-  [[ $output == *"$remedy"* && $output == *"$forwarding"* && $output != *"TCP port 80"* ]]
+  [[ $output == *"$remedy"* && $output == *"$forwarding"* && $output != *"TCP port 80"* ]] || return
+  lab_on alpha sh -ec "$(grep -F "$remedy" <<<"$output" | grep -oP "\`\K(ufw|firewall-cmd) [^\`]+")" || return
+  output=$(lab_on alpha baton diagnose --config /etc/baton/trial.yaml || true)
+  # The next case with ufw needs the port closed again.
+  [ "$firewall" = firewalld ] || lab_on alpha sh -c "ufw delete ${remedy#ufw }" || return
+  [[ $output == *"$forwarding"* && $output != *"TCP port 81"* ]]
 }
 
 # Opens a connection to alpha that stays idle, and waits until beta knows of it.

@@ -12,11 +12,8 @@ import System
 /// Finds the clients' packets that this host's firewall certainly drops.
 struct FirewallCheck {
   typealias Problem = (message: String, suggestion: String)
-
-  private struct Port: Hashable {
-    let number: UInt16
-    let transport: ServiceTraffic.Transport
-  }
+  /// The port that a probe names on this host, and the sockets of its service.
+  private typealias Probed = (port: ClientPort?, sockets: [ListenerCheck.Socket])
 
   private let settings: ClusterSettings
   private let filter: PacketFilter
@@ -39,69 +36,67 @@ struct FirewallCheck {
 
   // MARK: Requests
 
-  /// One problem for each port, with the first VIP at which it is closed.
+  /// One problem for each port, with the remedy for the first VIP at which it is closed.
   private func closedPorts(of group: GroupSettings) -> [Problem] {
-    var problems: [Problem] = []
-    var reported: Set<Port> = []
-    let probed: [(ProbeSpecification.Kind, [Listener])] = group.probes.map { ($0.kind, listeners.sockets(of: $0.kind)) }
+    let probes: [ProbeSpecification.Kind] = group.probes.map(\.kind)
+    let probed: [Probed] = probes.map { (probedPort($0, in: group), listeners.sockets(of: $0)) }
+      .filter { (service: Probed) in service.port != nil || !service.sockets.isEmpty }
+    // A watched process may only assist the service, so it counts where no probe says more.
+    let services: [Probed] = probed.isEmpty ? [(nil, listeners.sockets(ofProcessesIn: probes))] : probed
+    // A probe that asks a high port may ask a status page.
+    let named: [ClientPort] = probes.compactMap { probe in
+      probedPort(probe, in: group).flatMap { probe.endpoint == nil || $0.number < 1024 ? $0 : nil }
+    }
+    var closed: [(port: ClientPort, vip: IPAddress, obstacle: PacketFilter.Obstacle)] = []
     for virtual in group.virtualAddresses {
+      let vip: IPAddress = virtual.address
       let interface: String? = clientInterface(of: virtual, in: group)
-      let balanced: [[Port]] = group.services.flatMap(\.traffic).compactMap { traffic in
-        guard case .port(let number, virtual.address, let transport) = traffic else { return nil }
-        return [Port(number: number, transport: transport)]
+      let balanced: [ClientPort] = group.services.flatMap(\.traffic).compactMap { traffic in
+        guard case .port(let number, vip, let transport) = traffic else { return nil }
+        return ClientPort(number: number, transport: transport)
       }
-      for ports in probed.map({ clientPorts(of: $0, $1, at: virtual.address, in: group) }) + balanced {
-        guard let port = ports.first, !reported.contains(port),
-          let obstacle = obstacle(to: port, at: virtual.address, on: interface),
-          ports.dropFirst().allSatisfy({ self.obstacle(to: $0, at: virtual.address, on: interface) != nil })
-        else { continue }
-        reported.insert(port)
-        let message: String =
-          "\(group.name): this host's firewall drops clients of \(virtual.address) on \(port.transport.rawValue.uppercased()) "
-          + "port \(port.number): \(obstacle.place)"
-        problems.append((message, "if clients use that port, \(obstacle.opening(port.number, port.transport))"))
+      let bound: [ClientPort] = services.flatMap { $0.sockets }.filter { $0.listener.address == vip }.map(\.port)
+      let blocked: [ClientPort] = services.flatMap { service in
+        ClientPort.blocked(among: ports(of: service, at: vip), intended: Set(named + bound)) {
+          obstacle(to: $0, at: vip, on: interface) != nil
+        }
+      }
+      for port in (blocked + balanced).uniqued() {
+        if let obstacle = obstacle(to: port, at: vip, on: interface) { closed.append((port, vip, obstacle)) }
       }
     }
-    return problems
+    return closed.map { $0.port }.uniqued().compactMap { (port: ClientPort) -> Problem? in
+      guard let first = closed.first(where: { $0.port == port }) else { return nil }
+      let hasOthers: Bool = closed.contains { $0.port == port && $0.vip != first.vip }
+      return (
+        "\(group.name): this host's firewall drops clients of \(first.vip)\(hasOthers ? " and other VIPs" : "") on \(port): "
+          + first.obstacle.place,
+        "if clients use that port, \(first.obstacle.opening(port, at: first.vip))"
+          + (hasOthers ? "; do the same for the other VIPs" : "")
+      )
+    }
   }
 
-  private func obstacle(to port: Port, at address: IPAddress, on interface: String?) -> PacketFilter.Obstacle? {
+  private func obstacle(to port: ClientPort, at address: IPAddress, on interface: String?) -> PacketFilter.Obstacle? {
     let nodes: [IPAddress] = settings.nodes.flatMap(\.addresses)
     return filter.obstacle(
       to: .request(to: address, port: port.number, over: port.transport, on: interface, nodes: nodes)
     )
   }
 
-  /// The ports of a probed service, lowest first, of which clients need at least one. A probe of a high port may ask a
-  /// status page that is closed on purpose, so the service's other ports count too.
-  private func clientPorts(
-    of probe: ProbeSpecification.Kind,
-    _ sockets: [Listener],
-    at address: IPAddress,
-    in group: GroupSettings
-  ) -> [Port] {
-    let served: [Port] = sockets.filter { $0.serves(address) }.map(\.port).uniqued().sorted().map {
-      Port(number: $0, transport: .tcp)
+  /// The ports at which a service listens for a VIP, lowest first. A stopped service has the port of its probe.
+  private func ports(of service: Probed, at vip: IPAddress) -> [ClientPort] {
+    if service.sockets.isEmpty, let port = service.port {
+      let bound: [ListenerCheck.Socket] = listeners.sockets(on: port)
+      return bound.isEmpty || bound.contains { $0.listener.serves(vip) } ? [port] : []
     }
-    guard let port = probedPort(probe, in: group) else { return probe.endpoint == nil ? served : [] }
-    guard sockets.isEmpty else { return port.number < 1024 && served.contains(port) ? [port] : served }
-    // The service is stopped, or does not use TCP. One that listens only elsewhere has no clients at this address.
-    let bound: [Listener] = (try? Listener.all(on: port.number, port.transport == .tcp ? .tcp : .udp)) ?? []
-    return bound.isEmpty || bound.contains { $0.serves(address) } ? [port] : []
+    return service.sockets.filter { $0.listener.serves(vip) }.map(\.port).uniqued().sorted { $0.number < $1.number }
   }
 
   /// Nil for a probe without a port, and for one that asks another host.
-  private func probedPort(_ probe: ProbeSpecification.Kind, in group: GroupSettings) -> Port? {
-    if case .watch(.listener(let watch)) = probe {
-      return Port(number: watch.port, transport: watch.transport == .tcp ? .tcp : .udp)
-    }
-    guard let endpoint = probe.endpoint,
-      isLocal(endpoint.address) || group.virtualAddresses.contains(where: { $0.address == endpoint.address })
-    else { return nil }
-    switch probe {
-    case .udp, .dns: return Port(number: endpoint.port, transport: .udp)
-    default: return Port(number: endpoint.port, transport: .tcp)
-    }
+  private func probedPort(_ probe: ProbeSpecification.Kind, in group: GroupSettings) -> ClientPort? {
+    guard let address: IPAddress = probe.endpoint?.address else { return probe.clientPort }
+    return isLocal(address) || group.virtualAddresses.contains { $0.address == address } ? probe.clientPort : nil
   }
 
   private func isLocal(_ address: IPAddress) -> Bool { address.isLoopback || network.addresses.contains(address) }

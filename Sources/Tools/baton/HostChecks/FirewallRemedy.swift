@@ -21,18 +21,41 @@ extension PacketFilter.Obstacle {
   /// `chain "input" of table "inet filter"`
   var place: String { "chain \(quoted(chain)) of table \(quoted(table))\(isLegacy ? " (iptables-legacy)" : "")" }
 
-  /// How to open a port.
-  func opening(_ port: UInt16, _ transport: ServiceTraffic.Transport) -> String {
-    let name: String = transport.rawValue
-    if isOfFirewalld {
-      // A reload would discard the rules that are not permanent.
-      let option: String = "--add-port=\(port)/\(name)"
-      return "run `firewall-cmd \(option)` and `firewall-cmd --permanent \(option)`"
-    }
-    if isOfUFW { return "run `ufw allow \(chain == "OUTPUT" ? "out " : "")\(port)/\(name)`" }
+  /// A reload would discard the rules that are not permanent.
+  private static func firewalld(_ option: String) -> String {
+    "run `firewall-cmd \(option)` and `firewall-cmd --permanent \(option)`"
+  }
+
+  /// How to let heartbeats through. They are authenticated and no rule may limit them, so theirs comes first.
+  func opening(heartbeatPort port: UInt16) -> String {
+    if isOfFirewalld { return Self.firewalld("--add-port=\(port)/udp") }
+    if isOfUFW { return "run `ufw allow \(chain == "OUTPUT" ? "out " : "")\(port)/udp`" }
     let command: String =
-      iptables.map { "\($0) -I \(chain) -p \(name) --dport \(port) -j ACCEPT" }
-      ?? "nft insert rule \(table) \(chain) \(name) dport \(port) accept"
+      iptables.map { "\($0) -I \(chain) -p udp --dport \(port) -j ACCEPT" }
+      ?? "nft insert rule \(table) \(chain) udp dport \(port) accept"
+    return "run `\(command)`, \(Self.persist)"
+  }
+
+  /// How to open a port of one VIP, without admitting the clients that a rule denies.
+  func opening(_ port: ClientPort, at vip: IPAddress) -> String {
+    let (name, number): (String, UInt16) = (port.transport.rawValue, port.number)
+    if isOfFirewalld {
+      let match: String = "family=\(vip.family == .v4 ? "ipv4" : "ipv6") destination address=\(vip)"
+      return Self.firewalld("--add-rich-rule='rule \(match) port port=\(number) protocol=\(name) accept'")
+    }
+    if isOfUFW {
+      return "run `ufw allow proto \(name) to \(vip) port \(number)`"
+        + (gap.index == nil ? "" : ", and delete any rule that denies the port to everyone")
+    }
+    let command: String
+    if let iptables {
+      let position: String = gap.index.map { "-I \(gap.chain) \($0 + 1)" } ?? "-A \(gap.chain)"
+      command = "\(iptables) \(position) -d \(vip) -p \(name) --dport \(number) -j ACCEPT"
+    } else {
+      let position: String =
+        gap.index.map { "insert rule \(table) \(gap.chain) index \($0)" } ?? "add rule \(table) \(gap.chain)"
+      command = "nft \(position) \(vip.family == .v4 ? "ip" : "ip6") daddr \(vip) \(name) dport \(number) accept"
+    }
     return "run `\(command)`, \(Self.persist)"
   }
 

@@ -39,7 +39,7 @@ extension HostCheck {
         TrialPacket.heartbeat(from: own, to: peer.address, port: settings.port, .leaving),
       ] {
         guard let obstacle = filter.obstacle(to: heartbeat) else { continue }
-        if let index = known.firstIndex(of: obstacle) {
+        if let index = known.firstIndex(where: { $0.place == obstacle.place }) {
           found[index].hazards.append(hazard)
           continue
         }
@@ -47,7 +47,7 @@ extension HostCheck {
           "this host's firewall drops heartbeats \(heartbeat.route == .arriving ? "from" : "to") \(quoted(peer.name)): "
           + obstacle.place
         known.append(obstacle)
-        found.append(warning(at: peer.address, message, obstacle.opening(settings.port, .udp)).causing(hazard))
+        found.append(warning(at: peer.address, message, obstacle.opening(heartbeatPort: settings.port)).causing(hazard))
       }
     }
     return found

@@ -7,10 +7,18 @@ import LinuxNetwork
 import Settings
 import System
 
-/// Finds probed TCP services that clients of the VIPs would not reach.
+/// Finds probed services that clients of the VIPs would not reach.
 struct ListenerCheck {
+  struct Socket {
+    let listener: Listener
+    let port: ClientPort
+  }
+
+  /// A service that is bound to an absent VIP does not start without the sysctl.
+  static let remedy: String = "bind it to the wildcard address, or to the VIP with the sysctl `ip_nonlocal_bind`"
+
   private let groups: [GroupSettings]
-  private let listeners: [Listener] = (try? Listener.all(on: nil, .tcp)) ?? []
+  private let all: [Socket] = ListenerCheck.list(.tcp) + ListenerCheck.list(.udp)
 
   init(_ settings: ClusterSettings) {
     // Virtual services have no listener, and a cloud's load balancer connects to the host's own address.
@@ -22,62 +30,101 @@ struct ListenerCheck {
   /// One for each group whose services all miss a VIP. A single service that listens there may be a proxy for the
   /// others.
   func problems() -> [(message: String, suggestion: String)] {
-    groups.compactMap { group in
-      let services: [[Listener]] = group.probes.map { sockets(of: $0.kind) }.filter { !$0.isEmpty }
-      let ports: [UInt16] = services.joined().map(\.port).uniqued().sorted()
-      let missed: [IPAddress] = group.virtualAddresses.map(\.address).filter { address in
-        !services.joined().contains { $0.serves(address) }
+    let present = Set(InterfaceAddress.all().map(\.address))
+    return groups.compactMap { group in
+      let found: [Socket] = group.probes.flatMap { sockets(of: $0.kind) }
+      // A UDP server may bind each address as it appears, as BIND and ntpd do, so only the master can tell.
+      let mayBindLater: Bool = found.contains {
+        $0.port.transport == .udp && !$0.listener.address.isLoopback && present.contains($0.listener.address)
       }
-      guard !services.isEmpty, !missed.isEmpty else { return nil }
-      let bound: String = services.joined().map { "\($0.address)" }.uniqued().sorted().joined(separator: ", ")
+      let missed: [IPAddress] = group.virtualAddresses.map(\.address).filter { address in
+        !found.contains { $0.listener.serves(address) } && (present.contains(address) || !mayBindLater)
+      }
+      guard !found.isEmpty, !missed.isEmpty else { return nil }
+      let ports: String = found.map(\.port.number).uniqued().sorted().map { "\($0)" }.joined(separator: ", ")
+      let bound: String = found.map { "\($0.listener.address)" }.uniqued().sorted().joined(separator: ", ")
       let vips: String = missed.prefix(4).map { "\($0)" }.joined(separator: ", ")
       return (
-        "\(group.name): the probed service listens on port \(ports.map(String.init).joined(separator: ", ")) at \(bound), "
+        "\(group.name): the probed service listens on port \(ports) at \(bound), "
           + "but not at \(vips), so clients of that address are refused",
-        "bind it to the wildcard address, or to the VIP with the sysctl `ip_nonlocal_bind`; "
-          + "ignore this if a proxy or DNAT serves the VIP"
+        "\(Self.remedy); ignore this if a proxy or DNAT serves the VIP"
       )
     }
   }
 
   /// The listening sockets of the service that a probe asks on this host.
-  func sockets(of probe: ProbeSpecification.Kind) -> [Listener] {
+  func sockets(of probe: ProbeSpecification.Kind) -> [Socket] {
     switch probe {
     // Patroni's port is not the database's.
     case .http(let http) where http.role != nil: return sockets(ofPrograms: ["postgres", "postmaster"])
     case .postgres where probe.socket != nil: return sockets(ofPrograms: ["postgres", "postmaster", "pgbouncer"])
     case .mysql where probe.socket != nil: return sockets(ofPrograms: ["mysqld", "mariadbd"])
     case .redis where probe.socket != nil: return sockets(ofPrograms: ["redis-server", "valkey-server"])
-    case .tcp, .redis, .postgres, .mysql, .http, .grpc:
-      guard let endpoint = probe.endpoint else { return [] }
-      let asked: [Listener] = listeners.filter { $0.port == endpoint.port }
-      guard asked.contains(where: { $0.serves(endpoint.address) }) else { return [] }
-      return probe.isOfDatabase ? asked : asked + siblings(of: asked)
-    case .udp, .dns, .exec, .watch: return []
+    default: break
+    }
+    guard let port: ClientPort = probe.clientPort else { return [] }
+    let asked: [Socket] = sockets(on: port)
+    guard asked.contains(where: { probe.endpoint == nil || $0.listener.serves(probe.endpoint?.address) }) else {
+      return []
+    }
+    // DNS needs both transports.
+    if port.number == 53 { return all.filter { $0.port.number == 53 } }
+    return probe.isOfDatabase || port.transport == .udp ? asked : asked + siblings(of: asked)
+  }
+
+  func sockets(on port: ClientPort) -> [Socket] { all.filter { $0.port == port } }
+
+  /// The listening sockets of the processes that these probes watch.
+  func sockets(ofProcessesIn probes: [ProbeSpecification.Kind]) -> [Socket] {
+    probes.flatMap { (probe: ProbeSpecification.Kind) -> [Socket] in
+      guard case .watch(.process(let watch)) = probe else { return [] }
+      switch watch.source {
+      case .name(let name, _), .pidFile(_, let name?): return sockets(ofPrograms: [name])
+      case .pidFile(let path, nil):
+        let text = String(decoding: (try? FileContent(path: path, limit: 4096))?.bytes ?? [], as: UTF8.self)
+        let process: RunningProcess? = Int32(text.prefix { $0.isNumber }).flatMap(RunningProcess.with(id:))
+        return process.map { sockets(of: [$0]) } ?? []
+      }
     }
   }
 
-  private func sockets(ofPrograms names: Set<String>) -> [Listener] {
+  private func sockets(ofPrograms names: Set<String>) -> [Socket] {
     sockets(of: RunningProcess.all().filter { names.contains($0.name) })
   }
 
   /// A web server may have its health check on a port of its own.
-  private func siblings(of asked: [Listener]) -> [Listener] {
+  private func siblings(of asked: [Socket]) -> [Socket] {
     sockets(
       of: RunningProcess.all().filter { process in
         let own = process.sockets
-        return asked.contains { own.contains($0.socket) }
+        return asked.contains { own.contains($0.listener.socket) }
       }
     )
   }
 
-  private func sockets(of processes: [RunningProcess]) -> [Listener] {
+  /// UDP counts only for DNS, since the socket of a client looks like that of a server.
+  private func sockets(of processes: [RunningProcess]) -> [Socket] {
     let own = Set(processes.flatMap(\.sockets))
-    return listeners.filter { own.contains($0.socket) }
+    return all.filter { own.contains($0.listener.socket) && ($0.port.transport == .tcp || $0.port.number == 53) }
+  }
+
+  private static func list(_ transport: Listener.Transport) -> [Socket] {
+    ((try? Listener.all(on: nil, transport)) ?? []).map {
+      Socket(listener: $0, port: ClientPort(number: $0.port, transport: transport == .tcp ? .tcp : .udp))
+    }
   }
 }
 
 extension ProbeSpecification.Kind {
+  /// The port that it asks or watches, on whichever host.
+  var clientPort: ClientPort? {
+    switch self {
+    case .watch(.listener(let watch)): ClientPort(number: watch.port, transport: watch.transport == .tcp ? .tcp : .udp)
+    case .udp, .dns: endpoint.map { ClientPort(number: $0.port, transport: .udp) }
+    default: endpoint.map { ClientPort(number: $0.port, transport: .tcp) }
+    }
+  }
+
   fileprivate var isOfDatabase: Bool {
     switch self {
     case .redis, .postgres, .mysql: true
