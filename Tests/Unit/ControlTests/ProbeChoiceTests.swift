@@ -139,6 +139,32 @@ extension ServiceTrial.Reply {
     #expect(try choose([service(nil, at: vip)], probe: "81").probe.summary == "service, listener 192.0.2.10:81")
   }
 
+  @Test(arguments: ["81", "http://127.0.0.1:81/up"])
+  func `a service on loopback that misses the VIP is named, with a remedy that lets it start`(probe: String) throws {
+    func warns(_ services: LocalService...) throws -> Bool {
+      let text = try choose(services, probe: probe, server: web(nil)).probe.preparation.joined(separator: " ")
+      return text.contains("does not listen on the VIP \(vip)") && text.contains("ip_nonlocal_bind")
+    }
+    #expect(try warns(service("haproxy", at: "127.0.0.1", own)))
+    #expect(try warns(service("nginx", at: "::")))
+    #expect(try warns(service("dnsmasq", at: "127.0.0.1"), service("dnsmasq", 67, udp: true)))
+    #expect(try !warns(service("nginx")))
+    #expect(try !warns(service("haproxy", at: "127.0.0.1"), service("haproxy", 443, at: vip)))
+    #expect(try !warns(service("named", at: "127.0.0.1", own)))
+  }
+
+  @Test func `a port on the VIP is preferred to a lower one`() throws {
+    let chosen = try choose([service("haproxy", 1936), service("haproxy", 6443, at: vip)], server: web(nil))
+    #expect(chosen.probe.summary == "haproxy, tcp 127.0.0.1:1936, listener 192.0.2.10:6443, and its process")
+  }
+
+  @Test func `a service on the host's address is not passed over for one on the wildcard address`() {
+    let error = #expect(throws: AnswerError.self) {
+      try choose([service("haproxy", at: own), service("exporter", 9100)])
+    }
+    #expect(error?.message.hasSuffix("exporter on port 9100, haproxy on port 81") == true)
+  }
+
   @Test func `a service that does not run yet gets a probe for any address, which fails now`() throws {
     let chosen = try choose([], probe: "80")
     #expect(chosen.probe.summary == "service, listener 80" && chosen.verdict == .fails("nothing listens on 80/tcp"))

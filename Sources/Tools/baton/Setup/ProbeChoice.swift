@@ -30,11 +30,6 @@ struct ProbeChoice {
   var probe: FirstConfiguration.Probe {
     var probe: FirstConfiguration.Probe = page() ?? ownAnswer() ?? presence()
     probe.isOfWebServer = speaksHTTP
-    if !vips.contains(where: service.serves), service.loopback == nil {
-      probe.preparation.append(
-        "\(service.name) does not listen on the VIP. Unless DNAT leads there, bind it to the VIP too."
-      )
-    }
     return probe
   }
 

@@ -10,8 +10,8 @@ struct ServiceSelection {
   /// The addresses of all nodes.
   let nodes: [IPAddress]
 
-  /// The services to propose, each program with its lowest port. SSH and the port mapper run on most hosts, and so do
-  /// programs with a UDP socket on the wildcard address. Services on the node's own address count only without others.
+  /// The services to propose, each program with its lowest port on a VIP, or else its lowest. SSH and the port mapper run
+  /// on most hosts, and so do programs with a UDP socket on the wildcard address.
   var candidates: [LocalService] {
     let databases = DatabaseChoice(host: host)
     let omitted: Set<String> = databases.parts.union(["patroni"])
@@ -19,19 +19,37 @@ struct ServiceSelection {
       $0.program != nil && !omitted.contains($0.name) && ![22, 111].contains($0.port)
     }
     func isUsual(_ service: LocalService) -> Bool { !service.isUDP || service.port == 53 }
-    let reached: [LocalService] =
-      services.filter { service in service.addresses.contains { vips.contains($0) || $0.isUnspecified && isUsual(service) } }
-      + [databases.patroni].compactMap(\.self)
-    let found = reached.isEmpty ? services.filter { isUsual($0) && $0.addresses.contains(where: nodes.contains) } : reached
+    let onVIP: [LocalService] = services.filter { $0.addresses.contains(where: vips.contains) }
+    let onAll: [LocalService] = services.filter { isUsual($0) && $0.addresses.contains(where: \.isUnspecified) }
+    let patroni: [LocalService] = [databases.patroni].compactMap(\.self)
+    // A service on the node's own address may be the intended one, unless another evidently is.
+    let onNode: [LocalService] =
+      onVIP.isEmpty && patroni.isEmpty
+      ? services.filter { isUsual($0) && $0.addresses.contains(where: nodes.contains) } : []
     var known: Set<String> = []
-    return found.filter { known.insert($0.name).inserted }
+    return [onVIP, onAll, patroni, onNode].joined().filter { known.insert($0.name).inserted }
   }
 
   func probe(of service: LocalService) -> FirstConfiguration.Probe {
     if let probe = DatabaseChoice(host: host).probe(of: service) { return probe }
     var probe: FirstConfiguration.Probe = ProbeChoice(service: service, host: host, vips: vips).probe
-    probe.preparation += DatabaseChoice.caveat(for: service)
+    probe.preparation += DatabaseChoice.caveat(for: service) + missedVIPs(of: service)
     return probe
+  }
+
+  /// Warns if clients of a VIP would be refused. The probed port may be that of a status page, so the program's other
+  /// TCP ports count too. BIND binds each address as it appears.
+  private func missedVIPs(of service: LocalService) -> [String] {
+    let sockets: [LocalService] = host.services.filter {
+      $0.program == service.program && ($0.port == service.port || $0.program != nil && !$0.isUDP && service.port != 53)
+    }
+    let missed: [IPAddress] = vips.filter { vip in !sockets.contains { $0.serves(vip) } }
+    guard !missed.isEmpty, service.name != "named" else { return [] }
+    return [
+      "\(service.name) does not listen on the VIP \(missed.map { "\($0)" }.joined(separator: ", ")). "
+        + "Unless it binds new addresses itself, or a proxy or DNAT serves the VIP,",
+      "\(ListenerCheck.remedy).",
+    ]
   }
 
   /// Reads the value of `--probe`. A VIP or a node's address stands for the service on its port, since all nodes share
@@ -52,6 +70,7 @@ struct ServiceSelection {
     var probe: FirstConfiguration.Probe = named
     if named.key == "http", service.map({ $0.loopback != nil }) ?? true {
       if isShared { probe = named.redirected(to: service?.loopback ?? LocalService.localhost) }
+      probe.preparation += service.map(missedVIPs(of:)) ?? []
     } else if let service {
       probe = self.probe(of: service)
     } else if isPort || isShared {
@@ -75,7 +94,9 @@ struct ServiceSelection {
   /// The probe for a port without a socket. `listener` will pass wherever the service binds for its clients.
   private func awaiting(_ named: FirstConfiguration.Probe, at port: UInt16) -> FirstConfiguration.Probe {
     // DNAT may lead to a container without a socket on the host.
-    if let endpoint = named.endpoint, endpoint.address.isLoopback, host.trial(ServiceTrial(.endpoint(endpoint))).failure == nil {
+    if let endpoint = named.endpoint, endpoint.address.isLoopback,
+      host.trial(ServiceTrial(.endpoint(endpoint))).failure == nil
+    {
       return named
     }
     let target: String = port == 53 ? "53/udp" : "\(port)"
