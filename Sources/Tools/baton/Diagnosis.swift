@@ -30,7 +30,13 @@ struct Diagnosis {
 
   /// Takes the agent's answer.
   mutating func take(_ status: StatusReport, outage: OutageHeadline? = nil) {
-    if let outage { add(.bad, outage.lines.joined(separator: "\n")) }
+    let down: Set<String> = outage?.groups ?? []
+    if let outage {
+      // A suspicion fails the diagnosis only by the findings that the headline replaces.
+      let isBad: Bool =
+        !outage.isUncertain || status.findings.contains { $0.severity >= .exposed && !down.isDisjoint(with: $0.groups) }
+      add(isBad ? .bad : .warning, outage.lines.joined(separator: "\n"))
+    }
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
     for finding in outage?.remaining(status.findings) ?? status.findings {
@@ -51,7 +57,6 @@ struct Diagnosis {
       if let note = group.providerNote(on: status.node) { add(.good, "\(group.name): \(note)") }
     }
     // A failover does not help a group that is down although it has a master.
-    let down: Set<String> = outage?.groups ?? []
     forecasts = status.groups.filter { $0.master == nil || !down.contains($0.name) }.map {
       "\($0.name): \(status.forecast(for: $0))"
     }

@@ -69,6 +69,12 @@ struct Handover: ParsableCommand {
       }
       return report
     }
+    if let status = try? daemon.client.status(), let warning = Self.warning(after: report, in: status) {
+      Terminal.complain(
+        warning,
+        hint: "clients may get no answer; repair the service, or hand \(group) to another node"
+      )
+    }
     guard let former = report.from, former != report.to else { return }
     let drain = DrainWait(node: former, group: group)
     if wait {
@@ -76,5 +82,11 @@ struct Handover: ParsableCommand {
     } else if !json {
       drain.show(daemon)
     }
+  }
+
+  /// A node stays eligible while a probe with a `weight` fails, so the daemon does not refuse to move there.
+  static func warning(after report: HandoverReport, in status: StatusReport) -> String? {
+    guard let group = status.groups.first(where: { $0.name == report.group }) else { return nil }
+    return group.member(report.to).flatMap { group.serviceFailureText(on: $0) }
   }
 }

@@ -36,11 +36,24 @@ import Testing
       whyText(Samples.why, outage: headline.outage, on: Canvas()),
       String(diagnosisText(diagnosis, on: Canvas()).trimmingPrefix("FAIL  ")),
     ] {
-      #expect(text.hasPrefix("web has been down for 3 s: nginx died\n") && !text.contains("fails now"), "\(text)")
+      let line = "web has been down for 3 s: nginx died; probe http fails on master alpha: timeout\n"
+      #expect(text.hasPrefix(line) && !text.contains("fails now"), "\(text)")
     }
   }
 
-  @Test(arguments: [("weight -40", true), ("ineligible", true), ("ignore", false), ("judge", false)])
+  @Test(arguments: [("alpha", ""), ("alpha2", "; probe http fails on master alpha: timeout")])
+  func `an outage names the failing probe of today's master once`(origin: String, addition: String) {
+    let status = failing(consequence: "ineligible")
+    let (from, cause) = (status.time + .seconds(-100), "probe http fails on \(origin): timeout")
+    var history = ServiceHistory()
+    history.take(.taken, at: from.instant)
+    history.take(.released(OutageCause(.software, cause)), at: (status.time + .seconds(-3)).instant)
+    let availability = Availability([history], isComplete: false, from: from.instant, until: status.time.instant)
+    let report = AvailabilityReport(availability, of: status.groups[0], from: from, until: status.time)
+    #expect(Headline(status, availability: [report]).lines == ["web has been down for 3 s: \(cause)\(addition)"])
+  }
+
+  @Test(arguments: [("weight -40", true), ("ineligible", true), ("ignore", true), ("judge", false)])
   func `a service that fails everywhere comes first without the journal`(consequence: String, isFirst: Bool) {
     var status = failing(consequence: consequence)
     #expect((Headline(status).lines == ["web may be down: probe http fails on every live node"]) == isFirst)

@@ -13,6 +13,7 @@ struct PeerStateTests {
     (status.nodes[1].hearsUs, status.nodes[1].fileRefused, status.nodes[2].role) = (false, true, .witness)
     (status.nodes[1].maintenance, status.nodes[1].maintenanceUntil) = (true, Samples.time + .seconds(120))
     status.groups[0].nodes[1].noStandbyReason = "maintenance"
+    status.groups[0].nodes[1].probes[0].outcome = "connection refused"
     status.groups[0].nodes[1].failedHooks = ["backup"]
     status.groups[0].warnings = ["hook backup failed on beta"]
     return status

@@ -100,7 +100,7 @@ enum Samples {
         effectivePriority: 60,
         eligible: true,
         term: 12,
-        probes: [PeerProbeReport(name: "http", outcome: "connection refused")]
+        probes: [PeerProbeReport(name: "http", outcome: "passed")]
       ),
       GroupNodeReport(
         node: "gamma",

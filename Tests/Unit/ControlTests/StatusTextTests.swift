@@ -38,7 +38,7 @@ struct StatusTextTests {
         postgres  database  failing  connection refused        -  ineligible  4.5 s       127.0.0.1:5432
 
         PEER  GROUP  ROLE     PROBES
-        beta  web    standby  http: connection refused
+        beta  web    standby  http: passed
 
         rejected datagrams since the agent started 3 h ago: 3 forged, 12 replayed
 
@@ -79,7 +79,7 @@ struct StatusTextTests {
         http   web    passing  3 min 20 s  GET http://127.0.0.1:80/health
 
         PEER  GROUP  ROLE     PROBES
-        beta  web    standby  http: connection refused
+        beta  web    standby  http: passed
 
         """
     )
@@ -154,6 +154,7 @@ struct StatusTextTests {
       verdict: .failing,
       found: [finding("beta", "timeout"), finding("gamma", "unknown")]
     )
+    status.groups[0].nodes[1].probes[0].outcome = "connection refused"
     status.groups[0].nodes[1].found = [PeerProbeReport(name: "http", outcome: "passed")]
     let note = "  ↳ probed from beta: timeout, probed from gamma: unknown, so it counts as failing (peers: either)\n"
     #expect(statusText(status, on: Canvas()).contains("health\n" + note))
@@ -187,7 +188,7 @@ struct StatusTextTests {
 
         NODE   STATE        PRIORITY   ELIGIBLE  TERM  PROBES
         alpha  master       150        yes         12  all passed
-        beta   standby      60 of 100  yes         12  http: connection refused
+        beta   standby      60 of 100  yes         12  all passed
         gamma  unreachable  50         -            -  -
 
         PROBE  KIND  STATE    RESULT  LATENCY  ON FAILURE  FOR         TARGET

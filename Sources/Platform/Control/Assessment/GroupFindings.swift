@@ -14,7 +14,7 @@ extension GroupReport {
     }
     for note in handoverOnly?.notes ?? [] { list.add(.warning, "\(note): \(Self.sameFile)") }
     list.add(.exposed, failoverProblem)
-    list += nodes.flatMap { memberFindings($0, isHere: $0.node == node) }
+    list += serviceWarnings + nodes.flatMap { memberFindings($0, isHere: $0.node == node) }
     if Set(nodes.compactMap(\.eligible)) == [false], manualStandbys.isEmpty {
       let result: String? = servers.first.map {
         isAnycast ? ", so it is still \(servedText)" : ", so \($0) stays master"

@@ -18,13 +18,24 @@ package struct OutageHeadline {
 
     /// How the outage began, and why it lasts.
     var cause: String {
-      if outage == nil, group.master != nil, let probe = group.probeFailingEverywhere {
+      let live: [GroupNodeReport] = group.nodes.filter { $0.state != nil }
+      let failing: Set<String?> = Set(live.map { group.serviceFailure(on: $0)?.name })
+      if outage == nil, group.master != nil, failing.count == 1, let probe = failing.first ?? nil {
         return "probe \(probe) fails on every live node"
       }
-      let obstacles: [String] = group.nodes.filter { $0.state != nil }.compactMap { member in
+      let start: String? = outage?.cause ?? (group.master == nil ? group.servedText : nil)
+      // The outage may have begun on another node than the one that needs the repair now.
+      let failures: [String] = live.filter { $0.state == .master }.compactMap { member in
+        let isNamed: Bool =
+          group.serviceFailure(on: member).map {
+            "\(start ?? ""):".contains("probe \($0.name) fails on \(member.node):")
+          } == true
+        return isNamed ? nil : group.serviceFailureText(on: member)
+      }
+      let obstacles: [String] = live.compactMap { member in
         member.noStandbyReason.map { "\(member.node) cannot take over: \($0)" }
       }
-      return ([outage?.cause ?? group.servedText] + obstacles).joined(separator: "; ")
+      return ([start].compactMap { $0 } + failures + obstacles).joined(separator: "; ")
     }
   }
 
@@ -40,7 +51,7 @@ package struct OutageHeadline {
     // The status is newer than the availability, so it decides when an outage is over.
     down = groups.filter(\.mayBeDown).compactMap { (group: GroupReport) -> Entry? in
       let outage = availability.first { $0.group == group.name }?.outages.last { $0.until == nil }
-      let isDown: Bool = group.master == nil ? group.state != .initial : group.probeFailingEverywhere != nil
+      let isDown: Bool = group.master == nil ? group.state != .initial : group.serviceFailsForClients
       return outage != nil || isDown ? Entry(group: group, outage: outage) : nil
     }
     if down.isEmpty { return nil }
@@ -71,9 +82,10 @@ package struct OutageHeadline {
   /// The findings without those that repeat the headline, or forecast what has already happened.
   package func remaining(_ findings: [Finding]) -> [Finding] {
     let (names, repeated) = (groups, Set(down.map(\.group.servedText)))
+    let stated = Set(causes.flatMap { $0.text.split(separator: "; ").map(String.init) })
     return findings.compactMap { finding in
       let isForecast: Bool = finding.severity == .exposed && finding.text.hasPrefix("if ")
-      guard isForecast || repeated.contains(finding.text) else { return finding }
+      guard isForecast || repeated.contains(finding.text) || stated.contains(finding.text) else { return finding }
       var rest: Finding = finding
       rest.groups.removeAll(where: names.contains)
       return rest.groups.isEmpty ? nil : rest
@@ -82,7 +94,8 @@ package struct OutageHeadline {
 
   private var names: String { abridged(down.map(\.group.name), to: Self.limit) }
 
-  private var isUncertain: Bool { down.allSatisfy(\.isUncertain) }
+  /// Whether the groups only may be down.
+  package var isUncertain: Bool { down.allSatisfy(\.isUncertain) }
 
   private func span(_ outage: AvailabilityReport.Outage?) -> String {
     outage.map { " for \(coarse(now - $0.from))" } ?? ""
@@ -90,23 +103,9 @@ package struct OutageHeadline {
 }
 
 extension GroupReport {
-  /// Whether it lacks a master that is eligible and has its routes, or its service fails everywhere.
+  /// Whether it lacks a master that is eligible and has its routes, or the service fails on its master.
   package var mayBeDown: Bool {
-    master == nil || probeFailingEverywhere != nil
+    master == nil || serviceFailsForClients
       || !nodes.contains { $0.state == .master && $0.eligible == true && ($0.unrouted ?? 0) == 0 }
-  }
-
-  /// The name of a probe of the service that fails on all live nodes. A `weight` leaves those nodes eligible.
-  fileprivate var probeFailingEverywhere: String? {
-    let live: [GroupNodeReport] = nodes.filter { $0.state != nil }
-    // With VRRP, the master may be a router whose probes are not known.
-    guard live.contains(where: { $0.node == master }) else { return nil }
-    return probes.first { (probe: ProbeReport) in
-      !["interface", "gateway", "file", "disk"].contains(probe.kind)
-        && !["ignore", "judge"].contains(probe.consequence)
-        && live.allSatisfy { member in
-          member.probes.contains { $0.name == probe.name && $0.outcome != "passed" && $0.outcome != "unknown" }
-        }
-    }?.name
   }
 }

@@ -34,9 +34,10 @@ extension GroupReport {
     return provider?.addresses ?? healthPort.map { ["health port \($0.port)"] } ?? []
   }
 
-  /// All standbys, best first, with a mark on those that wait for the operator.
+  /// All standbys, best first, with a mark on those that wait for the operator or whose service fails.
   package var standbyNames: [String] {
-    standbys.map(\.node) + manualStandbys.map { "\($0.node) (by handover)" }
+    standbys.map { serviceFailure(on: $0) == nil ? $0.node : "\($0.node) (probe fails)" }
+      + manualStandbys.map { "\($0.node) (by handover)" }
       + replicas.map { "\($0.node) (once promoted)" }
   }
 

@@ -168,6 +168,7 @@ extension StatusReport {
     if group.hooks?.contains(where: { $0.name == "before-promote" }) == true {
       text += ", plus the run time of its before-promote hook"
     }
+    if let probe = group.serviceFailure(on: next) { text += ", but probe \(probe.name) fails there" }
     return text
   }
 

@@ -50,7 +50,9 @@ extension NodeView {
   init(_ status: StatusReport) {
     self.init(time: status.time, agent: status.lease?.agent, guardian: status.lease?.guardian)
     fingerprint = status.configuration
-    problems = status.findings.filter { $0.severity > .notice }.map(\.line)
+    // A probe that leaves its node eligible may be a preference flag, which must not prevent a drill.
+    let tolerated = Set(status.groups.flatMap(\.serviceWarnings).map(\.text))
+    problems = status.findings.filter { $0.severity > .notice && !tolerated.contains($0.text) }.map(\.line)
     addressLifetimeSeconds = status.lease?.addressLifetimeSeconds ?? 0
     timeout = status.timeout.map { Duration.milliseconds($0.milliseconds) }
     for group in status.withStopVerdict.groups {

@@ -1,0 +1,50 @@
+// Which probes speak for the service, and on which nodes they fail. A `weight` leaves such a node eligible, so its
+// state does not show that clients would get no answer there. The result is only worded: it decides no stop or move.
+
+extension ProbeReport {
+  /// The other kinds watch the host.
+  fileprivate var asksService: Bool { !["interface", "gateway", "file", "disk"].contains(kind) }
+
+  /// Whether it may stand for something else: a script with a weight is often an operator's preference flag.
+  fileprivate var isSecondary: Bool { consequence == "ignore" || kind == "exec" && consequence.hasPrefix("weight") }
+}
+
+extension GroupReport {
+  /// The first probe that says that the service fails on a live node.
+  func serviceFailure(on member: GroupNodeReport) -> PeerProbeReport? {
+    guard member.state != nil else { return nil }
+    let results: [(probe: ProbeReport, result: PeerProbeReport)] = probes.filter(\.asksService).compactMap { probe in
+      member.probes.first { $0.name == probe.name }.map { (probe, $0) }
+    }
+    let isVouchedFor: Bool = results.contains { !$0.probe.isSecondary && $0.result.outcome == "passed" }
+    return results.first { (probe: ProbeReport, result: PeerProbeReport) -> Bool in
+      if ["passed", "unknown"].contains(result.outcome) { return false }
+      // A standby's database is expected to be a replica.
+      if result.outcome == "wrong role", member.state != .master { return false }
+      // The election has weighed these already, with `require` and the word of the peers.
+      if ["ineligible", "judge"].contains(probe.consequence) {
+        return member.eligible == false && member.awaitsHandover != true
+      }
+      return !(probe.isSecondary && isVouchedFor)
+    }?.result
+  }
+
+  /// `probe http fails on master alpha: timeout`
+  package func serviceFailureText(on member: GroupNodeReport) -> String? {
+    let role: String = member.node == electedMaster ? "master " : ""
+    return serviceFailure(on: member).map { "probe \($0.name) fails on \(role)\(member.node): \($0.outcome)" }
+  }
+
+  /// The failures on nodes that still count as fit to serve.
+  package var serviceWarnings: [Finding] {
+    nodes.filter { $0.eligible == true || $0.awaitsHandover == true }.compactMap { member in
+      serviceFailureText(on: member).map { Finding(severity: .warning, text: $0, labels: [member.node: "probe fails"]) }
+    }
+  }
+
+  /// Whether the service fails wherever clients are sent. With VRRP, the master may be a router that is no node.
+  var serviceFailsForClients: Bool {
+    let serving: [GroupNodeReport] = nodes.filter { $0.state == .master }
+    return !serving.isEmpty && serving.allSatisfy { serviceFailure(on: $0) != nil }
+  }
+}
