@@ -165,6 +165,11 @@ extension ServiceTrial.Reply {
     #expect(error?.message.hasSuffix("exporter on port 9100, haproxy on port 81") == true)
   }
 
+  @Test func `an unknown service on the host's address does not compete with one on the wildcard address`() throws {
+    let chosen = try choose([service("etcd", 2380, at: own), service("gitea")])
+    #expect(chosen.probe.summary.hasPrefix("gitea"))
+  }
+
   @Test func `a service that does not run yet gets a probe for any address, which fails now`() throws {
     let chosen = try choose([], probe: "80")
     #expect(chosen.probe.summary == "service, listener 80" && chosen.verdict == .fails("nothing listens on 80/tcp"))

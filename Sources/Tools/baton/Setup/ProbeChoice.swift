@@ -17,6 +17,11 @@ struct ProbeChoice {
   private static let nameServers: Set<String> = [
     "dnsmasq", "unbound", "named", "pihole-FTL", "coredns", "dnsdist", "pdns_server", "pdns_recursor", "knotd", "kresd",
   ]
+
+  /// Whether a program is of a kind that commonly serves a VIP.
+  static func knows(_ service: LocalService) -> Bool {
+    [webServers, proxies, nameServers].contains { $0.contains(service.name) }
+  }
   /// These relay to a container, which is this host's service.
   private static let publishers: Set<String> = ["docker-proxy", "rootlessport", "rootlesskit"]
 

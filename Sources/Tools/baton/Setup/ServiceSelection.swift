@@ -22,10 +22,12 @@ struct ServiceSelection {
     let onVIP: [LocalService] = services.filter { $0.addresses.contains(where: vips.contains) }
     let onAll: [LocalService] = services.filter { isUsual($0) && $0.addresses.contains(where: \.isUnspecified) }
     let patroni: [LocalService] = [databases.patroni].compactMap(\.self)
-    // A service on the node's own address may be the intended one, unless another evidently is.
-    let onNode: [LocalService] =
-      onVIP.isEmpty && patroni.isEmpty
-      ? services.filter { isUsual($0) && $0.addresses.contains(where: nodes.contains) } : []
+    // A service on the node's own address may be the intended one, unless another is more likely.
+    let isEvident: Bool = !onVIP.isEmpty || !patroni.isEmpty || onAll.contains(where: ProbeChoice.knows)
+    let onNode: [LocalService] = services.filter {
+      !isEvident && isUsual($0) && $0.addresses.contains(where: nodes.contains)
+        && (onAll.isEmpty || ProbeChoice.knows($0))
+    }
     var known: Set<String> = []
     return [onVIP, onAll, patroni, onNode].joined().filter { known.insert($0.name).inserted }
   }
