@@ -42,6 +42,8 @@ package struct DaemonState: Hashable, Sendable {
     var term: UInt64 = 0
     /// Whether this node's state has changed so recently that the group may still be moving.
     var hasJustChanged: Bool = false
+    /// The hooks and probes that fail on this node, as texts.
+    var faults: [String] = []
   }
 
   var cluster: String
@@ -102,9 +104,19 @@ extension DaemonState {
         preempts: group.preempt,
         priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first },
         term: group.term,
-        hasJustChanged: report.time + .seconds(-30) < group.since
+        hasJustChanged: report.time + .seconds(-30) < group.since,
+        faults: group.faults
       )
       for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }
     }
+  }
+}
+
+extension GroupReport {
+  fileprivate var faults: [String] {
+    let failedHooks: [String] = (hooks ?? []).compactMap { (hook: HookReport) -> String? in
+      hook.last.flatMap { $0.succeeded ? nil : "the `\(hook.name)` hook failed: \($0.result)" }
+    }
+    return failedHooks + probes.filter { $0.verdict == .failing }.map { "probe \($0.name) fails" }
   }
 }

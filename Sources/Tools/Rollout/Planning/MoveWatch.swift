@@ -8,10 +8,12 @@ import Settings
 struct MoveWatch {
   private struct Count {
     /// How long the group's probes may take to cause a move.
-    let reaction: Duration
+    let need: Duration
     var term: UInt64?
     var moves: UInt64 = 0
     var lastMove: Duration = .zero
+
+    var reaction: Duration { min(need + MoveWatch.margin, MoveWatch.longestReaction) }
   }
 
   private var counts: [String: Count] = [:]
@@ -20,6 +22,8 @@ struct MoveWatch {
   static let limit: UInt64 = 3
   private static let margin: Duration = .seconds(1)
   private static let longestReaction: Duration = .seconds(10)
+  /// A daemon excuses a failing probe for this long after a hook, which may have restarted the service.
+  private static let hookGrace: Duration = .seconds(3)
 
   /// - Parameters:
   ///   - former: The settings before a step. The probes of a group that the step has not changed are not waited for.
@@ -28,8 +32,8 @@ struct MoveWatch {
     let unchanged = Set<GroupSettings>(former?.groups ?? [])
     for group in settings.groups where !group.delivery.isAnycast && !excused.contains(group.name) {
       let times: [Duration] = group.probes.map { $0.interval * max($0.fall, $0.rise) + $0.debounce }
-      let slowest: Duration = unchanged.contains(group) ? .zero : times.max() ?? .zero
-      counts[group.name] = Count(reaction: min(slowest + Self.margin, Self.longestReaction))
+      let slowest: Duration = times.max().map { $0 + (group.hooks.isEmpty ? .zero : Self.hookGrace) } ?? .zero
+      counts[group.name] = Count(need: unchanged.contains(group) ? .zero : slowest)
     }
   }
 
@@ -42,6 +46,9 @@ struct MoveWatch {
       counts[name] = count
     }
   }
+
+  /// The groups whose probes take longer than this to react, with the time that they take.
+  func slower(than time: Duration) -> [String: Duration] { counts.mapValues(\.need).filter { $0.value > time } }
 
   /// The groups that keep moving.
   var flapping: Set<String> { Set(counts.filter { $0.value.moves >= Self.limit }.keys) }

@@ -7,10 +7,13 @@ import Control
 /// Decides whether a step may stop or restart its node. Pure.
 struct StopCheck {
   let step: Step
+  /// A group that is down has nothing to lose, and must not keep the old file from coming back.
+  var isRollback: Bool = false
 
   /// Why VIPs would go down if the node stopped now; nil if none would.
   func obstacle(in daemons: [String: DaemonState]) -> String? {
     for (name, group) in (daemons[step.node]?.groups ?? [:]).sorted(by: { $0.key < $1.key }) {
+      if isRollback, Outage(of: name, in: daemons)?.hasEligibleNode == false { continue }
       switch group.stopObstacle {
       case .noStandby: return "no other node can take \(name) from \(step.node)"
       case .noMajority: return "\(name) has no majority without \(step.node)"

@@ -1,12 +1,15 @@
-// Fails a step after which a group keeps moving. A group that did so before the run is excused, so that the file which
-// repairs it can be applied.
+// Fails a step after which a group keeps moving or is down. A group that was so before the run is excused, so that the
+// file which repairs it can be applied.
 
+import Base
 import Settings
 
 /// Watches the groups after each step of a run.
 struct MoveGuard {
   private let runner: StepRunner
   private var excused: Set<String> = []
+  /// What the last watch has left open, for the end of the run.
+  private(set) var caveats: [String] = []
 
   private static let pause: Duration = .milliseconds(250)
 
@@ -19,17 +22,33 @@ struct MoveGuard {
       let settings = (runner.before.inForce[step.node] ?? step.file)?.settings
     else { return }
     var watch = MoveWatch(settings, except: Set(settings.groups.map(\.name)).subtracting(restless))
-    try follow(&watch) { _ in false }
+    _ = try follow(&watch) { (_: MoveWatch, _: [String: DaemonState]) in false }
     excused = watch.flapping
   }
 
-  func attempt(_ step: Step, _ perform: () throws(RolloutError) -> Void) throws(RolloutError) {
+  mutating func attempt(_ step: Step, _ perform: () throws(RolloutError) -> Void) throws(RolloutError) {
     guard isWatched(step), let settings = step.file?.settings else { return try perform() }
     var watch = MoveWatch(settings, after: runner.before.inForce[step.node]?.settings, except: excused)
     // A restart moves groups by design, and a node that starts may bring a higher term.
     if step.action == .reload { watch.note(try reports(), at: .zero) }
     try perform()
-    try follow(&watch) { !$0.flapping.isEmpty }
+    let outages = OutageCheck(step, before: runner.before)
+    var down: [Outage] = []
+    let time: Duration = try follow(&watch) { (watch: MoveWatch, daemons: [String: DaemonState]) throws(RolloutError) in
+      guard watch.flapping.isEmpty else { return true }
+      down = outages.outages(in: daemons)
+      if !down.isEmpty, !runner.options.isForced {
+        try runner.watch(after: step)
+        down = []
+      }
+      return false
+    }
+    let span: String = Duration.seconds(time.components.seconds).readable
+    caveats =
+      down.filter(\.hasMaster).map { "\($0.text). --force accepts that." }
+      + watch.slower(than: time).sorted { $0.key < $1.key }.map {
+        "\($0.key) was watched for \(span), but its probes need up to \($0.value.readable) to fail; check `baton status` then."
+      }
     guard let group = watch.flapping.min() else { return }
     throw RolloutError(
       .failed,
@@ -47,12 +66,17 @@ struct MoveGuard {
 
   private func reports() throws(RolloutError) -> [String: DaemonState] { try runner.daemons(runner.before.hosts.keys) }
 
-  private func follow(_ watch: inout MoveWatch, orUntil isDecided: (MoveWatch) -> Bool) throws(RolloutError) {
+  /// Returns how long it has watched.
+  private func follow(
+    _ watch: inout MoveWatch,
+    orUntil isDecided: (MoveWatch, [String: DaemonState]) throws(RolloutError) -> Bool
+  ) throws(RolloutError) -> Duration {
     let began: Duration = runner.console.now
     while true {
       let time: Duration = runner.console.now - began
-      watch.note(try reports(), at: time)
-      if watch.isOver(at: time) || isDecided(watch) { return }
+      let daemons: [String: DaemonState] = try reports()
+      watch.note(daemons, at: time)
+      if try isDecided(watch, daemons) || watch.isOver(at: time) { return time }
       runner.console.sleep(Self.pause)
     }
   }

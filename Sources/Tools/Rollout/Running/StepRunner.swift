@@ -46,11 +46,12 @@ struct StepRunner {
 
   /// - Parameter willRun: Is told of each step before it begins.
   func run(_ rounds: [Round], willRun: (Step, _ round: Int) -> Void = { _, _ in }) throws(RolloutError) {
-    let total: Int = rounds.map(\.steps.count).reduce(0, +)
+    let steps: [Step] = rounds.flatMap(\.steps)
+    let total: Int = steps.count
     var number: Int = 0
     var access = AccessGuard(self)
     if !isRollback { try access.adopt() }
-    let moves = try MoveGuard(self, steps: rounds.flatMap(\.steps))
+    var moves = try MoveGuard(self, steps: steps)
     for (index, round) in rounds.enumerated() {
       for step in round.steps {
         number += 1
@@ -60,23 +61,38 @@ struct StepRunner {
           try perform(step)
         } else {
           try moves.attempt(step) { () throws(RolloutError) in
-            try access.attempt(step, isLast: number == total) { () throws(RolloutError) in try perform(step) }
+            try access.attempt(step, isLast: number == total) { () throws(RolloutError) in
+              try perform(step, after: steps.prefix(number - 1))
+            }
           }
         }
       }
       try settle(round) { RoundVerification(round: round, before: before).shortfall($0) }
     }
+    moves.caveats.forEach(console.say)
   }
 
   /// Waits until nothing is amiss in what the members of a round report.
   func settle(_ round: Round, _ shortfall: ([String: DaemonState]) -> String?) throws(RolloutError) {
-    try watch(round.members, shortfall)
+    try watch(round.members) { shortfall($0) }
+  }
+
+  /// Waits until every group that was served is served again, and nothing else is amiss.
+  func watch(after step: Step, _ shortfall: (DaemonState?) -> String? = { _ in nil }) throws(RolloutError) {
+    var outages: OutageCheck? = isRollback || options.isForced ? nil : OutageCheck(step, before: before)
+    try watch(Set(before.hosts.keys), started: step.action == .start ? step.node : nil) {
+      (reports: [String: DaemonState]) throws(RolloutError) -> String? in
+      let outage: String? = try outages?.shortfall(reports, at: console.now)
+      return outage ?? shortfall(reports[step.node])
+    }
   }
 
   /// Waits for the reports of these nodes, but not while they show damage.
-  private func watch(_ nodes: Set<String>, started: String? = nil, _ shortfall: ([String: DaemonState]) -> String?)
-    throws(RolloutError)
-  {
+  private func watch(
+    _ nodes: Set<String>,
+    started: String? = nil,
+    _ shortfall: ([String: DaemonState]) throws(RolloutError) -> String?
+  ) throws(RolloutError) {
     let check = DamageCheck(before: before, isForced: options.isForced, started: started)
     try wait { () throws(RolloutError) -> String? in
       var reports: [String: DaemonState] = try daemons(nodes)
@@ -85,7 +101,7 @@ struct StepRunner {
         reports = try daemons(nodes)
         if let damage = check.damage(in: reports) { throw RolloutError(.failed, damage) }
       }
-      return shortfall(reports)
+      return try shortfall(reports)
     }
   }
 
@@ -119,11 +135,11 @@ struct StepRunner {
     }
   }
 
-  func perform(_ step: Step) throws(RolloutError) {
+  func perform(_ step: Step, after earlier: ArraySlice<Step> = []) throws(RolloutError) {
     let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
     if step.action == .stop || step.action == .restart, !options.isForced {
       try wait(hint: "`baton status` says why; --force accepts the outage") { () throws(RolloutError) in
-        StopCheck(step: step).obstacle(in: try daemons(before.hosts.keys))
+        StopCheck(step: step, isRollback: isRollback).obstacle(in: try daemons(before.hosts.keys))
       }
     }
     let former: DaemonState? = try daemons([step.node])[step.node]
@@ -141,7 +157,7 @@ struct StepRunner {
       keepsEligibility: !options.isForced && !isRollback
     )
     do throws(RolloutError) {
-      try activate(step, verification)
+      try activate(step, verification, after: earlier)
     } catch {
       guard error.kind == .failed else { throw error }
       // A daemon that refuses every file still runs the old one.
@@ -150,7 +166,7 @@ struct StepRunner {
       if failure.details.isEmpty { failure.details = try host.log(at: place) }
       // A node that its peers do not hear could cause a split brain.
       if step.action == .start {
-        if let port = step.file?.settings.port, try host.daemon(at: place) != nil {
+        if failure.hint == nil, let port = step.file?.settings.port, try host.daemon(at: place) != nil {
           failure.hint = "is UDP port \(port) open between the hosts, in both directions?"
         }
         _ = try host.order(.stop, at: place)
@@ -193,7 +209,9 @@ struct StepRunner {
     return nil
   }
 
-  private func activate(_ step: Step, _ verification: StepVerification) throws(RolloutError) {
+  private func activate(_ step: Step, _ verification: StepVerification, after earlier: ArraySlice<Step>)
+    throws(RolloutError)
+  {
     let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
     try give(step.action == .reload ? .reload : step.action == .start ? .start : .restart, step)
     if step.action == .reload {
@@ -212,12 +230,14 @@ struct StepRunner {
         let message: String = "probe \(probe.name) of \(probe.group) fails on \(step.node)"
         let kind: ProbeSpecification.Kind? = step.file?.settings.groups.first { $0.name == probe.group }?
           .probes.first { $0.name == probe.name }?.kind
-        throw RolloutError(.failed, message, details: answer.lines, hint: remedy(forProbe: kind, said: answer.lines))
+        let hasPassed: Bool = earlier.contains { (other: Step) -> Bool in
+          other.probes.contains { $0 == probe } && other.host.daemon?.groups[probe.group]?.isEligible == true
+        }
+        let hint: String = remedy(forProbe: kind, said: answer.lines, hasPassedElsewhere: hasPassed)
+        throw RolloutError(.failed, message, details: answer.lines, hint: hint)
       }
     }
-    try watch(Set(before.hosts.keys), started: step.action == .start ? step.node : nil) {
-      verification.shortfall($0[step.node])
-    }
+    try watch(after: step, verification.shortfall)
   }
 
   private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {
