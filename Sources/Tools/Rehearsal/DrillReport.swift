@@ -82,6 +82,10 @@ package struct DrillReport: Encodable, Sendable {
   var steps: [Step] = []
   /// The groups whose service was not measured.
   var onlyPinged: [String] = []
+  /// The VIPs of the other groups at which no port was measured.
+  var onlyPingedAddresses: [String] = []
+  /// What the verdict does not cover although clients may use it, with the reasons.
+  var notMeasured: [String] = []
   @Nullable var totalOutage: TotalOutage? = nil
   /// Why the drill has stopped.
   @Nullable var failure: Failure? = nil

@@ -136,6 +136,7 @@ forecasts_hook() {
   configure "hooks: { before-promote: [/usr/bin/sleep, '2'] }"
   within 30 is_restored
   refused "web --allow-hooks --yes" --faults loss
+  has_said "the command lacks \`web\`"
   drill --faults loss web --allow-hooks --yes
   python3 - "$LAB/report" <<'PYTHON'
 import json, sys

@@ -79,6 +79,50 @@ struct DrillTargetTests {
     #expect(report.plan.contains { $0.contains(":8032") && $0.contains("5 more") })
   }
 
+  @Test(arguments: [
+    ("tcp: '127.0.0.1:3306'", "TCP port 3306"), ("udp: '127.0.0.1:80', send: ping, expect: pong", "UDP port 80"),
+  ])
+  func theVerdictNamesAProbedPortThatIsLeftOut(probe: String, port: String) throws {
+    let site = try FakeSite(probe: probe)
+    site.listening = ss([("*:80", "nginx"), ("*:3306", "mysqld")])
+    let lines = try site.run().lines
+    #expect(lines.contains { $0.hasPrefix("Passed, but not everything was measured.") })
+    #expect(lines.contains("Not measured: \(port), which a probe of web names."))
+  }
+
+  @Test(arguments: [true, false]) func decidesForEachVIP(secondHasPort: Bool) throws {
+    let site = try FakeSite(probe: "tcp: '127.0.0.1:8404'", vips: "192.0.2.10/24 on eth0, 192.0.2.30/24 on eth0")
+    site.listening = ss([("192.0.2.10:8404", "haproxy"), (secondHasPort ? "*:80" : "192.0.2.10:80", "haproxy")])
+    site.isClosed = { $0.description == "tcp 192.0.2.30:8404" }
+    let report = try site.run()
+    #expect(ports(of: report) == (secondHasPort ? [8404, 80] : [8404]))
+    #expect(report.plan.contains { $0.contains("tcp 192.0.2.10:80: no probe names it") })
+    #expect(report.lines.contains { $0.contains("only pings were measured for 192.0.2.30.") } == !secondHasPort)
+  }
+
+  @Test func groupsShareTheLimitInAFault() throws {
+    let site = try FakeSite(db: "", probe: "exec: [/bin/true]")
+    (site.listening, site.options.faults) = (ss((8000..<8031).map { ("*:\($0)", "shop") }), [.stop])
+    let report = try site.run()
+    let measured = try #require(report.steps.first { $0.action == "stop" }).measurements
+    #expect(measured.count { $0.group == "web" } == 16 && measured.count { $0.group == "db" } == 16)
+    #expect(report.lines.contains { $0.contains("29 more (of web, db) in faults on alpha") })
+  }
+
+  @Test(arguments: [
+    ("*:3000", "*:80", "", true), ("192.0.2.10:3000", "*:80", "", false), ("*:3000", "*:22", "", false),
+    ("*:3000", "*:80", "hooks: { master: [/bin/true] }", false),
+  ])
+  func leavesOutAListenerOfTheMasterAlone(own: String, shared: String, keys: String, isLeftOut: Bool) throws {
+    let site = try FakeSite(web: keys, probe: "exec: [/bin/true]")
+    site.options.group = "web"
+    (site.listening, site.listeningOnStandbys) = (ss([(own, "grafana"), (shared, "other")]), ss([(shared, "other")]))
+    site.onStandby = { $0.port == 3000 ? .refused : .answered }
+    let report = try site.run()
+    #expect((report.result == .passed) == isLeftOut)
+    #expect(report.lines.contains { $0.contains(":3000: no standby listens") } == isLeftOut)
+  }
+
   @Test func saysThatItCannotListThePorts() throws {
     let site = try FakeSite(probe: "exec: [/bin/true]")
     site.listening = nil

@@ -1,4 +1,5 @@
 import Base
+import ConfigFile
 import Control
 import Testing
 
@@ -61,7 +62,7 @@ struct DrillVerdictTests {
     #expect(report.totalOutage?.ended == false && report.lines.contains { $0.contains("may still be failing") })
   }
 
-  @Test(arguments: [(2000, 2490), (nil, nil)] as [(Int64?, Int?)])
+  @Test(arguments: [(2000, 2190), (nil, nil)] as [(Int64?, Int?)])
   func forecastsTheSuccessorsHooks(took: Int64?, forecast: Int?) throws {
     let site = try FakeSite()
     (site.options.group, site.options.faults, site.options.allowsHooks) = ("web", [.loss], true)
@@ -72,6 +73,41 @@ struct DrillVerdictTests {
         : [hook("master", took: 7000)]
     }
     #expect(try site.run().steps.first { $0.action == "loss" }.map(\.forecastMilliseconds) == .some(forecast))
+  }
+
+  @Test func forecastsAMasterHookAsFarAsClientsWaitedForIt() throws {
+    let site = try FakeSite(probe: "exec: [/bin/true]")
+    (site.options.group, site.options.faults, site.options.allowsHooks) = ("web", [.loss], true)
+    site.edit = { $1.groups["web"]?.hooks = [hook("master", took: 3000)] }
+    var outcomes: [Reading.Outcome] = [.silent, .silent, .silent]
+    site.onStandby = { _ in outcomes.popLast() ?? .answered }
+    let steps = try site.run().steps
+    #expect(steps[0].outageMilliseconds > 0)
+    #expect(steps.compactMap(\.forecastMilliseconds) == [190 + steps[0].outageMilliseconds])
+  }
+
+  @Test func asksForTheGroupsNameInPlainWords() throws {
+    #expect(try FakeSite(web: "hooks: { master: [/bin/true] }").refuses("the command lacks `web`: web has hooks"))
+  }
+
+  @Test func listsNoHooksOnAWitness() throws {
+    let site = try FakeSite()
+    let text = """
+      cluster: shop
+      key-file: key
+      nodes: { alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 }, gamma: { address: 192.0.2.13, role: witness } }
+      groups: { web: { priority: { alpha: 200, beta: 100 }, virtual-addresses: [192.0.2.10/24 on eth0] } }
+      """
+    site.settings["gamma"] = try NodeConfiguration.parse(
+      bytes: Array(text.utf8),
+      fileName: "baton.yaml",
+      hostName: "",
+      node: "gamma",
+      tick: .milliseconds(1)
+    ).settings
+    (site.options.group, site.options.isDryRun) = ("web", true)
+    site.edit = { $1.groups["web"]?.hooks = [hook("master", took: nil)] }
+    #expect(try site.run().plan.contains("  web: `master` hook /bin/true on alpha, beta"))
   }
 
   @Test func forecastsNothingOnTheNodeThatIsLost() throws {

@@ -30,9 +30,12 @@ final class FakeSite: Console, DrillClient {
   var readings: [Reading] = []
   /// The output of `ss` on each node; nil if it fails.
   var listening: String? = ""
+  /// The same on the standbys, where it differs.
+  var listeningOnStandbys: String?
   var greetings: [UInt16: [UInt8]] = [:]
   /// The ports that never answer the client.
   var closed: Set<UInt16> = []
+  var isClosed: (ClientTarget) -> Bool = { _ in false }
   /// The ports that the client has connected to repeatedly, and those that it has connected to once.
   var sampled: Set<UInt16> = []
   var greeted: Set<UInt16> = []
@@ -41,14 +44,19 @@ final class FakeSite: Console, DrillClient {
   private var returnsAt: Duration?
 
   /// The arguments are further keys of the groups; `db` exists only if it has some.
-  init(web: String = "", db: String? = nil, probe: String = "http: 'http://127.0.0.1/'") throws {
+  init(
+    web: String = "",
+    db: String? = nil,
+    probe: String = "http: 'http://127.0.0.1/'",
+    vips: String = "192.0.2.10/24 on eth0"
+  ) throws {
     let priority = "priority: { alpha: 200, beta: 100, gamma: 50 }"
     var text = """
       cluster: shop
       key-file: key
       nodes: { alpha: { address: 192.0.2.11 }, beta: { address: 192.0.2.12 }, gamma: { address: 192.0.2.13 } }
       groups:
-        web: { \(priority), virtual-addresses: [192.0.2.10/24 on eth0], probes: { service: { \(probe) } }, \(web) }
+        web: { \(priority), virtual-addresses: [\(vips)], probes: { service: { \(probe) } }, \(web) }
 
       """
     if let db { text += "  db: { \(priority), virtual-addresses: [192.0.2.20/24 on eth0], \(db) }\n" }
@@ -103,7 +111,7 @@ final class FakeSite: Console, DrillClient {
     finishReturn()
     for (index, reading) in readings.enumerated() {
       var outcome = masters[reading.target.group] == "alpha" ? .answered : onStandby(reading.target)
-      if closed.contains(reading.target.port ?? 0) { outcome = .refused }
+      if closed.contains(reading.target.port ?? 0) || isClosed(reading.target) { outcome = .refused }
       readings[index].attempts.append(.init(sent: Instant(nanoseconds: 0) + now, outcome: outcome))
     }
   }
@@ -157,7 +165,8 @@ final class FakeSite: Console, DrillClient {
     func has(program: String) -> Bool { true }
 
     func listeningSockets() -> [ListeningSocket]? {
-      site.listening?.split(separator: "\n").compactMap(ListeningSocket.init)
+      let text = node == "alpha" ? site.listening : site.listeningOnStandbys ?? site.listening
+      return text?.split(separator: "\n").compactMap(ListeningSocket.init)
     }
 
     func mark(_ groups: [String], for span: Duration) -> Bool {

@@ -63,6 +63,21 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
     return targets
   }
 
+  /// As many targets of these groups as can be measured at once. The groups take turns, and each begins with one port of
+  /// every VIP, since a port says more than a ping.
+  static func share(_ targets: [ClientTarget], among groups: [String]) -> [ClientTarget] {
+    let queues: [[ClientTarget]] = groups.map { (group: String) -> [ClientTarget] in
+      let own: [ClientTarget] = targets.filter { $0.group == group }
+      let firstPorts: [ClientTarget] = own.compactMap { (target: ClientTarget) in
+        own.first { $0.address == target.address && $0.port != nil }
+      }
+      return (firstPorts + own).uniqued()
+    }
+    let turns: [ClientTarget] = (0..<mostAtOnce).flatMap { (turn: Int) in queues.compactMap { $0.dropFirst(turn).first }
+    }
+    return targets.filter(Set(turns.prefix(mostAtOnce)).contains)
+  }
+
   private static func addresses(of group: GroupSettings) -> [IPAddress] {
     Array(group.clientAddresses.filter { !$0.isLinkLocal }.prefix(mostAddresses))
   }

@@ -19,7 +19,7 @@ struct MissingArgument: Hashable, Sendable, CustomStringConvertible {
   let word: String
   let reason: String
 
-  var description: String { "\(word) is missing: \(reason)" }
+  var description: String { "the command lacks `\(word)`: \(reason)" }
 }
 
 struct DrillPlanner {
@@ -129,7 +129,7 @@ struct DrillPlanner {
     }
   }
 
-  private func has(_ hooks: [Hook], in group: GroupSettings, on node: String) -> Bool {
+  func has(_ hooks: [Hook], in group: GroupSettings, on node: String) -> Bool {
     let configured: GroupSettings? = settings[node]?.groups.first { $0.name == group.name }
     let reported: [String] = view[node, group.name]?.hooks.map(\.name) ?? []
     return hooks.contains { configured?.hooks[$0] != nil || reported.contains($0.rawValue) }

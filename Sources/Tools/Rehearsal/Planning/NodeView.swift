@@ -105,14 +105,18 @@ struct ClusterView: Sendable {
 
   /// The longest gap if the master lost its power now: the time to detect that, and the time that the successor's hooks
   /// took when they last ran. Nil if one of them has never run.
-  func forecast(of group: String, on master: String) -> Duration? {
+  ///
+  /// - Parameter handoverGap: The gap in a handover to a node. The VIPs do not wait for a `master` hook, so that hook counts
+  ///   only as far as clients have waited for it there.
+  func forecast(of group: String, on master: String, handoverGap: (String) -> Duration) -> Duration? {
     guard let state = self[master, group], var time = state.detectionTime, let next = state.standbys.first else {
       return nil
     }
     let awaited: [String] = [Hook.beforePromote.rawValue, Hook.master.rawValue]
     for hook in self[next, group]?.hooks ?? [] where awaited.contains(hook.name) {
       guard let run = hook.last else { return nil }
-      time += .milliseconds(run.tookMilliseconds)
+      let took: Duration = .milliseconds(run.tookMilliseconds)
+      time += hook.name == Hook.master.rawValue ? min(took, handoverGap(next)) : took
     }
     return time
   }

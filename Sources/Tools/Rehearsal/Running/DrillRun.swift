@@ -25,19 +25,20 @@ package struct DrillRun {
     let survey: TargetSurvey
     do throws(RolloutError) {
       try checkHosts(for: plan.trials)
-      survey = try TargetSurvey(site: site, groups: plan.groups, view: found, ports: options.ports)
+      survey = try TargetSurvey(site: site, groups: plan.groups, planner: planner)
     } catch {
       var refusal: RolloutError = error
       refusal.details += plan.missing.map(\.description)
       throw refusal
     }
     var report = DrillReport(onNode: site.localNode)
-    report.onlyPinged = plan.groups.map(\.name).filter { (group: String) in
-      !survey.targets.contains { $0.group == group && $0.port != nil }
-    }
+    let coverage = Coverage(plan: plan, targets: survey.targets, namesPorts: !options.ports.isEmpty)
+    (report.onlyPinged, report.onlyPingedAddresses) = (coverage.onlyPingedGroups, coverage.onlyPingedAddresses)
+    report.notMeasured = coverage.probedPorts + coverage.addresses + survey.gaps + coverage.cuts
     report.plan = DrillPlanText(planner: planner, plan: plan).lines(
       targets: survey.targets,
-      omissions: survey.omissions,
+      onlyPinged: report.onlyPinged + report.onlyPingedAddresses,
+      omissions: survey.omissions + report.notMeasured,
       on: site.localNode
     )
     report.plan.forEach(console.say)
@@ -77,10 +78,15 @@ package struct DrillRun {
     var named: Set<String> = []
     var tally = OutageTally()
     for trial in plan.trials where report.failure == nil {
-      let own: [ClientTarget] = Array(
-        targets.filter { trial.groups.contains($0.group) }.prefix(ClientTarget.mostAtOnce)
+      let own: [ClientTarget] = ClientTarget.share(targets, among: trial.groups)
+      let runner = TrialRunner(
+        site: site,
+        trial: trial,
+        groups: plan.groups,
+        targets: own,
+        budget: options.budget,
+        earlierSteps: report.steps
       )
-      let runner = TrialRunner(site: site, trial: trial, groups: plan.groups, targets: own, budget: options.budget)
       awaitCalm(before: trial)
       try checkHosts(for: [trial])
       // Before every trial, since an agent that the last one has restarted does not know that faults are on purpose.

@@ -11,6 +11,7 @@ struct TrialRunner {
   let groups: [GroupSettings]
   let targets: [ClientTarget]
   let budget: Duration?
+  let earlierSteps: [DrillReport.Step]
 
   /// The return follows whatever becomes of the first step.
   ///
@@ -142,7 +143,12 @@ struct TrialRunner {
   private func forecast(from view: ClusterView) -> Duration? {
     let isOnLink: Bool = groups.allSatisfy { !trial.groups.contains($0.name) || $0.delivery.link != nil }
     guard trial.fault == .loss, trial.master != site.localNode, isOnLink else { return nil }
-    let times: [Duration] = trial.groups.compactMap { view.forecast(of: $0, on: trial.master) }
+    let times: [Duration] = trial.groups.compactMap { (group: String) -> Duration? in
+      view.forecast(of: group, on: trial.master) { (node: String) -> Duration in
+        let handover: DrillReport.Step? = earlierSteps.first { $0.groups == [group] && $0.successors == [node] }
+        return .milliseconds(handover?.outageMilliseconds ?? 0)
+      }
+    }
     return times.count == trial.groups.count ? times.max() : nil
   }
 }

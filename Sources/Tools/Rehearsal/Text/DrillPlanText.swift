@@ -8,16 +8,14 @@ struct DrillPlanText {
   let planner: DrillPlanner
   let plan: DrillPlan
 
-  func lines(targets: [ClientTarget], omissions: [String], on node: String?) -> [String] {
+  func lines(targets: [ClientTarget], onlyPinged: [String], omissions: [String], on node: String?) -> [String] {
     let moving: Set<String> = Set(plan.trials.flatMap { $0.groups + $0.others })
     let moved: [GroupSettings] = planner.groups.filter { moving.contains($0.name) }
     var client: [String] = targets.map { (target: ClientTarget) in
       "\(target), every \(target.period.roundedMilliseconds) ms\(target.listener.map { " (served by \($0))" } ?? "")"
     }
-    for group in plan.groups where !targets.contains(where: { $0.group == group.name && $0.port != nil }) {
-      client.append(
-        "Only pings are measured for \(group.name), so its service is not tested. Name its TCP port with --port."
-      )
+    for name in onlyPinged {
+      client.append("Only pings are measured for \(name), so its service is not tested. Name its TCP port with --port.")
     }
     if let node {
       client.append(
@@ -48,8 +46,9 @@ struct DrillPlanText {
   /// Leaves out arguments, which may hold passwords.
   private func programs(of group: GroupSettings, moves: Bool) -> [String] {
     let faulted: [String] = plan.trials.filter { $0.fault != nil }.map(\.master)
+    let servers: [String] = planner.nodes.filter { planner.settings[$0]?.node.isWitness == false }
     var places: [String: [String]] = [:]
-    for node in planner.nodes where moves || faulted.contains(node) {
+    for node in servers where moves || faulted.contains(node) {
       for hook in planner.view[node, group.name]?.hooks ?? [] where hook.name != Hook.conflict.rawValue {
         // A standby that restarts or fails runs these, though its group stays.
         guard moves || [Hook.backup.rawValue, Hook.fault.rawValue].contains(hook.name) else { continue }

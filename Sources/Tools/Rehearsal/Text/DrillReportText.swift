@@ -23,11 +23,15 @@ extension DrillReport {
   private var passedVerdict: [String] {
     let gap: String = (steps.map(\.outageMilliseconds).max() ?? 0).readableMilliseconds
     let result: String = "The longest gap was \(gap), measured with \(methods)."
-    guard !onlyPinged.isEmpty else { return ["Passed. \(result)"] }
+    let gaps: [String] = notMeasured.map { "Not measured: \($0)." }
+    let pinged: [String] = onlyPinged + onlyPingedAddresses
+    guard !pinged.isEmpty else {
+      return ["Passed\(gaps.isEmpty ? "" : ", but not everything was measured"). \(result)"] + gaps
+    }
     return [
-      "Passed, but only pings were measured for \(abridged(onlyPinged, to: 8)). \(result)",
+      "Passed, but only pings were measured for \(abridged(pinged, to: 8)). \(result)",
       "Pings do not show that clients reach the service. To test that, name its TCP port with --port.",
-    ]
+    ] + gaps
   }
 
   private var failedVerdict: [String] {

@@ -67,7 +67,7 @@ struct DrillTable {
       )
     }
     if titles.contains("FORECAST") {
-      lines.append("FORECAST: the longest gap expected from the heartbeat timeout and the last run of any hooks.")
+      lines.append("FORECAST: the longest gap expected from the heartbeat timeout and the hooks that delay clients.")
     }
     if titles.contains("CONNECTIONS") {
       lines.append("CONNECTIONS: what happened to idle connections that were open before the step.")
