@@ -17,3 +17,6 @@
 #include <netlink/route/addr.h>
 #include <netlink/route/link.h>
 #include <netlink/socket.h>
+
+// Newer headers call this key NFT_META_IFTYPE, and keep the old name as a macro that Swift cannot import.
+static const enum nft_meta_keys NFT_META_INPUT_TYPE = NFT_META_IIFTYPE;

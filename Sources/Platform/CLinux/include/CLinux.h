@@ -63,6 +63,17 @@ const char *sigabbrev_np(int number);
 #define SCHED_RESET_ON_FORK 0x40000000
 #endif
 
+// Older kernel headers lack these calls. Since Linux 5.1, a new call has the same number on x86-64 and arm64.
+#ifndef SYS_pidfd_open
+#define SYS_pidfd_open 434
+#endif
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
+#ifndef SYS_pidfd_getfd
+#define SYS_pidfd_getfd 438
+#endif
+
 /// The kernel's timer tick, in nanoseconds: the clock that moves with it has this resolution, clock_getres(2).
 static inline int64_t kernel_tick_nanoseconds(void) {
   struct timespec resolution = {0, 0};

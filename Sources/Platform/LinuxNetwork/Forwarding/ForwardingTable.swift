@@ -149,7 +149,7 @@ struct ForwardingLink {
 
   /// Without this condition nft(8) lists MAC addresses as plain numbers.
   private static func onEthernet(_ rules: [[NetfilterExpression]]) -> [[NetfilterExpression]] {
-    let condition: [NetfilterExpression] = .meta(NFT_META_IFTYPE, NFT_CMP_EQ, UInt16(ARPHRD_ETHER))
+    let condition: [NetfilterExpression] = .meta(NFT_META_INPUT_TYPE, NFT_CMP_EQ, UInt16(ARPHRD_ETHER))
     return rules.map { condition + $0 }
   }
 

@@ -236,7 +236,7 @@ enum LeaseGateChain {
       return silent + passing + [
         .meta(NFT_META_IIF, NFT_CMP_EQ, Self.loopbackIndex) + [.accept],
         direct + [.destinationKind(onArrival: true), .compare(NFT_CMP_NEQ, Self.localKind), .accept],
-        direct + .meta(NFT_META_IFTYPE, NFT_CMP_NEQ, UInt16(ARPHRD_ETHER)) + [.accept],
+        direct + .meta(NFT_META_INPUT_TYPE, NFT_CMP_NEQ, UInt16(ARPHRD_ETHER)) + [.accept],
         [.destinationKind(onArrival: false), .compare(NFT_CMP_EQ, Self.localKind), .counter, .drop],
       ]
     case .leaving:
