@@ -2,12 +2,14 @@
 
 PREFIX ?= /usr/local
 UNITDIR ?= /etc/systemd/system
+# Swift 6.4 defaults to another build system, which has other folders and no single bundle of tests.
+SWIFT_BUILD = swift build --build-system native
 
 .PHONY: build build-tests programs release test test-page test-init test-databases test-clouds test-cloud-units test-systemd test-tutorial test-apply test-drill test-ansible test-kernel measure-balancing measure-damping measure-setups measure-stalls test-upgrade test-all drill sim soak golden fuzz sanitize install place deb rpm test-rpm format check clean
 
 build:
 	etc/install-dependencies
-	swift build
+	$(SWIFT_BUILD)
 
 # All programs as they are installed and drilled, in .build/release.
 programs:
@@ -16,7 +18,7 @@ programs:
 
 build-tests:
 	etc/install-dependencies test
-	swift build --build-tests
+	$(SWIFT_BUILD) --build-tests
 
 # All tests but the slow ones of Tests/lanes.txt, and those of Tests/scripts.txt. To run some: etc/run-tests PATTERN.
 test: build-tests
@@ -43,6 +45,17 @@ test-sweep:
 test-measurements: programs
 	etc/install-dependencies test
 	Tests/measurements .build/release/failover-drill "$(CASES)"
+
+# Compiles what Baton takes from the kernel's headers against those of Linux 4.18. HEADERS=DIRECTORY takes others.
+.PHONY: test-headers test-dependencies
+test-headers:
+	etc/install-dependencies $(if $(HEADERS),,headers)
+	Tests/old-headers $(or $(HEADERS),.build/old-headers/*/sysroot/usr/include)
+
+# Shows on a fresh host with systemd that installing the tests' servers starts and enables none. SUITE is as below.
+test-dependencies:
+	etc/install-dependencies systemd
+	Tests/System/Dependencies/run $(SUITE)
 
 # Tries the service under the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a package,
 # PROGRAMS=DIRECTORY programs that are built already; CASES=PATTERN runs the cases whose names contain it.
@@ -187,7 +200,7 @@ HOURS = 1
 
 sim:
 	etc/install-dependencies
-	swift build $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
+	$(SWIFT_BUILD) $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
 ifdef SEED
 	$(SIMULATE) --seed $(SEED) $(OPTIONS)
 else
@@ -199,7 +212,7 @@ soak:
 
 # Keeps what all scenarios lead to, for the tests to compare with: look at what has changed before you commit it.
 golden:
-	swift build $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
+	$(SWIFT_BUILD) $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate
 	for scenario in Tests/Unit/SimulationTests/Scenarios/*.txt; do $(SIMULATE) run --keep $$scenario || exit 1; done
 
 # Feeds made-up bytes to the decoders of bytes from outside, each for FUZZ_SECONDS; make fuzz TARGET=node feeds one.
@@ -209,7 +222,7 @@ FUZZ_FLAGS = --sanitize address --sanitize fuzzer -Xswiftc -sanitize=fuzzer,addr
 
 fuzz:
 	etc/install-dependencies
-	BATON_FUZZ=1 swift build --scratch-path .build-fuzz $(FUZZ_FLAGS) --product fuzz
+	BATON_FUZZ=1 $(SWIFT_BUILD) --scratch-path .build-fuzz $(FUZZ_FLAGS) --product fuzz
 	etc/fuzz .build-fuzz/debug/fuzz $(FUZZ_SECONDS) $(TARGET)
 
 # Runs the tests once with the address sanitizer and once with the thread sanitizer; make sanitize SANITIZERS=thread runs
@@ -271,6 +284,7 @@ check:
 	etc/house-test
 	etc/release-test
 	etc/test-all-test
+	! git grep -E 'swift"?,? "?build' -- Makefile .ci etc Tests | grep -v 'build-system.*native'
 	git apply --check Tests/System/Upgrade/next-release.patch
 	etc/house
 

@@ -4,7 +4,12 @@ import PackageDescription
 // The map of Baton, from the ground up. Imports point downwards only, and `make check` proves that each target imports just what is
 // named here.
 
-let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
+// Each compiler has warnings of its own, so they are errors only with the one that CI uses.
+#if compiler(>=6.3) && compiler(<6.4)
+  let strict: [SwiftSetting] = [.treatAllWarnings(as: .error)]
+#else
+  let strict: [SwiftSetting] = []
+#endif
 
 let nioConcurrency: Target.Dependency = .product(name: "NIOConcurrencyHelpers", package: "swift-nio")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
