@@ -18,16 +18,16 @@ package final class Workspace: Sendable {
   private let ledger = Mutex<Void>(())
 
   private static let count = Atomic<Int>(0)
-  private static let parent = "/run"
   private static let prefix = "failover-drill-"
 
   /// Clears up after dead runs and opens a directory for this one.
-  package init() throws(DrillError) {
-    Self.clearDeadRuns()
+  package init(in parent: String = "/run") throws(DrillError) {
+    Self.clearDeadRuns(in: parent)
     let number = Self.count.wrappingAdd(1, ordering: .relaxed).newValue
     name = number == 1 ? "baton-\(getpid())" : "baton-\(getpid())-\(number)"
-    directory = "\(Self.parent)/\(Self.prefix)\(getpid())-\(number)"
+    directory = "\(parent)/\(Self.prefix)\(getpid())-\(number)"
     guard mkdir(directory, 0o700) == 0 else { throw .system("make directory", directory) }
+    try Self.allowPrograms(in: directory)
     try note("owner \(getpid()) \(ProcessTable.startTime(of: getpid()) ?? 0)")
   }
 
@@ -68,12 +68,23 @@ package final class Workspace: Sendable {
     ledger.withLock { _ in Self.clear(directory) }
   }
 
+  /// Debian and Ubuntu mount /run with noexec, and a run keeps hooks, probes and servers in its directory.
+  private static func allowPrograms(in directory: String) throws(DrillError) {
+    // ST_NOEXEC, which <sys/statvfs.h> has for GNU sources only.
+    let noexec: UInt = 8
+    var status = statvfs()
+    guard statvfs(directory, &status) == 0, status.f_flag & noexec != 0 else { return }
+    guard mount("tmpfs", directory, "tmpfs", UInt(MS_NOSUID | MS_NODEV), "mode=700") == 0 else {
+      throw .system("mount a tmpfs on", directory)
+    }
+  }
+
   private func note(_ line: String) throws(DrillError) {
     try Files.write(line + "\n", to: directory + "/ledger", appending: true, mode: 0o600)
   }
 
   /// Clears up after every run whose process is gone.
-  private static func clearDeadRuns() {
+  private static func clearDeadRuns(in parent: String) {
     for name in Files.names(in: parent) where name.hasPrefix(prefix) {
       let directory = parent + "/" + name
       var status = stat()
@@ -104,6 +115,7 @@ package final class Workspace: Sendable {
       waitpid(process.pid, nil, 0)
     }
     for namespace in namespaces { removeNamespace(namespace) }
+    umount2(directory, Int32(MNT_DETACH))
     Files.removeTree(directory)
   }
 

@@ -181,6 +181,22 @@ struct LabTests {
     }
   }
 
+  @Test("A run can start its own programs where /run is mounted with noexec, and leaves no mount behind")
+  func noexec() throws {
+    let outer = try Workspace()
+    defer { outer.close() }
+    let parent = outer.directory + "/run"
+    try Files.makeDirectory(parent)
+    try Tool.run(["mount", "-t", "tmpfs", "-o", "noexec", "tmpfs", parent])
+    defer { umount2(parent, Int32(MNT_DETACH)) }
+    #expect(throws: DrillError.self) { try Tool.run([Tool.copy("echo", into: parent)]) }
+
+    let workspace = try Workspace(in: parent)
+    #expect(try Tool.run([Tool.copy("echo", into: workspace.directory), "runs"]) == "runs\n")
+    workspace.close()
+    #expect(Files.names(in: parent) == ["echo"])
+  }
+
   @Test("The next run clears up after a dead one, and ends nobody else's process")
   func sweep() throws {
     let directory = "/run/failover-drill-0-sweep"

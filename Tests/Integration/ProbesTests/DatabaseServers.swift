@@ -76,10 +76,10 @@ extension RealServer {
         "--no-defaults", "--datadir=\(directory["data"])", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M",
         "--innodb-flush-method=nosync",
       ]
-      let install: [String] = ["sh", "-c", "exec \"$@\" >/dev/null 2>&1", "sh", "mariadb-install-db"]
-      try #require(run(install + common + ["--skip-test-db"]) == 0, "these tests need mariadb-server")
+      let program: String = try Tool.copy("mariadbd", into: directory.path)
+      try Tool.run(["env", "MYSQLD_BOOTSTRAP=\(program)", "mariadb-install-db"] + common + ["--skip-test-db"])
       try #require(run(["chown", "-R", user, directory.path]) == 0)
-      return try prefix(directory) + ["mariadbd"] + common + [
+      return try prefix(directory) + [program] + common + [
         "--user=\(user)", "--socket=\(directory["socket"])", "--bind-address=\(endpoint.address)",
         "--port=\(endpoint.port)",
       ] + options

@@ -3,6 +3,7 @@
 import Base
 import Glibc
 import Health
+import Testbed
 import Testing
 
 @testable import Probes
@@ -164,7 +165,7 @@ extension RealServer {
         """,
         to: "unbound.conf"
       )
-      return ["unbound", "-d", "-p", "-c", directory["unbound.conf"]]
+      return [try Tool.copy("unbound", into: directory.path), "-d", "-p", "-c", directory["unbound.conf"]]
     }
     try server.launch()
     return server

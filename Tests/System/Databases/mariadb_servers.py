@@ -13,20 +13,23 @@ class MariaDB(Pair):
         CREATE USER shop; GRANT ALL ON shop.* TO shop;"""
     OPTIONS = ("--defaults-file=/etc/lab.cnf", "--user=mysql", "--datadir=/var/lib/mysql", "--innodb-log-file-size=8M")
     CLIENT = ("mariadb", "--no-defaults", "-N")
+    # This is a copy, because AppArmor may keep the installed program from the lab's files.
+    SERVER = "/var/lib/mariadbd"
 
     def sql(self, host: Host, statements: str) -> str:
         return host.run(*self.CLIENT, text=statements)
 
     def prepare(self, host: Host) -> None:
         host.run("install", "-d", "-o", "mysql", "/var/lib/mysql", "/run/mysqld")
+        host.run("install", "/usr/sbin/mariadbd", self.SERVER)
         host.write("/etc/lab.cnf", self.recipe.text("ini"))
 
     def install(self, host: Host) -> None:
         self.prepare(host)
-        host.run("mariadb-install-db", *self.OPTIONS, "--skip-test-db")
+        host.run("env", f"MYSQLD_BOOTSTRAP={self.SERVER}", "mariadb-install-db", *self.OPTIONS, "--skip-test-db")
 
     def command(self, host: Host) -> list[str]:
-        return ["mariadbd", *self.OPTIONS, "--log-bin=binary", "--log-slave-updates", "--skip-slave-start"]
+        return [self.SERVER, *self.OPTIONS, "--log-bin=binary", "--log-slave-updates", "--skip-slave-start"]
 
     def serve(self, host: Host, *options: str) -> None:
         number = host.address.split(".")[-1]
@@ -86,7 +89,7 @@ class Galera(MariaDB):
     def command(self, host: Host) -> list[str]:
         provider = ["--wsrep-provider=/usr/lib/galera/libgalera_smm.so", "--wsrep-provider-options=gcache.size=8M"]
         cluster = ["--wsrep-on", "--wsrep-cluster-name=shop", f"--wsrep-node-address={host.address}"]
-        return ["mariadbd", *self.OPTIONS, "--binlog-format=row", *provider, *cluster]
+        return [self.SERVER, *self.OPTIONS, "--binlog-format=row", *provider, *cluster]
 
     def set_up(self) -> None:
         self.install(self.primary)

@@ -70,7 +70,8 @@ server:
   local-zone: "." static
   local-data: "www.example. A {VIP}"
 """,
-    f"unbound -c {HERE}/service.conf",
+    # AppArmor would keep the installed program from a file in this folder.
+    f"sh -c 'install /usr/sbin/unbound {HERE} && exec {HERE}/unbound -c {HERE}/service.conf'",
     "HUP",
     53,
 )

@@ -124,7 +124,7 @@ struct FRRRouter: VRRPRouter {
   }
 
   func start(_ form: VRRPForm, on host: Host, in lab: Lab) throws(DrillError) -> ChildProcess {
-    // Its daemons drop root's rights, and find each other by files that they can reach.
+    // Its daemons drop root's rights, and find each other by files that they can reach. They are copies, as in `Tool.copy`.
     let place = host.directory + "/frr"
     let text = """
       interface eth0
@@ -144,11 +144,12 @@ struct FRRRouter: VRRPRouter {
         ip address add \(Lab.virtualAddress)/\(Lab.prefixLength) dev router
         ip link set router up
       }
+      install \(Self.directory)/zebra \(Self.directory)/vrrpd \(place)
       : > \(place)/zebra.conf
       options="--socket \(place)/zebra.sock --vty_socket \(place) --vty_port 0 --log stdout"
-      \(Self.directory)/zebra $options --pid_file \(place)/zebra.pid --config_file \(place)/zebra.conf &
+      \(place)/zebra $options --pid_file \(place)/zebra.pid --config_file \(place)/zebra.conf &
       sleep 1
-      exec \(Self.directory)/vrrpd $options --pid_file \(place)/vrrpd.pid --config_file \(host.directory)/vrrpd.conf
+      exec \(place)/vrrpd $options --pid_file \(place)/vrrpd.pid --config_file \(host.directory)/vrrpd.conf
       """
     return try ChildProcess(
       ["bash", "-c", script],

@@ -107,6 +107,15 @@ package enum Tool {
     return said
   }
 
+  /// Copies a server's program into a directory, and returns the copy's path.
+  ///
+  /// AppArmor confines some installed servers to their files in /etc and /var. A profile applies to a path, so not to the copy.
+  package static func copy(_ program: String, into directory: String) throws(DrillError) -> String {
+    guard let installed = find(program) else { throw DrillError("find", program, "not installed") }
+    try run(["install", installed, directory])
+    return directory + "/" + program
+  }
+
   /// Where a program is on the PATH (or in the sbin directories, which users' PATHs lack), if anywhere.
   package static func find(_ program: String) -> String? {
     let path = getenv("PATH").map { String(cString: $0) } ?? ""

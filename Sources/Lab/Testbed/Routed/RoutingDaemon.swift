@@ -92,20 +92,21 @@ package struct RoutingDaemon: Sendable {
 
   /// FRR insists on a user in the group frrvty, and a user namespace has only root. It also leaves files in /var/tmp when it is
   /// killed. Both mounts stay in the mount namespace that `ip netns exec` makes. Without `--v6-rr-semantics`, zebra
-  /// changes an IPv6 route by deleting and adding it, and a packet in between is lost.
+  /// changes an IPv6 route by deleting and adding it, and a packet in between is lost. The programs are copies, as in `Tool.copy`.
   private static func frrScript(in directory: String, daemons: [String]) -> String {
     """
     cd \(directory)
+    for name in bgpd \(daemons.joined(separator: " ")); do install \(frrPrograms)/$name .; done
     mount -t tmpfs tmpfs /var/tmp
     printf 'root:x:0:\\nfrrvty:x:0:root\\n' > group
     mount --bind group /etc/group
     options="--user root --group root --socket $PWD/zebra.sock --vty_socket $PWD --vty_port 0 --log stdout"
     for name in \(daemons.joined(separator: " ")); do
       [ $name = bfdd ] && more="--bfdctl $PWD/bfdd.sock" || more=--v6-rr-semantics
-      \(frrPrograms)/$name $options $more --pid_file $PWD/$name.pid --config_file /dev/null &
+      ./$name $options $more --pid_file $PWD/$name.pid --config_file /dev/null &
       until [ -S $name.vty ]; do kill -0 $!; sleep 0.02; done
     done
-    exec \(frrPrograms)/bgpd $options --pid_file $PWD/bgpd.pid --config_file $PWD/conf
+    exec ./bgpd $options --pid_file $PWD/bgpd.pid --config_file $PWD/conf
     """
   }
 }

@@ -98,7 +98,7 @@ package enum Server: String, CaseIterable, Sendable {
     case .postgres: return try postgresCommand(in: directory)
     case .unbound:
       try Files.write(unboundConfiguration, to: directory + "/unbound.conf")
-      return ["unbound", "-d", "-p", "-c", directory + "/unbound.conf"]
+      return [try Tool.copy("unbound", into: directory), "-d", "-p", "-c", directory + "/unbound.conf"]
     case .grpc:
       return [
         "env", "PYTHONPATH=\(Self.pythonModules ?? "")", "GRPC_VERBOSITY=NONE", "python3", "-c", ServerPrograms.grpc,
@@ -189,7 +189,7 @@ package enum Server: String, CaseIterable, Sendable {
 
       """
     try Files.write(configuration, to: path)
-    return [nginx, "-p", directory, "-c", path, "-e", directory + "/nginx-error.log"]
+    return [nginx, "-p", directory, "-c", path]
   }
 
   private func haproxyConfiguration(in directory: String) -> String {
