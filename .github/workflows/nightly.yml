@@ -20,11 +20,12 @@ jobs:
 
   part:
     needs: list
-    runs-on: ubuntu-24.04
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     env:
       PART: ${{ matrix.part }}
@@ -35,23 +36,28 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
-        if: contains(fromJSON('["slow-tests", "databases", "kubernetes"]'), matrix.part)
+        if: contains(fromJSON('["headers", "slow-tests", "databases", "kubernetes"]'), matrix.part)
       - run: .github/in-debian make test-all PARTS="$PART"
       - uses: actions/upload-artifact@v5
         if: always()
         with:
-          name: ${{ matrix.part }}
+          name: ${{ matrix.runner }}_${{ matrix.part }}
           path: .build/test-all/${{ matrix.part }}.*
           include-hidden-files: true
 
   summary:
     needs: part
     if: always()
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v6
         with:
+          pattern: ${{ matrix.runner }}_*
           path: .build/test-all
           merge-multiple: true
       - run: make --silent test-summary | sed 's/^/    /' >>"$GITHUB_STEP_SUMMARY"
