@@ -9,7 +9,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -43,10 +42,11 @@ static void become(const struct command_start *start, int report) {
   if (setsid() < 0) fail(report, COMMAND_STEP_SESSION);
   if (dup2(start->input, 0) < 0 || dup2(start->output, 1) < 0 || dup2(start->error, 2) < 0)
     fail(report, COMMAND_STEP_DESCRIPTORS);
-  // All are marked to be closed anyway; this is for those of libraries that are not.
   if (report != 3 && dup3(report, 3, O_CLOEXEC) < 0) fail(report, COMMAND_STEP_DESCRIPTORS);
   report = 3;
-  syscall(SYS_close_range, 4U, UINT_MAX, 0U);
+  // Not every descriptor is close-on-exec. Before Linux 5.9, which brought close_range(2), glibc finds them in /proc, and
+  // aborts if it cannot. It takes no lock for that.
+  closefrom(4);
   if (chdir("/") < 0) fail(report, COMMAND_STEP_DIRECTORY);
 
   // What the agent has of these is for heartbeats alone. Whoever may not change them never had them.
