@@ -15,8 +15,10 @@ package enum HostFiles {
     var diagnostics = check("the configuration", at: path) + check("the key", at: configuration.keyFile)
     if let file: String = configuration.actionTokenFile { diagnostics += check("the action token", at: file) }
     diagnostics += configuration.bgpPasswordFiles.flatMap { check("the BGP password", at: $0) }
-    var known: Set<[String]> = []
-    for program in configuration.programs where known.insert([program.user] + program.arguments).inserted {
+    // Strings that Swift finds equal can name different files.
+    var known: Set<[[UInt8]]> = []
+    for program in configuration.programs
+    where known.insert(([program.user] + program.arguments).map { Array($0.utf8) }).inserted {
       diagnostics += check(program)
     }
     return diagnostics

@@ -33,12 +33,15 @@ package struct PathWalk: Hashable, Sendable {
   /// - Throws: Where it cannot go on, and why.
   package init(to path: String) throws(SystemError) {
     var places = [try Self.look(at: "/")]
-    var rest = Self.names(in: path.hasPrefix("/") ? path : Self.workingDirectory + "/" + path)
+    var rest = Self.names(in: path.utf8.first == Self.slash ? path : Self.workingDirectory + "/" + path)
     var directory = ""
     var links = 0
     while let name = rest.popLast() {
       if name == ".." {
-        directory = String(directory[..<(directory.lastIndex(of: "/") ?? directory.startIndex)])
+        directory = String(
+          decoding: directory.utf8[..<(directory.utf8.lastIndex(of: Self.slash) ?? directory.startIndex)],
+          as: UTF8.self
+        )
         continue
       }
       let place = try Self.look(at: "\(directory)/\(name)")
@@ -50,7 +53,7 @@ package struct PathWalk: Hashable, Sendable {
       links += 1
       guard links <= Self.mostLinks else { throw SystemError("follow \(path)", code: ELOOP) }
       let target = try Self.target(of: place.path)
-      if target.hasPrefix("/") { directory = "" }
+      if target.utf8.first == Self.slash { directory = "" }
       rest += Self.names(in: target)
     }
     self.places = places
@@ -58,6 +61,8 @@ package struct PathWalk: Hashable, Sendable {
 
   /// As many as the kernel follows.
   private static let mostLinks = 40
+  /// Paths are split as bytes. As a Character, a slash merges with a combining mark behind it.
+  private static let slash = UInt8(ascii: "/")
 
   private static var workingDirectory: String {
     guard let buffer = getcwd(nil, 0) else { return "" }
@@ -67,7 +72,7 @@ package struct PathWalk: Hashable, Sendable {
 
   /// The names between the slashes, the first one last.
   private static func names(in path: String) -> [String] {
-    path.split(separator: "/").filter { $0 != "." }.reversed().map(String.init)
+    path.utf8.split(separator: slash).reversed().map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
   }
 
   private static func look(at path: String) throws(SystemError) -> Place {
