@@ -165,7 +165,7 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       try exemption.install(cluster: cluster)
     } catch {
-      warn("\(error): no tickles are sent, so clients may hang after a move")
+      warn("\(error): no tickles are sent, so clients may hang after a move; run `modprobe -a nf_tables nft_ct`")
       return 0
     }
     do throws(SystemError) {

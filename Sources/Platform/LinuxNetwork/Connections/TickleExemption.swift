@@ -30,14 +30,31 @@ package final class TickleExemption {
 
   /// Installs the table, in place of any that an earlier agent has left. Without the conntrack module nothing is needed, or loaded.
   package func install(cluster: String) throws(SystemError) {
-    guard installed == nil, Conntrack.setting("count") != nil else { return }
+    guard installed == nil, Self.isNeeded else { return }
     let table = NetfilterTable(name: "baton.\(cluster)/tickles", family: UInt8(NFPROTO_INET))
+    try create(table, isRehearsal: false)
+    installed = table
+  }
+
+  /// Finds out whether the kernel would take the table, and changes nothing.
+  ///
+  /// - Throws: ENOENT if the kernel lacks `nft_ct`, which has `notrack`.
+  package func rehearse() throws(SystemError) {
+    // A loaded module is proof enough, and a rollback would hold up the agent's transactions.
+    guard Self.isNeeded, access("/sys/module/nft_ct", F_OK) != 0 else { return }
+    try create(NetfilterTable(name: "baton/tickles", family: UInt8(NFPROTO_INET)), isRehearsal: true)
+  }
+
+  private static var isNeeded: Bool { Conntrack.setting("count") != nil }
+
+  private func create(_ table: NetfilterTable, isRehearsal: Bool) throws(SystemError) {
     var batch: NetfilterBatch = .transaction { (batch: inout NetfilterBatch) in
       table.delete(&batch)
       table.create(&batch)
       table.create(chain: Self.chain, hook: UInt32(NF_INET_LOCAL_OUT.rawValue), priority: Self.priority, &batch)
       table.append([Self.rule], to: Self.chain, &batch)
     }
+    if isRehearsal { batch.omitCommit() }
     do throws(NetfilterRefusal) {
       if socket == nil { socket = try NetfilterSocket() }
       try socket?.commit(&batch)
@@ -45,7 +62,6 @@ package final class TickleExemption {
       let operation: String = socket == nil ? "open nf_tables" : "change the table \(table.name) of nf_tables"
       throw SystemError(operation, cause: error.first.cause)
     }
-    installed = table
   }
 
   /// Removes the table. A failure is not reported, because the table's rule matches only tickles.

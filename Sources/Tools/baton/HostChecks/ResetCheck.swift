@@ -7,7 +7,9 @@ import System
 /// The kernel's part in resetting connections.
 enum ResetCheck {
   /// What is wrong, each with its way out.
-  static func problems() -> [(message: String, suggestion: String)] { [kernel(), filter()].compactMap(\.self) }
+  static func problems() -> [(message: String, suggestion: String)] {
+    [kernel(), exemption(), filter()].compactMap(\.self)
+  }
 
   private static let optOut: String = "or set `reset-connections: false` in the groups"
 
@@ -25,6 +27,21 @@ enum ResetCheck {
       return (
         "this kernel does not list TCP sockets, so clients may hang after a move: \(error)",
         "run `modprobe tcp_diag`, \(optOut)"
+      )
+    }
+  }
+
+  /// Where conntrack is loaded, the agent sends no tickles unless it can exempt them from it.
+  private static func exemption() -> (String, String)? {
+    do throws(SystemError) {
+      try TickleExemption().rehearse()
+      return nil
+    } catch {
+      // Only a process with CAP_NET_ADMIN may ask.
+      guard error.code != EPERM else { return nil }
+      return (
+        "this kernel cannot exempt packets from conntrack, so clients may hang after a move to this host: \(error.cause)",
+        "run `modprobe -a nf_tables nft_ct`, \(optOut)"
       )
     }
   }
