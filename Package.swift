@@ -298,7 +298,7 @@ let package = Package(
       "GuardianTests",
       ["Base", "batond", "Control", "guarded-program", "Guardian", "Supervision", "System", "Testbed"]
     ),
-    integration.tests("HelperTests", ["Helper", "System"]),
+    integration.tests("HelperTests", ["ConfigFile", "Helper", "System"]),
     integration.tests(
       "LinuxNetworkTests",
       ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "LinuxNetwork", "System", "Testbed"]

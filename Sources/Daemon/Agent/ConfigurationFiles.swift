@@ -102,8 +102,7 @@ final class ConfigurationFiles: Sendable {
   }
 
   private static func stamp(of path: String) -> Stamp {
-    let descriptor: Int32 = openFile(path, O_PATH)
-    guard descriptor >= 0 else { return [] }
+    guard let descriptor: Int32 = try? openFile(path, O_PATH) else { return [] }
     defer { close(descriptor) }
     var status = stat()
     fstat(descriptor, &status)

@@ -38,7 +38,7 @@ struct LoadedConfiguration: Sendable {
     var configuration = try NodeConfiguration.load(path: path, hostName: hostName)
     configuration.keyFile = findKey(configuration.keyFile)
     try ProbeFiles.check(configuration)
-    configuration.warnings += ProbeFiles.passwordWarnings(configuration)
+    configuration.warnings += ProbeFiles.passwordWarnings(configuration) + ProbeFiles.symlinkWarnings(configuration)
     // Check permissions first: the helper refuses to open an untrusted file, and cannot say why.
     let diagnostics = HostFiles.check(configuration, at: path).map { isLenient ? $0.asWarning : $0 }
     guard diagnostics.allSatisfy({ $0.severity == .warning }) else { throw ConfigurationErrors(diagnostics) }

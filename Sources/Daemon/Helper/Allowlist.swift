@@ -19,13 +19,15 @@ final class Allowlist: Sendable {
     /// Why nothing of that can be trusted.
     var refusal: String?
     /// User and arguments of each program.
-    var programs: Set<[String]> = []
+    var programs = ExactSet()
     /// The programs that were named while only root could change the file.
-    var vouched: Set<[String]> = []
+    var vouched = ExactSet()
     /// Files of the agent, and those that a prober needs.
-    var files: Set<String> = []
-    var probeFiles: Set<String> = []
-    var sockets: Set<String> = []
+    var files = ExactSet()
+    var probeFiles = ExactSet()
+    /// Paths whose content no probe needs, such as that of a `disk` probe.
+    var places = ExactSet()
+    var sockets = ExactSet()
     var group: String?
   }
 
@@ -63,11 +65,13 @@ final class Allowlist: Sendable {
 
   private func allows(_ request: HelperRequest, _ isProber: Bool, _ names: Names) -> Bool {
     switch request {
-    case .open(let file), .look(let file): names.probeFiles.contains(file) || !isProber && names.files.contains(file)
-    case .connect(let socket): names.sockets.contains(socket)
+    case .open(let file): names.probeFiles.contains(path: file) || !isProber && names.files.contains(path: file)
+    case .look(let file): allows(.open(file), isProber, names) || !isProber && names.places.contains(path: file)
+    case .connect(let socket): names.sockets.contains(path: socket)
     // Any other variable could change what a program of root does.
     case .run(let arguments, let user, let variables):
-      !isProber && names.programs.contains([user] + arguments) && variables.allSatisfy { $0.hasPrefix("BATON_") }
+      !isProber && names.programs.contains([user] + arguments)
+        && variables.allSatisfy { $0.utf8.starts(with: "BATON_".utf8) }
     case .test(let arguments, let user): !isProber && names.programs.contains([user] + arguments)
     case .share(_, let group):
       !isProber && names.group.flatMap { (try? GroupDatabase(path: GroupDatabase.systemPath))?.id(of: $0) } == group
@@ -85,7 +89,7 @@ final class Allowlist: Sendable {
     version += [isSafe ? 1 : 0, names.refusal == nil ? 0 : time(nil)]
     guard version != names.version else { return }
     names.version = version
-    names.files.insert(path)
+    names.files.insert(paths: [path])
     do throws(ConfigurationErrors) {
       let configuration = try load()
       let mistakes = HostFiles.check(configuration, at: path).filter { $0.severity != .warning }
@@ -99,30 +103,31 @@ final class Allowlist: Sendable {
   /// A host without its name yet has the files of any other.
   private func load() throws(ConfigurationErrors) -> NodeConfiguration {
     do throws(ConfigurationErrors) {
-      return try NodeConfiguration.load(path: path, hostName: HostName.current)
+      return try HelperFiles.configuration(at: path, hostName: HostName.current)
     } catch {
       guard let node = error.awaitedNames.first else { throw error }
-      return try NodeConfiguration.load(path: path, hostName: node)
+      return try HelperFiles.configuration(at: path, hostName: node)
     }
   }
 }
 
 extension Allowlist.Names {
   fileprivate mutating func add(_ configuration: NodeConfiguration, isSafe: Bool) {
-    files.insert(configuration.keyFile)
-    if let file: String = configuration.actionTokenFile { files.insert(file) }
-    files.formUnion(configuration.bgpPasswordFiles)
+    files.insert(paths: [configuration.keyFile] + configuration.bgpPasswordFiles)
+    if let file: String = configuration.actionTokenFile { files.insert(paths: [file]) }
     group = configuration.controlGroup
-    probeFiles.formUnion(configuration.etcd?.tls?.files ?? [])
+    probeFiles.insert(paths: configuration.etcd?.tls?.files ?? [])
     for program in configuration.programs {
-      let lines: [[String]] = program.commandLines.map { [program.user] + $0 }
-      programs.formUnion(lines)
-      if isSafe { vouched.formUnion(lines) }
+      for line in program.commandLines {
+        programs.insert([program.user] + line)
+        if isSafe { vouched.insert([program.user] + line) }
+      }
     }
     for probe in configuration.settings.groups.flatMap(\.allProbes) {
-      probeFiles.formUnion(probe.kind.files)
-      files.formUnion(probe.kind.watchedFiles)
-      if let socket = probe.kind.socket { sockets.insert(socket) }
+      probeFiles.insert(paths: probe.kind.files)
+      places.insert(paths: probe.kind.watchedFiles)
+      if probe.kind.readsWatchedFile { files.insert(paths: probe.kind.watchedFiles) }
+      if let socket = probe.kind.socket { sockets.insert(paths: [socket]) }
     }
   }
 }

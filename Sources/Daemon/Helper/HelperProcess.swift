@@ -165,8 +165,9 @@ package final class HelperProcess: Sendable {
 
   /// Answers one request after the other until the client is gone.
   private func answerAll(of connection: HelperConnection, isProber: Bool = false) {
-    while let (bytes, descriptors) = try? connection.receive(), !bytes.isEmpty {
+    while let (bytes, descriptors) = try? connection.receive() {
       defer { for descriptor in descriptors { close(descriptor) } }
+      guard !bytes.isEmpty else { return }
       guard let request = HelperRequest(bytes) else {
         connection.answer(Errno(code: EPROTO, detail: "unknown request; are agent and helper of the same release?"))
         continue
@@ -189,9 +190,9 @@ package final class HelperProcess: Sendable {
     _ descriptors: [Int32]
   ) throws(Errno) {
     switch request {
-    case .open(let path): try hand(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY), to: connection)
-    case .look(let path): try hand(open(path, O_PATH | O_CLOEXEC), to: connection)
-    case .connect(let path): try hand(Self.connected(to: path), to: connection)
+    case .open(let path): try hand(HelperFiles.open(path), to: connection)
+    case .look(let path): try hand(HelperFiles.look(path), to: connection)
+    case .connect(let path): try hand(HelperFiles.connect(to: path), to: connection)
     case .run(let arguments, let user, let variables):
       guard let input = descriptors.first else { throw Errno(code: EPROTO) }
       // The client may have given up while this process was starting or stopped.
@@ -211,34 +212,15 @@ package final class HelperProcess: Sendable {
       try Realtime.raise(thread: thread)
       connection.answer()
     case .share(let path, let group):
-      var status = stat()
-      // Only what the agent has made: a link or another's file is none of its business.
-      guard lstat(path, &status) == 0 else { throw .current }
-      guard status.st_mode & S_IFMT == S_IFSOCK, status.st_uid == connection.peer?.user else {
-        throw Errno(code: EPERM, detail: "\(path) is not a socket owned by the caller")
-      }
-      guard lchown(path, .max, group) == 0 else { throw .current }
+      try HelperFiles.share(path, of: connection.peer?.user, with: group)
       connection.answer()
     }
   }
 
   /// Hands over a descriptor that was just opened.
-  private func hand(_ number: Int32, to connection: HelperConnection) throws(Errno) {
-    guard number >= 0 else { throw .current }
+  private func hand(_ number: Int32, to connection: HelperConnection) {
     connection.answer(nil, [number])
     close(number)
-  }
-
-  private static func connected(to path: String) -> Int32 {
-    let number = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
-    guard number >= 0, let name = SocketName(path: path) else { return number }
-    guard name.with({ connect(number, $0, $1) }) == 0 else {
-      let code = errno
-      close(number)
-      errno = code
-      return -1
-    }
-    return number
   }
 
   // MARK: Processes
@@ -278,7 +260,7 @@ package final class HelperProcess: Sendable {
         connection.send(withUnsafeBytes(of: child.waitStatus) { Array($0) })
       }
       if polls[1].revents != 0 {
-        guard let signal = (try? connection.receive())?.bytes.first else { break }
+        guard let signal = connection.receiveBytes().first else { break }
         child.signal(Int32(signal))
       }
     }
@@ -315,7 +297,7 @@ package final class HelperProcess: Sendable {
   /// Lets a process live for as long as the connection that asked for it.
   private func hold(_ pid: pid_t, for connection: HelperConnection) {
     // Nothing is said here any more but that the asker is gone.
-    _ = try? connection.receive()
+    _ = connection.receiveBytes()
     kill(pid, SIGKILL)
     while waitpid(pid, nil, 0) < 0 && errno == EINTR {}
   }

@@ -67,9 +67,9 @@ final class RunnerLink: Sendable {
     while true {
       guard poll(&polls, 2, -1) > 0 else { continue }
       for side in 0...1 where polls[side].revents != 0 {
-        guard let message = try? ends[side].receive(), !message.bytes.isEmpty else { return }
-        for descriptor in message.descriptors { close(descriptor) }
-        ends[1 - side].send(message.bytes)
+        let bytes: [UInt8] = ends[side].receiveBytes()
+        guard !bytes.isEmpty else { return }
+        ends[1 - side].send(bytes)
       }
     }
   }

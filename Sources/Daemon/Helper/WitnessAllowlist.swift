@@ -24,14 +24,19 @@ struct WitnessAllowlist: Sendable {
   }
 
   private func isInside(_ file: String) -> Bool {
-    file == path || file.hasPrefix(path + "/") && !file.dropFirst(path.count).split(separator: "/").contains("..")
+    if file.utf8.elementsEqual(path.utf8) { return true }
+    // As a Character, a slash merges with a combining mark behind it, which would hide a `..`.
+    let names: [Substring.UTF8View] = file.utf8.dropFirst(path.utf8.count).split(separator: UInt8(ascii: "/"))
+    return file.utf8.starts(with: (path + "/").utf8) && !names.contains { $0.elementsEqual("..".utf8) }
   }
 
   /// Whether a configuration that only root can change names it as its key.
   private func isKey(_ file: String) -> Bool {
     (WitnessDirectory(path: path).configurations + [path]).contains { (own: String) in
-      guard let configuration = try? NodeConfiguration.load(path: own, hostName: HostName.current) else { return false }
-      return configuration.keyFile == file
+      guard let configuration = try? HelperFiles.configuration(at: own, hostName: HostName.current) else {
+        return false
+      }
+      return configuration.keyFile.utf8.elementsEqual(file.utf8)
         && HostFiles.check(configuration, at: own).allSatisfy { $0.severity == .warning }
     }
   }
@@ -39,7 +44,13 @@ struct WitnessAllowlist: Sendable {
   /// With a directory that it can write, the witness could link to any file of root's.
   private func checkNoDetour(to file: String) throws(Errno) {
     let walk: PathWalk
-    do throws(SystemError) { walk = try PathWalk(to: file) } catch { throw error.cause }
+    do throws(SystemError) {
+      walk = try PathWalk(to: file)
+    } catch {
+      // The walk follows every symlink, so its error could reveal whether a file of root's exists.
+      _ = try ResolvedPath.resolve(file)
+      throw error.cause
+    }
     let weaknesses: [PathWalk.Weakness] = walk.weaknesses(trusting: [0])
     for weakness in weaknesses where weakness.place.isDirectory {
       let isOpen: Bool = weakness.place.mode & S_IWOTH != 0 && weakness.place.mode & S_ISVTX == 0

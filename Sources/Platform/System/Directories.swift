@@ -29,8 +29,7 @@ package enum Directories {
 
   /// The same for a directory that may be open only to this process's helper.
   package static func namesThroughHelper(in path: String) -> [String] {
-    let descriptor: Int32 = openFile(path, O_RDONLY | O_DIRECTORY)
-    guard descriptor >= 0 else { return [] }
+    guard let descriptor: Int32 = try? openFile(path, O_RDONLY | O_DIRECTORY) else { return [] }
     guard let directory = fdopendir(descriptor) else {
       close(descriptor)
       return []

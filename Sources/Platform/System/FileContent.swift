@@ -16,14 +16,19 @@ package struct FileContent {
   /// - Throws: What went wrong, without the path, which the message's reader already has in front of it.
   package init(path: String, limit: Int) throws(FileError) {
     // O_NONBLOCK: a FIFO without a writer must not block the reader.
-    let descriptor = openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY)
-    guard descriptor >= 0 else { throw FileError("cannot open it", code: errno) }
+    try self.init(limit: limit) { () throws(Errno) in try openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY) }
+  }
+
+  /// Reads the file that `open` returns, and closes it.
+  package init(limit: Int, open: () throws(Errno) -> Int32) throws(FileError) {
+    let descriptor: Int32
+    do throws(Errno) { descriptor = try open() } catch { throw FileError("cannot open it", error) }
     defer { close(descriptor) }
     var information = stat()
-    guard fstat(descriptor, &information) == 0 else { throw FileError("cannot stat it", code: errno) }
+    guard fstat(descriptor, &information) == 0 else { throw FileError("cannot stat it", .current) }
     switch information.st_mode & S_IFMT {
     case S_IFREG: break
-    case S_IFDIR: throw FileError("cannot read it", code: EISDIR)
+    case S_IFDIR: throw FileError("cannot read it", Errno(code: EISDIR))
     default: throw FileError(message: "is not a regular file")
     }
     (permissions, group) = (information.st_mode & 0o7777, information.st_gid)
@@ -38,7 +43,7 @@ package struct FileContent {
       if count == 0 { return bytes }
       if count < 0 {
         if errno == EINTR { continue }
-        throw FileError("cannot read it", code: errno)
+        throw FileError("cannot read it", .current)
       }
       bytes += chunk[..<count]
       guard bytes.count <= limit else {
@@ -55,7 +60,8 @@ package struct FileContent {
 /// Why a file could not be read; the path is in front of the message's reader already.
 package struct FileError: Error {
   /// What the system said; nil when the file itself is not what it should be.
-  package var code: Int32?
+  package var cause: Errno?
+  package var code: Int32? { cause?.code }
   package let message: String
   package var suggestion: String?
 
@@ -64,13 +70,13 @@ package struct FileError: Error {
     self.suggestion = suggestion
   }
 
-  init(_ operation: String, code: Int32) {
-    self.code = code
-    message = "\(operation): \(Errno(code: code))"
+  init(_ operation: String, _ cause: Errno) {
+    self.cause = cause
+    message = "\(operation): \(cause)"
     suggestion =
-      switch code {
+      switch cause.code {
       case ENOENT: "is the path right?"
-      case EACCES: "try it as root"
+      case EACCES where !cause.isRefusedSymlink: "try it as root"
       case EISDIR: "name the file in it"
       default: nil
       }

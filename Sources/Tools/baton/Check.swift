@@ -66,7 +66,7 @@ struct Check: ParsableCommand {
     if !withoutKey {
       _ = try KeyFile.load(path: configuration.keyFile)
       try ProbeFiles.check(configuration)
-      diagnostics += ProbeFiles.passwordWarnings(configuration)
+      diagnostics += ProbeFiles.passwordWarnings(configuration) + ProbeFiles.symlinkWarnings(configuration)
       _ = try ActionToken.load(for: configuration)
       _ = try BGPPasswords.load(for: configuration)
       // A file for another host may have another owner there.

@@ -26,6 +26,8 @@ private final class Harness: Sendable {
     try write("key", "0: 0000000000000000000000000000000000000000000000000000000000000000\n", mode: 0o600)
     try write("password", "secret\n", mode: 0o600)
     try write("check", "#!/bin/sh\ncat; echo $BATON_GROUP; exit 3\n", mode: 0o755)
+    try write("flag", "", mode: 0o600)
+    try write("weight", "1", mode: 0o600)
     try write("other", "#!/bin/sh\n", mode: 0o755)
     try write(
       "baton.yaml",
@@ -40,6 +42,9 @@ private final class Harness: Sendable {
           priority: { alpha: 200, beta: 100 }
           probes:
             cache: { redis: "127.0.0.1:6379", password-file: \(directory)/password }
+            flag: { file: { path: \(directory)/flag, must: exist } }
+            weight: { file: \(directory)/weight }
+            line: { exec: [/bin/sh, -c, "true; true"], user: "\(getuid()):\(getgid())" }
             script: { exec: [\(directory)/check], user: "\(getuid()):\(getgid())" }
       """,
       mode: 0o644
@@ -61,7 +66,9 @@ private final class Harness: Sendable {
 
   deinit {
     shutdown(listener, Int32(SHUT_RDWR))
-    for name in ["key", "password", "check", "other", "baton.yaml", ""] { remove(directory + "/" + name) }
+    for name in ["key", "password", "check", "other", "flag", "weight", "baton.yaml", ""] {
+      remove(directory + "/" + name)
+    }
   }
 
   private func write(_ name: String, _ text: String, mode: mode_t) throws {
@@ -123,6 +130,24 @@ private final class Harness: Sendable {
     let count = read(pipes[0], &output, output.count)
     #expect(String(decoding: output.prefix(max(count, 0)), as: UTF8.self) == "in web\n")
     for descriptor in pipes + [ends[0]] { close(descriptor) }
+  }
+
+  @Test func `a file is opened for reading only if a probe needs its content`() throws {
+    let harness = try Harness()
+    #expect(try harness.ask(.open(harness.directory + "/weight")).get() == 1)
+    #expect(try harness.ask(.look(harness.directory + "/flag")).get() == 1)
+    #expect(try harness.isRefused(.open(harness.directory + "/flag")))
+  }
+
+  @Test func `a request must have the bytes of the configuration`() throws {
+    let harness = try Harness()
+    let user = "\(getuid()):\(getgid())"
+    let (configured, equivalent) = ("true; true", "true\u{37e} true")
+    try #require(configured == equivalent)
+    #expect(try harness.ask(.test(arguments: ["/bin/sh", "-c", configured], user: user)).get() == 0)
+    #expect(try harness.isRefused(.test(arguments: ["/bin/sh", "-c", equivalent], user: user)))
+    #expect(try harness.isRefused(.run(arguments: ["/bin/sh", "-c", equivalent], user: user, variables: [])))
+    #expect(HelperRequest(Array("open\0/a".utf8) + [0xff]) == nil)
   }
 
   @Test func `only safe files leave the sandbox`() throws {

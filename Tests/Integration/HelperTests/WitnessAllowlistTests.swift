@@ -19,7 +19,7 @@ struct WitnessAllowlistTests {
     try allowlist.check(.open(directory))
     let refused: [HelperRequest] = [
       .open(directory + "/../passwd"), .open(directory + "-other/key"), .prober, .connect(key),
-      .run(arguments: [key], user: "root", variables: []),
+      .open(directory + "/../\u{301}passwd"), .run(arguments: [key], user: "root", variables: []),
     ]
     for request in refused {
       let error: Errno? = #expect(throws: Errno.self) { try allowlist.check(request) }

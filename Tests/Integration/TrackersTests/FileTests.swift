@@ -33,15 +33,14 @@ extension TrackerTests {
       try stage.end()
     }
 
-    @Test(arguments: [
-      ("much", "`much`"), ("", "nothing"), ("255", "`255`"), ("-255", "`-255`"), ("\u{1b}[2J", "`?[2J`"),
-    ])
-    func whatIsNoWeightIsTold(content: String, shown: String) throws {
+    @Test(arguments: ["much", "", "255", "-255", "\u{1b}[2J"])
+    func whatIsNoWeightIsToldAndNotQuoted(content: String) throws {
+      let fault = content.isEmpty ? "is empty, and must hold a" : "holds no"
       try directory.write(content, to: "w")
       let sightings = try stage.watch(watch(.weight))
       let result = try sightings.next()
       #expect(
-        result.outcome == .unmet("\(directory.path)/w holds \(shown), not a number from -254 to 254")
+        result.outcome == .unmet("\(directory.path)/w \(fault) number from -254 to 254")
           && !result.isDecisive
       )
       try sightings.stop()

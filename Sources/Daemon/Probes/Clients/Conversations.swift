@@ -64,9 +64,11 @@ extension Conversation {
   /// The first line of a file, at most 1024 bytes.
   private static func password(in path: String) throws(DialogueUnavailable) -> [UInt8] {
     // Not to wait for the writer of a pipe: this is the thread of all probes.
-    let descriptor = openFile(path, O_RDONLY | O_NONBLOCK)
-    guard descriptor >= 0 else {
-      throw DialogueUnavailable(outcome: .denied("open \(path)", .current) { .unreachable($0) })
+    let descriptor: Int32
+    do throws(Errno) {
+      descriptor = try openFile(path, O_RDONLY | O_NONBLOCK)
+    } catch {
+      throw DialogueUnavailable(outcome: .denied("open \(path)", error) { .unreachable($0) })
     }
     defer { close(descriptor) }
     var buffer = [UInt8](repeating: 0, count: 1024)

@@ -13,8 +13,10 @@ import System
 func look(at watch: DiskWatch) -> ProbeOutcome {
   timed {
     // No permission to read is needed, and whatever is asked next is asked of the same file system.
-    let number = openFile(watch.path, O_PATH)
-    guard number >= 0 else { return .unseen("cannot stat \(watch.path)") }
+    let number: Int32
+    do throws(Errno) { number = try openFile(watch.path, O_PATH) } catch {
+      return .unseen("cannot stat \(watch.path)", error)
+    }
     let file = OwnedDescriptor(owning: number)
     var status = statvfs()
     guard fstatvfs(file.number, &status) == 0 else {

@@ -145,11 +145,12 @@ func look(at watch: FileWatch) -> ProbeResult {
   let outcome = timed {
     switch watch.rule {
     case .exists, .isAbsent:
-      let place = openFile(watch.path, O_PATH)
-      let isThere = place >= 0
-      if isThere { close(place) }
-      guard isThere || errno == ENOENT || errno == ENOTDIR else {
-        return .unseen("cannot stat \(watch.path)")
+      var isThere: Bool = true
+      do throws(Errno) {
+        close(try openFile(watch.path, O_PATH))
+      } catch {
+        guard error.code == ENOENT || error.code == ENOTDIR else { return .unseen("cannot stat \(watch.path)", error) }
+        isThere = false
       }
       guard isThere != (watch.rule == .exists) else { return nil }
       isDecisive = true
@@ -158,8 +159,10 @@ func look(at watch: FileWatch) -> ProbeResult {
       do throws(Errno) {
         guard let text = try SmallFile.read(watch.path) else { return nil }
         guard let number = Int(text), (-254...254).contains(number) else {
-          let shown = text.isEmpty ? "nothing" : "`\(text.prefix(20))`"
-          return .unmet("\(watch.path) holds \(shown), not a number from -254 to 254")
+          // The status reaches users who may not read the file, so it does not quote it.
+          return .unmet(
+            "\(watch.path) \(text.isEmpty ? "is empty, and must hold a" : "holds no") number from -254 to 254"
+          )
         }
         weight = number
         return nil

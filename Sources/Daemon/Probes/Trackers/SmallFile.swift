@@ -12,10 +12,12 @@ enum SmallFile {
   ///
   /// - Throws: EINVAL for what is no regular file.
   static func read(_ path: String) throws(Errno) -> String? {
-    let number = openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY)
-    guard number >= 0 else {
-      if errno == ENOENT || errno == ENOTDIR { return nil }
-      throw .current
+    let number: Int32
+    do throws(Errno) {
+      number = try openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY)
+    } catch {
+      if error.code == ENOENT || error.code == ENOTDIR { return nil }
+      throw error
     }
     let file = OwnedDescriptor(owning: number)
     var status = stat()

@@ -115,7 +115,7 @@ enum TLSContexts {
     do throws(FileError) {
       return DecodedText(try FileContent(path: file, limit: 4 << 20).bytes).utf8
     } catch {
-      if let code = error.code { throw TLSUnusable(file, Errno(code: code)) }
+      if let cause: Errno = error.cause { throw TLSUnusable(file, cause) }
       throw TLSUnusable(cause: "\(file) \(error.message)")
     }
   }
@@ -138,8 +138,8 @@ private struct FileStamp: Hashable {
   /// - Throws: When there is no regular file to be read.
   init(of path: String) throws(TLSUnusable) {
     var information = stat()
-    let number = openFile(path, O_RDONLY | O_NONBLOCK)
-    guard number >= 0 else { throw TLSUnusable(path, .current) }
+    let number: Int32
+    do throws(Errno) { number = try openFile(path, O_RDONLY | O_NONBLOCK) } catch { throw TLSUnusable(path, error) }
     defer { close(number) }
     guard fstat(number, &information) == 0 else { throw TLSUnusable(path, .current) }
     guard information.st_mode & S_IFMT == S_IFREG else { throw TLSUnusable(cause: "\(path) is not a regular file") }

@@ -2,6 +2,7 @@
 // is read, not an hour after a restart.
 
 import Base
+import Glibc
 import Health
 import System
 
@@ -46,12 +47,36 @@ package enum ProbeFiles {
     }
   }
 
+  /// Warns of the probes' and the arbiter's paths that lead through a symlink which the helper refuses. Earlier releases
+  /// follow those.
+  package static func symlinkWarnings(_ configuration: NodeConfiguration) -> [Diagnostic] {
+    let kinds: [ProbeSpecification.Kind] = configuration.settings.ownGroups.flatMap(\.allProbes).map(\.kind)
+    let files: [String] = kinds.flatMap { $0.files + $0.watchedFiles } + (configuration.etcd?.tls?.files ?? [])
+    return files.uniqued().compactMap { symlinkWarning(of: $0, needing: S_IROTH) }
+      + kinds.compactMap(\.socket).uniqued().compactMap { symlinkWarning(of: $0, needing: S_IWOTH) }
+  }
+
+  /// - Parameter right: The permission's bit for others. The helper is not asked for a file that everybody can use.
+  private static func symlinkWarning(of path: String, needing right: mode_t) -> Diagnostic? {
+    let places: [PathWalk.Place]? = (try? PathWalk(to: path))?.places
+    if places?.allSatisfy({ $0.mode & ($0.isDirectory ? S_IXOTH : right) != 0 }) == true { return nil }
+    do throws(Errno) {
+      _ = try ResolvedPath.resolve(path)
+      return nil
+    } catch {
+      guard error.isRefusedSymlink, let message: String = error.detail else { return nil }
+      return Diagnostic(file: path, position: .wholeFile, severity: .warning, message: message)
+    }
+  }
+
   /// Why a file cannot be read; nil when it can.
   private static func problem(of path: String, neededBy user: String) -> Diagnostic? {
     do throws(FileError) {
       _ = try FileContent(path: path, limit: maximumSize)
       return nil
     } catch {
+      // Earlier releases start with such a symlink, so only the probe fails, and says why.
+      if error.cause?.isRefusedSymlink == true { return nil }
       return Diagnostic(
         file: path,
         position: .wholeFile,
@@ -92,6 +117,15 @@ extension ProbeSpecification.Kind {
     case .watch(.disk(let watch)): [watch.path]
     case .watch(.process(let watch)): if case .pidFile(let path, _) = watch.source { [path] } else { [] }
     default: []
+    }
+  }
+
+  /// Whether it needs the content of what it watches.
+  package var readsWatchedFile: Bool {
+    switch self {
+    case .watch(.file(let watch)): watch.rule == .weight
+    case .watch(.process): true
+    default: false
     }
   }
 

@@ -35,7 +35,13 @@ enum Shebang {
   }
 
   private static func beginning(of path: String) -> [UInt8]? {
-    let descriptor: Int32 = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+    // Root reads this, and merely opening a device can have effects, so the kind of file is checked first.
+    let place: Int32 = open(path, O_PATH | O_CLOEXEC)
+    guard place >= 0 else { return nil }
+    defer { close(place) }
+    var status = stat()
+    guard fstat(place, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+    let descriptor: Int32 = open("/proc/self/fd/\(place)", O_RDONLY | O_NONBLOCK | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
     var bytes = [UInt8](repeating: 0, count: 4096)

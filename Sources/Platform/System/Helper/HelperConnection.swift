@@ -51,6 +51,13 @@ package final class HelperConnection: Sendable {
     return (Array(bytes[..<count]), descriptors.filter { $0 >= 0 })
   }
 
+  /// Waits for a message, and closes any descriptors that come with it. It is empty when the other end is gone.
+  package func receiveBytes() -> [UInt8] {
+    guard let (bytes, descriptors) = try? receive() else { return [] }
+    for descriptor in descriptors { close(descriptor) }
+    return bytes
+  }
+
   /// Whether the other end is still there.
   package var isOpen: Bool {
     var look = pollfd(fd: number, events: 0, revents: 0)

@@ -71,13 +71,21 @@ package enum HelperLink {
 }
 
 /// open(2), by the helper where this process may not. The helper opens what the configuration names, and nothing else.
-package func openFile(_ path: String, _ flags: Int32) -> Int32 {
+///
+/// - Returns: A descriptor for the caller to close.
+package func openFile(_ path: String, _ flags: Int32) throws(Errno) -> Int32 {
   let number = open(path, flags | O_CLOEXEC)
-  guard number < 0, errno == EACCES, HelperLink.isThere else { return number }
+  guard number < 0 else { return number }
+  let cause: Errno = .current
+  guard cause.code == EACCES, HelperLink.isThere else { throw cause }
+  let answer: [Int32]
   do throws(Errno) {
-    return try HelperLink.ask(flags & O_PATH == 0 ? .open(path) : .look(path)).first ?? -1
+    answer = try HelperLink.ask(flags & O_PATH == 0 ? .open(path) : .look(path))
   } catch {
-    errno = error.code == ECONNREFUSED ? EACCES : error.code
-    return -1
+    if error.code == ECONNREFUSED { throw cause }
+    // The helper logs why the configuration does not allow a request.
+    throw error.code == EPERM ? Errno(code: EPERM) : error
   }
+  guard let descriptor: Int32 = answer.first else { throw Errno(code: EPROTO) }
+  return descriptor
 }

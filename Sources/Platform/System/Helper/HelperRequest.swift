@@ -28,6 +28,8 @@ package enum HelperRequest: Hashable, Sendable {
 
   package init?(_ bytes: some Collection<UInt8>) {
     let words = bytes.split(separator: 0, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
+    // Decoding repairs invalid UTF-8, which would make different requests equal.
+    guard words.joined(separator: "\0").utf8.elementsEqual(bytes) else { return nil }
     switch (words.first, words.dropFirst().first, words.count) {
     case ("open", let path?, 2): self = .open(path)
     case ("look", let path?, 2): self = .look(path)
