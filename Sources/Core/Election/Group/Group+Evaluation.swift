@@ -196,7 +196,9 @@ extension Group {
   private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {
     let rank = ineligibility(context) == nil ? ownRank(context) : nil
     guard rank != promotion.candidacy?.rank else { return }
-    if rank?.lacking != promotion.candidacy?.rank.lacking || lacksPrograms(context) { outbox.isDirty = true }
+    if rank?.lacking != promotion.candidacy?.rank.lacking || lacksPrograms(context) || !probes.stale.isEmpty {
+      outbox.isDirty = true
+    }
     // In the init state, the node already asked when it began to listen.
     if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(context, &outbox) }
     // A peer that declined an optional handover may accept one that is now necessary.

@@ -110,7 +110,8 @@ extension Group {
   }
 
   func reason(ofHandoverTo node: Int, _ cause: HandoverCause, _ context: Context) -> Reason {
-    let names: [String] = cause == .degraded ? probes.weights(in: health.packedVerdicts) : []
+    let weights: [String] = probes.weights(in: health.packedVerdicts)
+    let names: [String] = cause == .degraded ? weights + probes.stale.names.filter { !weights.contains($0) } : []
     return .handedOverTo(node: context.names[node], cause: cause, probes: names)
   }
 
@@ -126,6 +127,19 @@ extension Group {
     let isFit = { (node: Int) -> Bool in handicap(of: node, beside: context.here, context) == nil }
     return equalSuccessor(context) ?? peers.bestSuccessor(context) { isFit($0) && !peers.isRestarting($0) }
       ?? peers.bestSuccessor(context, where: isFit) ?? peers.bestSuccessor(context)
+  }
+
+  /// The node to hand over to, once a probe has not run here for too long. It must be no worse in any other respect.
+  mutating func successorForStaleProbe(_ context: Context) -> Int? {
+    guard !probes.stale.isEmpty else { return nil }
+    let lostPoints: Int = (settings.priorities[context.here] ?? 0) - effectivePriority(context)
+    let successor: Int? = peers.bestSuccessor(context) { node in
+      guard let record = peers[node].record, probes.stale.pass(in: record, settings) else { return false }
+      return record.failedHooks.programs != .cannotTakeOver && !record.isRestarting && record.dampedSeconds == 0
+        && Int(record.priority) - Int(record.effectivePriority) <= lostPoints
+        && !isLessAble(node, context) && isLossless(node, context)
+    }
+    return probes.stale.review(hasSuccessor: successor != nil, masterSince: since, at: context.now) ? successor : nil
   }
 
   /// Whether a planned move may go from here to a node.
@@ -157,7 +171,7 @@ extension Group {
   /// first check is waited for.
   func isFitToReplace(_ master: Int, _ context: Context) -> Bool {
     addresses.missing == nil && !probes.reprieves.isActive && context.host.providerStages[id] != .untried
-      && handicap(of: context.here, beside: master, context) == nil
+      && handicap(of: context.here, beside: master, context) == nil && (probes.stale.isEmpty || !ranksLast(context))
   }
 
   /// The VIPs of this node that another one's configuration lacks.

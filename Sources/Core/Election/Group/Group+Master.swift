@@ -201,7 +201,11 @@ extension Group {
         continue
       }
     }
-    return !ignoresRanks && considerBetterSuccessor(than: own, context, &outbox)
+    guard !ignoresRanks else { return false }
+    if let successor = successorForStaleProbe(context) {
+      return offer(to: successor, cause: .degraded, context, &outbox)
+    }
+    return considerBetterSuccessor(than: own, context, &outbox)
   }
 
   /// A backup asks for the group whenever it outranks the master, also if only a fault of the master brought that about.

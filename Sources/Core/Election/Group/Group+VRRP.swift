@@ -144,6 +144,9 @@ extension Group {
     } else if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(context) {
       return giveUp(for: .coverage, context, &outbox)
     }
+    if let successor = successorForStaleProbe(context), successor == peers.bestSuccessor(context) {
+      return giveUp(for: .degraded, context, &outbox)
+    }
     if holding.releaseHook != nil {
       repeatMasterHook()
       state.forgetPlannedRelease()

@@ -197,8 +197,13 @@ package struct Group: Hashable, Codable, Sendable {
   /// all nodes have that fault, the configured order stands.
   func effectivePriority(_ context: Context) -> Int {
     let priority: Int = probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0)
-    guard lacksPrograms(context), !isMaster else { return priority }
-    return peers.hasNodeWithPrograms(context) ? 1 : priority
+    return ranksLast(context) ? 1 : priority
+  }
+
+  func ranksLast(_ context: Context) -> Bool {
+    guard !isMaster else { return false }
+    if lacksPrograms(context) { return peers.hasNodeWithPrograms(context) }
+    return !probes.stale.isEmpty && peers.hasNodeWithPrograms(andProbes: true, context)
   }
 
   func lacksPrograms(_ context: Context) -> Bool { context.host.failedHooks[id]?.programs == .cannotTakeOver }

@@ -11,6 +11,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   private var list: WireID?
   var recheck = Recheck()
   var reprieves = Reprieves()
+  var stale = StaleProbes()
 
   /// - Parameter peers: The names of the other nodes that take part.
   init(_ settings: GroupSettings, peers: [String]) {
@@ -20,6 +21,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
 
   mutating func reconfigure(_ settings: GroupSettings, peers: [String]) {
     health.reconfigure(settings.probes, rule: settings.rule, peers: peers)
+    stale.reconfigure(settings)
     list = settings.asksPeers ? settings.probeList : nil
   }
 
@@ -85,16 +87,21 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
     let gain = health.probes[index].gain
     let wasReprieved: Bool = reprieves.isActive
+    let wasStale: Bool = !stale.isEmpty
     let isNewFailure: Bool =
       node == nil && !result.outcome.isSuccess && result.outcome.isEvidence
       && health.probes[index].judgement.state == .passing
     let isExcused: Bool = isNewFailure && reprieves.excuses(result.outcome, of: health.probes[index], at: now, hooks)
     let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds), isExcused: isExcused)
     // Nearly all results: a thousand probes make a thousand of them in a second.
-    guard !isConfirmed || recheck.isUnderWay || wasReprieved else { return false }
+    guard !isConfirmed || recheck.isUnderWay || wasReprieved || wasStale else { return false }
     let probe = health.probes[index]
     reprieves.follow(probe)
-    if node == nil { recheck.note(result, of: probe.specification, changesVerdict: change != nil, at: now) }
+    if node == nil {
+      recheck.note(result, of: probe.specification, changesVerdict: change != nil, at: now)
+      stale.note(result.outcome, of: probe, at: now)
+    }
+    if stale.isEmpty == wasStale { outbox.isDirty = true }
     if change != nil || probe.gain != gain || reprieves.isActive != wasReprieved { outbox.isDirty = true }
     if let change {
       outbox.journal(

@@ -74,7 +74,15 @@ package struct HookSet: Hashable, Codable, Sendable {
     HookSet(bits: bits & ~(Self.impaired | Self.cannotTakeOver) | programs.rawValue)
   }
 
+  /// Whether an `exec` probe is not being run, so that its verdict is out of date.
+  package var hasStaleProbe: Bool { bits & Self.staleProbe != 0 }
+
+  package func with(staleProbe: Bool) -> HookSet {
+    HookSet(bits: bits & ~Self.staleProbe | (staleProbe ? Self.staleProbe : 0))
+  }
+
   private static let provider: UInt16 = 256
+  private static let staleProbe: UInt16 = 2048
   private static let impaired: UInt16 = ProgramVerdict.impaired.rawValue
   private static let cannotTakeOver: UInt16 = ProgramVerdict.cannotTakeOver.rawValue
 

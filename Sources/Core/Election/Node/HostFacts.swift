@@ -70,7 +70,7 @@ package struct HostFacts: Hashable, Codable, Sendable {
   ///
   /// - Parameter differs: Whether the receiver has another configuration, and so perhaps other probes.
   func complete(_ record: inout GroupRecord, of group: GroupSettings, differs: Bool) {
-    record.failedHooks = failedHooks[record.id] ?? HookSet()
+    record.failedHooks = (failedHooks[record.id] ?? HookSet()).with(staleProbe: record.failedHooks.hasStaleProbe)
     if differs, !keys.isEmpty, !group.probes.isEmpty { record.probeList = group.probeList }
   }
 }

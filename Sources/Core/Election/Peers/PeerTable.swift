@@ -83,10 +83,12 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
   }
 
   /// Whether a live node holds the group or could, and can run the programs that a takeover needs.
-  func hasNodeWithPrograms(_ context: Context) -> Bool {
+  ///
+  /// - Parameter andProbes: Whether its `exec` probes must run, too.
+  func hasNodeWithPrograms(andProbes: Bool = false, _ context: Context) -> Bool {
     indices.contains { node in
       guard let record = report(of: node, context), record.isEligible || record.state == .master else { return false }
-      return record.failedHooks.programs != .cannotTakeOver
+      return record.failedHooks.programs != .cannotTakeOver && !(andProbes && record.failedHooks.hasStaleProbe)
     }
   }
 

@@ -166,6 +166,11 @@ struct SmallCluster {
     case .forward(let group, let operation, _) where hosts[host].answersForwarding:
       let failure: String? = hosts[host].forwardingFailure
       inputs.append((host, .forwardingChanged(group: group, operation: operation, failure: failure)))
+    case .advertise(let group, let advertisement):
+      let addresses: [IPAddress] = hosts[host].node.settings.nodes.map { $0.addresses[0] }
+      for peer in hosts.indices where peer != host {
+        inputs.append((peer, .advertisement(group: group, advertisement, from: addresses[host], to: addresses[peer])))
+      }
     case .runHook(let group, let operation, _, _):
       inputs.append((host, .hookFinished(group: group, operation: operation, refusal: nil)))
     case .probeAfresh(let group, let names):
