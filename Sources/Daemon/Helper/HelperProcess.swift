@@ -197,7 +197,12 @@ package final class HelperProcess: Sendable {
       guard let input = descriptors.first else { throw Errno(code: EPROTO) }
       // The client may have given up while this process was starting or stopped.
       guard connection.isOpen else { return }
-      if let runner, try runner.forward(request, (arguments, user), [input], for: connection) == nil { return }
+      if let runner {
+        guard let doubt = try runner.forward(request, (arguments, user), [input], for: connection) else { return }
+        if let cause = doubt.refusal(ProgramInspection(arguments, as: user)) {
+          throw Errno(code: EAGAIN, detail: cause)
+        }
+      }
       try run(arguments, as: user, variables, input, for: connection)
     case .test(let arguments, let user): try test(arguments, as: user, for: connection)
     case .prober: try startProber(for: connection)
@@ -228,11 +233,8 @@ package final class HelperProcess: Sendable {
   private func test(_ arguments: [String], as user: String, for connection: HelperConnection) throws(Errno) {
     guard let runner else { return connection.answer(ProgramFault.findHere(arguments, as: user)?.answer) }
     let request: HelperRequest = .test(arguments: arguments, user: user)
-    guard let cause = try runner.forward(request, (arguments, user), [], for: connection) else { return }
-    guard let obstacle = ProgramInspection(arguments, as: user).obstacle else {
-      throw ProgramFault.confined(cause).answer
-    }
-    throw ProgramFault.cannotRun(obstacle == cause ? cause : "\(cause) (in the helper's sandbox: \(obstacle))").answer
+    guard let doubt = try runner.forward(request, (arguments, user), [], for: connection) else { return }
+    throw doubt.fault(ProgramInspection(arguments, as: user)).answer
   }
 
   /// Runs a program for as long as the client waits for it, and passes signals on.

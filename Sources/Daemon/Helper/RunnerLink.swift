@@ -1,6 +1,7 @@
 // Under systemd the helper passes programs on to the runner, a second helper in a unit without a sandbox. The helper
 // decides what may run. The runner, which alone sees /root and /tmp, decides whether the files are safe; it reads no
-// configuration, so it can restart at any time. A program that it does not take runs in the helper's sandbox.
+// configuration, so it can restart at any time. A program that it does not take runs in the helper's sandbox, unless a
+// load would refuse it.
 
 import ConfigFile
 import Glibc
@@ -9,6 +10,31 @@ import System
 
 /// The helper's connection to the runner. Any thread may use it.
 final class RunnerLink: Sendable {
+  /// Why the runner does not take a program.
+  struct Doubt {
+    let cause: String
+    /// Whether the runner has missed one of its files.
+    var isMissing: Bool = false
+
+    /// Why the program is not tried in the sandbox either; nil if it is. The sandbox hides /root and /home, and a
+    /// program that fails for that reason says nothing of a probed service.
+    func refusal(_ inspection: ProgramInspection) -> String? {
+      if let refusal: String = inspection.refusal { return refusal }
+      guard !isMissing, !inspection.isComplete, let obstacle: String = inspection.obstacle else { return nil }
+      return ProgramFault.refusal(because: "\(cause) (in the helper's sandbox: \(obstacle))")
+    }
+
+    /// The result of a test, given what the helper sees of the program.
+    func fault(_ inspection: ProgramInspection) -> ProgramFault {
+      if let refusal: String = refusal(inspection) { return .cannotRun(refusal) }
+      guard let obstacle: String = inspection.obstacle else {
+        let risk: String = ". It still runs as root, and the sandbox does not prevent misuse"
+        return .confined(cause + (inspection.hasOwnRights ? risk : ""))
+      }
+      return .cannotRun(obstacle == cause ? cause : "\(cause) (in the helper's sandbox: \(obstacle))")
+    }
+  }
+
   private let path: String
   private let allowlist: Allowlist
   /// Keeps the runner from ending when idle: systemd starts no service while the host shuts down.
@@ -22,8 +48,8 @@ final class RunnerLink: Sendable {
     case .run(let arguments, let user, _), .test(let arguments, let user):
       let inspection = ProgramInspection(arguments, as: user)
       // Anybody might create a missing file in /tmp before the program starts.
-      guard inspection.isComplete else { throw ProgramFault.confined(inspection.obstacle ?? "").answer }
-      let weaknesses: [PathWalk.Weakness] = inspection.weaknesses + inspection.indirectWeaknesses
+      guard inspection.isComplete else { throw Errno(code: ENOENT, detail: inspection.obstacle) }
+      let weaknesses: [PathWalk.Weakness] = inspection.weakFiles.flatMap(\.weaknesses)
       for weakness in weaknesses where inspection.isConfined(by: weakness) {
         let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .program)
         throw ProgramFault.confined("\(weakness); \(remedy)").answer
@@ -41,18 +67,19 @@ final class RunnerLink: Sendable {
     _ program: (arguments: [String], user: String),
     _ descriptors: [Int32],
     for client: HelperConnection
-  ) throws(Errno) -> String? {
-    if let doubt = allowlist.doubt(about: program.arguments, as: program.user) { return doubt }
+  ) throws(Errno) -> Doubt? {
+    if let doubt = allowlist.doubt(about: program.arguments, as: program.user) { return Doubt(cause: doubt) }
     hold.withLock { hold in if hold?.isOpen != true { hold = try? HelperConnection(to: path) } }
     guard let runner = try? HelperConnection(to: path) else {
-      return "nothing listens at \(path); run `systemctl restart baton-scripts.socket`"
+      return Doubt(cause: "nothing listens at \(path); run `systemctl restart baton-scripts.socket`")
     }
     do throws(Errno) {
       let pipes: [Int32] = try runner.ask(request, descriptors)
       client.answer(nil, pipes)
       for pipe in pipes { close(pipe) }
     } catch {
-      if case .confined(let cause)? = ProgramFault(answer: error) { return cause }
+      if case .confined(let cause)? = ProgramFault(answer: error) { return Doubt(cause: cause) }
+      if error.code == ENOENT { return Doubt(cause: error.detail ?? "", isMissing: true) }
       // The program may have started, so it is not tried again. A runner that died says nothing of a probed service.
       throw error.code == ENOEXEC ? error : Errno(code: EAGAIN, detail: "baton-scripts: \(error.detail ?? "\(error)")")
     }

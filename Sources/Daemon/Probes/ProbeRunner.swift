@@ -72,7 +72,7 @@ package final class ProbeRunner: Sendable {
     self.luck = luck
     let batch = ResultBatch(on: loop) { [probes] finished in
       // If a probe could not run, have all probes release the resources that they hold between attempts.
-      if !finished.allSatisfy({ $0.result.outcome.isEvidence }) { for probe in probes.value.values { probe.yield() } }
+      if finished.contains(where: { $0.result.shortage != nil }) { for probe in probes.value.values { probe.yield() } }
       report(finished)
     }
     results = .makeBoxSendingValue(batch, eventLoop: loop)

@@ -12,7 +12,9 @@ package enum HostFiles {
   /// - Parameter path: The configuration's own file.
   /// - Returns: What is wrong: errors for what batond refuses, warnings for what it goes on with.
   package static func check(_ configuration: NodeConfiguration, at path: String) -> [Diagnostic] {
-    var diagnostics = check("the configuration", at: path) + check("the key", at: configuration.keyFile)
+    let risk: String =
+      configuration.programs.isEmpty ? "" : " and have any program run as root; the sandbox does not prevent misuse"
+    var diagnostics = check("the configuration", at: path, risk: risk) + check("the key", at: configuration.keyFile)
     if let file: String = configuration.actionTokenFile { diagnostics += check("the action token", at: file) }
     diagnostics += configuration.bgpPasswordFiles.flatMap { check("the BGP password", at: $0) }
     // Strings that Swift finds equal can name different files.
@@ -25,30 +27,43 @@ package enum HostFiles {
   }
 
   /// A file that batond itself reads. That it cannot be read has been said where it is read.
-  private static func check(_ role: String, at path: String) -> [Diagnostic] {
+  ///
+  /// - Parameter risk: The end of the warning about a group's write access.
+  private static func check(_ role: String, at path: String, risk: String = "") -> [Diagnostic] {
     let weaknesses = (try? PathWalk(to: path))?.weaknesses(trusting: HelperLink.trustedUsers) ?? []
-    // A file owned by the daemon's own user is accepted, but the helper runs no program that it names.
-    let diagnostics: [Diagnostic] = weaknesses.map { weakness in
-      let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .file, owner: rightfulOwner)
-      return diagnostic(weakness, of: path, role, remedy, isRefused: weakness.cause != .owner(geteuid()))
+    // A file owned by the daemon's own user is accepted with any mode, but the helper runs no program that it names.
+    let own: [PathWalk.Place] = weaknesses.filter { $0.cause == .owner(geteuid()) }.map(\.place)
+    return withoutRepeats(weaknesses) { weakness in
+      let isRefused: Bool = !own.contains(weakness.place) && !weakness.isOfGroup
+      return Diagnostic(
+        file: path,
+        position: .wholeFile,
+        severity: isRefused ? .error : .warning,
+        message: "\(weakness), so users other than root could modify \(role)\(weakness.isOfGroup ? risk : "")",
+        suggestion: FileAdvice.remedy(for: weakness, among: weaknesses, of: .file, owner: rightfulOwner)
+      )
     }
-    return withoutRepeats(diagnostics)
   }
 
   private static func check(_ program: NamedProgram) -> [Diagnostic] {
     let path: String = ProgramPath.shown(program.arguments.first ?? "")
-    let inspection = ProgramInspection(program.arguments, as: program.user)
-    let role = "\(program.role), which runs as \(program.user)"
-    let weaknesses: [PathWalk.Weakness] = inspection.weaknesses + inspection.indirectWeaknesses
-    let otherUser: String = soleOwner(in: weaknesses).map { ", or set `user: \($0)` if it can run as that user" } ?? ""
-    var diagnostics: [Diagnostic] = weaknesses.map { weakness in
-      let isRefused: Bool = inspection.hasOwnRights && inspection.weaknesses.contains(weakness) && !weakness.isOfGroup
-      let effect: String =
-        !isRefused && inspection.isConfined(by: weakness) ? " and is therefore sandboxed under systemd" : ""
-      let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .program, owner: rightfulOwner)
-      return diagnostic(weakness, of: path, role + effect, remedy + otherUser, isRefused: isRefused)
+    let inspection = ProgramInspection(program.arguments, as: program.user, includesNamedFiles: true)
+    let all: [PathWalk.Weakness] = inspection.weakFiles.filter { $0.use != .named }.flatMap(\.weaknesses)
+    var diagnostics: [Diagnostic] = inspection.weakFiles.flatMap { (file) -> [Diagnostic] in
+      let owner: String? = soleOwner(in: all + file.weaknesses)
+      let otherUser: String = owner.map { ", or set `user: \($0)` if it can run as that user" } ?? ""
+      return withoutRepeats(file.weaknesses) { weakness in
+        let remedy = FileAdvice.remedy(for: weakness, among: file.weaknesses, of: .program, owner: rightfulOwner)
+        let way: String = [path, weakness.place.path].contains(file.path) ? "" : "on the path to \(file.path), "
+        return Diagnostic(
+          file: path,
+          position: .wholeFile,
+          severity: inspection.isRefused(for: weakness, of: file) ? .error : .warning,
+          message: "\(way)\(weakness), so \(consequence(of: weakness, file, for: program, inspection))",
+          suggestion: (file.use == .named ? "if that file is more than data, " : "") + remedy + otherUser
+        )
+      }
     }
-    diagnostics = withoutRepeats(diagnostics)
     var obstacle: String? = inspection.obstacle
     if obstacle != nil, HelperLink.isThere {
       // The agent's sandbox may only hide the program.
@@ -61,10 +76,24 @@ package enum HostFiles {
     return diagnostics
   }
 
+  private static func consequence(
+    of weakness: PathWalk.Weakness,
+    _ file: ProgramInspection.WeakFile,
+    for program: NamedProgram,
+    _ inspection: ProgramInspection
+  ) -> String {
+    let role: String = "\(program.role), which runs as \(program.user)"
+    guard file.use != .named else { return "users other than root could modify a file in the arguments of \(role)" }
+    let start: String = "users other than root could modify \(role)"
+    guard inspection.refusal == nil, inspection.isConfined(by: weakness) else { return start }
+    return "\(start) all the same; under systemd it is sandboxed, but the sandbox does not prevent misuse"
+  }
+
   private static var rightfulOwner: uid_t { HelperLink.isThere ? 0 : geteuid() }
 
   /// The value of `user` that would mend all these weaknesses; nil if there is none.
   private static func soleOwner(in weaknesses: [PathWalk.Weakness]) -> String? {
+    let weaknesses: [PathWalk.Weakness] = weaknesses.filter { !$0.isOfGroup }
     guard let place: PathWalk.Place = weaknesses.first?.place,
       weaknesses.allSatisfy({ $0.cause == .owner(place.owner) })
     else { return nil }
@@ -74,28 +103,19 @@ package enum HostFiles {
     return if let name, name != "\(place.owner)" { name } else { "\"\(numbers)\"" }
   }
 
-  /// A file in a home directory has a weakness at each level, and one way out of them all.
-  private static func withoutRepeats(_ diagnostics: [Diagnostic]) -> [Diagnostic] {
-    diagnostics.reduce(into: []) { (kept: inout [Diagnostic], next: Diagnostic) in
-      if !kept.contains(where: { $0.suggestion == next.suggestion && $0.severity == next.severity }) {
-        kept.append(next)
+  /// A file in a home directory has the same weakness at each level, and one way out of them all.
+  private static func withoutRepeats(
+    _ weaknesses: [PathWalk.Weakness],
+    _ describe: (PathWalk.Weakness) -> Diagnostic
+  ) -> [Diagnostic] {
+    var kept: [(cause: PathWalk.Weakness.Cause, diagnostic: Diagnostic)] = []
+    for weakness in weaknesses {
+      let next: Diagnostic = describe(weakness)
+      let isRepeat: Bool = kept.contains { cause, former in
+        cause == weakness.cause && former.suggestion == next.suggestion && former.severity == next.severity
       }
+      if !isRepeat { kept.append((weakness.cause, next)) }
     }
-  }
-
-  private static func diagnostic(
-    _ weakness: PathWalk.Weakness,
-    of path: String,
-    _ role: String,
-    _ remedy: String,
-    isRefused: Bool
-  ) -> Diagnostic {
-    return Diagnostic(
-      file: path,
-      position: .wholeFile,
-      severity: isRefused && !weakness.isOfGroup ? .error : .warning,
-      message: "\(weakness), so users other than root could modify \(role)",
-      suggestion: remedy
-    )
+    return kept.map(\.diagnostic)
   }
 }

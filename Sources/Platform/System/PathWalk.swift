@@ -112,15 +112,19 @@ extension PathWalk {
     }
   }
 
-  /// The components that untrusted users could replace. In a sticky directory, such as /tmp, users cannot replace each
-  /// other's entries.
+  /// The components that untrusted users could replace, once for a foreign owner and once for an open mode. In a sticky
+  /// directory, such as /tmp, users cannot replace each other's entries.
   package func weaknesses(trusting users: Set<uid_t>) -> [Weakness] {
-    places.compactMap { place in
-      if !users.contains(place.owner) { return Weakness(place: place, cause: .owner(place.owner)) }
-      if place.isLink || place.isDirectory && place.mode & S_ISVTX != 0 { return nil }
-      if place.mode & S_IWOTH != 0 { return Weakness(place: place, cause: .everybody) }
-      return place.mode & S_IWGRP != 0 ? Weakness(place: place, cause: .group(place.group)) : nil
+    places.flatMap { (place: Place) -> [Weakness] in
+      let owner: Weakness.Cause? = users.contains(place.owner) ? nil : .owner(place.owner)
+      return [owner, Self.writers(of: place)].compactMap { $0 }.map { Weakness(place: place, cause: $0) }
     }
+  }
+
+  private static func writers(of place: Place) -> Weakness.Cause? {
+    if place.isLink || place.isDirectory && place.mode & S_ISVTX != 0 { return nil }
+    if place.mode & S_IWOTH != 0 { return .everybody }
+    return place.mode & S_IWGRP != 0 ? .group(place.group) : nil
   }
 }
 

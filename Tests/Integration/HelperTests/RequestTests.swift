@@ -150,6 +150,31 @@ private final class Harness: Sendable {
     #expect(HelperRequest(Array("open\0/a".utf8) + [0xff]) == nil)
   }
 
+  @Test func `a program that has become unsafe is not run`() throws {
+    let harness = try Harness()
+    let (user, check) = ("\(getuid()):\(getgid())", harness.directory + "/check")
+    #expect(try harness.ask(.test(arguments: [check], user: user)).get() == 0)
+    chmod(check, 0o777)
+    let input = open("/dev/null", O_RDONLY | O_CLOEXEC)
+    defer { close(input) }
+    let connection = try harness.connect()
+    let error = #expect(throws: Errno.self) {
+      try connection.ask(.run(arguments: [check], user: user, variables: []), [input])
+    }
+    #expect(error?.isShortage == true && ProgramFault.isRefusal(error?.detail ?? ""))
+    #expect(
+      try harness.ask(.test(arguments: [check], user: user)) == .failure(.init(code: ENOEXEC, detail: error?.detail))
+    )
+  }
+
+  @Test func `an unsafe program that the sandbox hides is refused, and a missing one fails`() {
+    let unseen = ProgramInspection(["/nowhere/check"], as: "root")
+    #expect(ProgramFault.isRefusal(RunnerLink.Doubt(cause: "unsafe").refusal(unseen) ?? ""))
+    #expect(RunnerLink.Doubt(cause: "missing", isMissing: true).refusal(unseen) == nil)
+    let error = #expect(throws: Errno.self) { try RunnerLink.admit(.test(arguments: ["/nowhere/check"], user: "root")) }
+    #expect(error?.code == ENOENT)
+  }
+
   @Test func `only safe files leave the sandbox`() throws {
     let harness = try Harness()
     defer { withExtendedLifetime(harness) {} }

@@ -53,6 +53,28 @@ extension BatonTests {
       }
     }
 
+    @Test("A probe that has become unsafe keeps its verdict, and the other node warns of it")
+    func unsafeProbe() throws {
+      try DaemonPair.inLab { pair in
+        for host in pair.lab.hosts {
+          var plan = DaemonPlan()
+          plan.probes = "{ own: { exec: [\(try script("check", "true", on: host))], user: root, fall: 1 } }"
+          try pair.write(plan, on: host)
+          try pair.start(on: host)
+        }
+        try pair.waitUntilSettled(master: pair.alpha)
+        let check = pair.alpha.directory + "/check"
+        chmod(check, 0o777)
+        try pair.wait(for: "a refusal") {
+          pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.contains(check) == true
+        }
+        try pair.wait(for: "beta's warning") { pair.group(on: pair.beta)?.warnings.isEmpty == false }
+        #expect(pair.group(on: pair.alpha)?.probes.first?.verdict == .passing)
+        #expect(!pair.events(of: pair.alpha).has("shortage", [:]))
+        try pair.waitUntilSettled(master: pair.alpha)
+      }
+    }
+
     @Test("Every change is told in order, by environment and by JSON")
     func told() throws {
       try settled({ host in

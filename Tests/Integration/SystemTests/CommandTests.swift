@@ -96,6 +96,22 @@ struct CommandTests {
     #expect(text(result.output) == "a b|$HOME|*||")
   }
 
+  @Test(arguments: [[], ["/bin/sh"]] as [[String]])
+  func `a program that a load would refuse is not run, and one that it warns of is`(launcher: [String]) async throws {
+    let path = "/tmp/baton-unsafe-\(getpid())-\(launcher.count)"
+    try Files.write("#!/bin/sh\necho ran\n", to: path, mode: 0o755)
+    defer { unlink(path) }
+    let command = Invocation(arguments: launcher + [path], user: "\(geteuid()):\(getegid())")
+    chmod(path, 0o777)
+    let cause = ProgramFault.refusal(
+      because: "everybody may write to \(path) (mode 0777); `baton check` says what to do"
+    )
+    #expect(await run(command).end == .noMeans(cause))
+    #expect(ProgramFault.findHere(command.arguments, as: command.user) == .cannotRun(cause))
+    chmod(path, 0o775)
+    #expect(await run(command).words == "ran")
+  }
+
   // Under the thread sanitizer, a fork of many threads takes longer than the tests wait.
   @Test("What cannot be started says why", .disabled(if: sanitizer == "thread"))
   func refusal() async {

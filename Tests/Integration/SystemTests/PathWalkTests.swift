@@ -32,6 +32,11 @@ struct PathWalkTests {
     #expect(causes(open, Place(path: "/a/b", owner: 0, group: 0, mode: S_IFREG | 0o666)) == [.everybody, .everybody])
   }
 
+  @Test func `a foreign owner does not hide an open mode`() {
+    #expect(causes(Place(path: "/a", owner: 8, group: 9, mode: S_IFREG | 0o777)) == [.owner(8), .everybody])
+    #expect(causes(Place(path: "/a", owner: 8, group: 9, mode: S_IFDIR | 0o775)) == [.owner(8), .group(9)])
+  }
+
   @Test func `a directory such as /tmp is safe, and what others made in it is not`() {
     let tmp = Place(path: "/tmp", owner: 0, group: 0, mode: S_IFDIR | 0o1777)
     #expect(causes(tmp, Place(path: "/tmp/a", owner: 0, group: 0, mode: Self.file)) == [])

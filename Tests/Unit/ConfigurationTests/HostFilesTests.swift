@@ -108,6 +108,33 @@ import Testing
     #expect(try diagnostics(hook: "[\(start)\(script)\(end)]").map(\.severity) == [.warning])
   }
 
+  @Test(arguments: [
+    ("/bin/cat, -f, '", "'"), ("/bin/cat, '-f", "'"), ("/bin/cat, '--file=", "'"), ("/bin/cat, 'a:", "'"),
+    ("/bin/sh, -c, 'sh <\"", "\" && true'"),
+  ])
+  func `an open file is warned of wherever an argument names it`(start: String, end: String) throws {
+    let file = try directory.write("the rules", [], permissions: 0o666)
+    let found = try diagnostics(hook: "[\(start)\(file)\(end)]")
+    #expect(found.map(\.severity) == [.warning])
+    #expect(found.first?.message.contains(file) == true)
+  }
+
+  @Test func `a script that is only warned of is said to run all the same`() throws {
+    let script = try directory.write("hook", Array("#!/bin/sh\n".utf8), permissions: 0o775)
+    let message = try #require(try diagnostics(hook: script).first?.message)
+    #expect(message.contains("runs as \(user) all the same") && message.contains("does not prevent misuse"))
+  }
+
+  @Test(.enabled(if: geteuid() == 0)) func `each file and each cause is named`() throws {
+    let files = try ["one", "two"].map { try directory.write($0, [], permissions: 0o666) }
+    for file in files { try #require(chown(file, 4242, 4242) == 0) }
+    let found = try diagnostics(hook: "[/bin/cat, \(files[0]), \(files[1])]")
+    #expect(
+      found.map { String($0.message.prefix { $0 != "," }) }
+        == files.flatMap { ["\($0) belongs to user 4242", "everybody may write to \($0) (mode 0666)"] }
+    )
+  }
+
   @Test func `a binary without its loader is warned of`() throws {
     var bytes = Array("\u{7f}ELF\u{2}\u{1}".utf8) + [UInt8](repeating: 0, count: 114)
     (bytes[32], bytes[56], bytes[64], bytes[72]) = (64, 1, 3, 120)

@@ -116,3 +116,10 @@ extension ProbeOutcome {
     }
   }
 }
+
+extension ProbeResult {
+  /// The resource that the attempt lacked. A refused program lacks none, and has an event of its own.
+  package var shortage: String? {
+    if case .notAsked(let cause) = outcome, !ProgramFault.isRefusal(cause) { cause } else { nil }
+  }
+}

@@ -69,13 +69,16 @@ package struct Child: ~Copyable {
       process = Descriptor(owning: dup(connection.number))
       parent = .helper(connection)
     } catch {
+      let cause: String = error.detail ?? "\(error)"
+      // A helper that has restarted refuses the whole configuration for one unsafe file.
+      if error.code == EPERM { throw StartFailure(cause: ProgramFault.refusal(because: cause), isShortage: true) }
       // Of the service nothing is known when the helper could not be asked.
       let isShortage = error.isShortage || [ECONNREFUSED, ENOENT, EPIPE].contains(error.code)
-      throw StartFailure(cause: error.detail ?? "\(error)", isShortage: isShortage)
+      throw StartFailure(cause: cause, isShortage: isShortage)
     }
   }
 
-  /// Starts it.
+  /// Starts it, unless a load of the configuration would refuse it.
   ///
   /// - Parameters:
   ///   - variables: What its environment has besides the user's own, as `NAME=VALUE`.
@@ -86,6 +89,7 @@ package struct Child: ~Copyable {
     variables: [String],
     input: Int32
   ) throws(StartFailure) {
+    try ProgramInspection.admit(arguments, as: identity)
     let path = arguments.first ?? ""
     let output = try Pipe()
     let error = try Pipe()

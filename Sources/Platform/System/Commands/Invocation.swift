@@ -38,7 +38,7 @@ package enum CommandEnd: Hashable, Sendable {
   case stopped
   /// It could not be started; says why.
   case notStarted(String)
-  /// It could not be started, because this host had run out of files, memory or processes; says of what.
+  /// It was not started, because this host had run out of files, memory or processes, or the program is unsafe.
   case noMeans(String)
 
   /// As waitpid(2) gives it.

@@ -29,10 +29,19 @@ package enum ProgramFault: Hashable, Sendable {
 
   /// Tests a program that this process would start.
   package static func findHere(_ arguments: [String], as user: String) -> ProgramFault? {
-    if let obstacle = ProgramInspection(arguments, as: user).obstacle { return .cannotRun(obstacle) }
+    let inspection = ProgramInspection(arguments, as: user)
+    if let cause: String = inspection.refusal ?? inspection.obstacle { return .cannotRun(cause) }
     guard geteuid() != 0, (try? Identity(of: user))?.isOwn == false else { return nil }
     return .cannotRun("batond was not started as root, so it cannot become \(user)")
   }
+
+  private static let refused: String = "blocked because "
+
+  /// The cause for a program that is not started for the sake of security.
+  package static func refusal(because reason: String) -> String { refused + reason }
+
+  /// Whether a cause is such a refusal. It travels like a shortage, for which agents of every release keep a verdict.
+  package static func isRefusal(_ cause: String) -> Bool { cause.hasPrefix(refused) }
 
   /// Nil for an error that says nothing of the program.
   package init?(answer: Errno) {

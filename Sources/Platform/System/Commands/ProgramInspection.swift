@@ -5,13 +5,27 @@ import Glibc
 
 /// A look at a program that the operator names, as this process sees the file system.
 package struct ProgramInspection: Hashable, Sendable {
+  /// A file that users other than the trusted ones and the program's own could replace.
+  package struct WeakFile: Hashable, Sendable {
+    /// How the program depends on the file.
+    package enum Use: Hashable, Sendable {
+      /// It is the program, its interpreter, or an executable argument.
+      case direct
+      /// It runs behind `env` or a shell. Released versions accept these, so they are never refused.
+      case indirect
+      /// An argument names it. It may be mere data, so it is neither refused nor a reason for the sandbox.
+      case named
+    }
+
+    package let path: String
+    package let use: Use
+    package let weaknesses: [PathWalk.Weakness]
+  }
+
   /// Why it could not be run as things are; nil when nothing speaks against it.
   package private(set) var obstacle: String?
-  /// Where a user other than the trusted ones and the program's own could replace it, its interpreter, or an
-  /// executable argument.
-  package private(set) var weaknesses: [PathWalk.Weakness] = []
-  /// The same for files behind `env` or a shell. Released versions accept these, so they are never refused.
-  package private(set) var indirectWeaknesses: [PathWalk.Weakness] = []
+  /// The weak files that it is known to run.
+  package private(set) var weakFiles: [WeakFile] = []
   /// Whether replacing the program could gain a user privileges.
   package private(set) var hasOwnRights = false
   /// Whether all of its files were found, so that the weaknesses are known.
@@ -20,7 +34,8 @@ package struct ProgramInspection: Hashable, Sendable {
   /// - Parameters:
   ///   - arguments: The path of the executable, and its arguments.
   ///   - user: Whom it runs as: a name in /etc/passwd, or `UID:GID`.
-  package init(_ arguments: [String], as user: String) {
+  ///   - includesNamedFiles: Whether to look at the other files that root's arguments name, too.
+  package init(_ arguments: [String], as user: String, includesNamedFiles: Bool = false) {
     let identity: Identity
     do throws(StartFailure) { identity = try Identity(of: user) } catch {
       obstacle = error.cause
@@ -34,17 +49,59 @@ package struct ProgramInspection: Hashable, Sendable {
     guard let program: PathWalk = chain.files.first else { return }
     hasOwnRights = HelperLink.trustedUsers.contains(identity.user.id)
     let trusted: Set<uid_t> = HelperLink.trustedUsers.union([identity.user.id])
-    var direct: [PathWalk] = [program]
-    if case .script(let words) = Shebang(of: arguments.first ?? "") { direct += Self.executables(words.prefix(1)) }
-    direct += Self.executables(arguments.dropFirst())
-    weaknesses = direct.flatMap { $0.weaknesses(trusting: trusted) }
-    var known = Set<PathWalk.Weakness>(weaknesses)
-    let indirect: [PathWalk] = chain.files + Self.mentioned(in: arguments)
-    indirectWeaknesses = indirect.flatMap { $0.weaknesses(trusting: trusted) }.filter { known.insert($0).inserted }
+    add(Self.direct(program, arguments), as: .direct, trusting: trusted)
+    add(chain.files + Self.mentioned(in: arguments), as: .indirect, trusting: trusted)
+    if hasOwnRights, includesNamedFiles {
+      let walks: [PathWalk] = arguments.dropFirst().flatMap(ArgumentPaths.find).compactMap { try? PathWalk(to: $0) }
+      add(walks.filter { $0.places.last?.isRegularFile == true }, as: .named, trusting: trusted)
+    }
+  }
+
+  /// Applies the rule of a load to a program that this process is about to start.
+  static func admit(_ arguments: [String], as identity: Identity) throws(StartFailure) {
+    guard HelperLink.trustedUsers.contains(identity.user.id), let path: String = arguments.first else { return }
+    let program: PathWalk
+    do throws(SystemError) { program = try PathWalk(to: path) } catch {
+      // Anybody might create a missing program in /tmp before it starts.
+      throw StartFailure(SystemError("start \(ProgramPath.shown(path))", code: error.code))
+    }
+    var inspection = ProgramInspection(hasOwnRights: true)
+    inspection.add(direct(program, arguments), as: .direct, trusting: HelperLink.trustedUsers)
+    if let refusal: String = inspection.refusal { throw StartFailure(cause: refusal, isShortage: true) }
+  }
+
+  private init(hasOwnRights: Bool) { self.hasOwnRights = hasOwnRights }
+
+  /// Why Baton does not run the program; nil if it does.
+  package var refusal: String? {
+    weakFiles.flatMap { file in file.weaknesses.filter { isRefused(for: $0, of: file) } }.first.map {
+      ProgramFault.refusal(because: "\($0); `baton check` says what to do")
+    }
+  }
+
+  /// Whether a weakness is an error at a load, and keeps the program from running afterwards.
+  package func isRefused(for weakness: PathWalk.Weakness, of file: WeakFile) -> Bool {
+    hasOwnRights && file.use == .direct && !weakness.isOfGroup
   }
 
   /// Whether a weakness keeps the program in the helper's sandbox.
   package func isConfined(by weakness: PathWalk.Weakness) -> Bool { hasOwnRights || weakness.cause == .everybody }
+
+  private mutating func add(_ walks: [PathWalk], as use: WeakFile.Use, trusting users: Set<uid_t>) {
+    for walk in walks {
+      let (path, weaknesses) = (walk.places.last?.path ?? "", walk.weaknesses(trusting: users))
+      guard !weaknesses.isEmpty, !weakFiles.contains(where: { $0.path == path && $0.weaknesses == weaknesses }) else {
+        continue
+      }
+      weakFiles.append(WeakFile(path: path, use: use, weaknesses: weaknesses))
+    }
+  }
+
+  private static func direct(_ program: PathWalk, _ arguments: [String]) -> [PathWalk] {
+    var walks: [PathWalk] = [program]
+    if case .script(let words) = Shebang(of: arguments.first ?? "") { walks += executables(words.prefix(1)) }
+    return walks + executables(arguments.dropFirst())
+  }
 
   private static func executables(_ words: ArraySlice<String>) -> [PathWalk] {
     words.filter { $0.hasPrefix("/") }.compactMap { try? PathWalk(to: $0) }

@@ -185,7 +185,7 @@ package final class RunningCommand: Sendable {
 /// Why a command was not started.
 package struct StartFailure: Error {
   package let cause: String
-  /// Whether this host had run out of something, so that nothing is known of the command.
+  /// Whether this host had run out of something or refused the program, so that nothing is known of the command.
   package var isShortage = false
 
   init(cause: String, isShortage: Bool = false) { (self.cause, self.isShortage) = (cause, isShortage) }
