@@ -48,19 +48,32 @@ package enum Separation {
     guard let identity = try? Identity(of: name) else {
       throw SystemError("become user \(name)", cause: Errno(code: ENOENT, detail: "there is no such user"))
     }
-    for directory in directories {
-      try Directories.make(directory, mode: 0o755)
-      guard chown(directory, identity.user.id, identity.user.group) == 0 else {
-        throw .last("give \(directory) to \(name)")
-      }
-      for path in ownedFiles.map({ "\(directory)/\($0)" }) where access(path, F_OK) == 0 {
-        try Directories.give(path, to: identity.user.id, identity.user.group)
-      }
-    }
+    for directory in directories { try give(directory, to: identity.user) }
     let kept = capabilities.reduce(0) { $0 | UInt64(1) << UInt64($1) }
     let groups = identity.groups
     guard become_user(identity.user.id, identity.user.group, groups, groups.count, kept) == 0 else {
       throw .last("become user \(name)")
+    }
+  }
+
+  /// Gives a directory and batond's files in it to a user. The path is resolved once, by the helper's rule for symlinks.
+  static func give(_ directory: String, to user: User) throws(SystemError) {
+    try Directories.make(directory, mode: 0o755)
+    let operation: String = "give \(directory) to \(user.name)"
+    let number: Int32
+    do throws(Errno) {
+      number = try ResolvedPath.resolve(directory).reopen(O_RDONLY | O_DIRECTORY)
+    } catch {
+      throw SystemError(operation, cause: error)
+    }
+    defer { close(number) }
+    guard fchown(number, user.id, user.group) == 0 else { throw .last(operation) }
+    for name in ownedFiles where faccessat(number, name, F_OK, 0) == 0 {
+      do throws(SystemError) {
+        try Directories.give(name, in: number, to: user.id, user.group)
+      } catch {
+        throw SystemError("give \(directory)/\(name) to \(user.name)", cause: error.cause)
+      }
     }
   }
 }

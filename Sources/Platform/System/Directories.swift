@@ -11,13 +11,26 @@ package enum Directories {
   }
 
   /// Gives a file or directory to a user. If that was another one's, what is in it goes along; links are not followed.
-  package static func give(_ path: String, to user: uid_t, _ group: gid_t) throws(SystemError) {
+  ///
+  /// - Parameter parent: The directory in which a relative path begins.
+  package static func give(
+    _ path: String,
+    in parent: Int32 = AT_FDCWD,
+    to user: uid_t,
+    _ group: gid_t
+  ) throws(SystemError) {
+    // The user may swap a directory for a symlink at any time, so its entries are reached through a descriptor.
+    let directory: Int32 = openat(parent, path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+    defer { if directory >= 0 { close(directory) } }
     var status = stat()
-    guard lstat(path, &status) == 0 else { throw .last("stat \(path)") }
-    if status.st_mode & S_IFMT == S_IFDIR, status.st_uid != user {
-      for name in names(in: path, areAll: true) { try give("\(path)/\(name)", to: user, group) }
+    if directory >= 0, fstat(directory, &status) == 0, status.st_uid != user {
+      for name in names(in: "/proc/self/fd/\(directory)", areAll: true) {
+        try give(name, in: directory, to: user, group)
+      }
     }
-    guard lchown(path, user, group) == 0 else { throw .last("give \(path) to user \(user)") }
+    guard fchownat(parent, path, user, group, AT_SYMLINK_NOFOLLOW) == 0 else {
+      throw .last("give \(path) to user \(user)")
+    }
   }
 
   /// What is in a directory, in any order; nothing when it cannot be read.

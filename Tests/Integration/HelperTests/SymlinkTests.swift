@@ -167,6 +167,20 @@ struct SymlinkTests {
     #expect(status.st_gid == 77 && status.st_uid == app)
   }
 
+  @Test func `a start gives away no directory behind such a symlink`() throws {
+    let tree = try Tree()
+    let user = try Identity(of: "\(other):\(other)").user
+    try tree.file("closed/state.json")
+    try tree.link("app/state", to: "../closed", owner: app)
+    try tree.link("state", to: "closed")
+    #expect(throws: SystemError.self) { try Separation.give(tree["app/state"], to: user) }
+    let before = try ResolvedPath.resolve(tree["closed"]).status.st_uid
+    #expect(before == 0)
+    try Separation.give(tree["state"], to: user)
+    let after = try ResolvedPath.resolve(tree["closed/state.json"]).status.st_uid
+    #expect(after == other)
+  }
+
   @Test func `the helper reads no configuration through such a symlink`() throws {
     let tree = try Tree()
     try tree.link("app/baton.yaml", to: "../secret", owner: app)
