@@ -6,6 +6,7 @@ import Health
 import Settings
 import Simulation
 import Testing
+import VRRP
 
 private let passes = ProbeOutcome.passed(.milliseconds(1))
 private let refused = ProbeOutcome.notAsked("refused")
@@ -19,7 +20,7 @@ extension SmallCluster {
     vrrp: RouterSettings? = nil
   ) throws -> SmallCluster {
     var plan = Plan()
-    (plan.nodes, plan.hasProbes) = (nodes, true)
+    (plan.nodes, plan.hasProbes, plan.interval) = (nodes, true, .milliseconds(500))
     var cluster = try SmallCluster(plan) { group in
       (group.safety, group.preempt, group.vrrp) = (.available, preempt, vrrp)
       group.probes = [group.probes[0]]
