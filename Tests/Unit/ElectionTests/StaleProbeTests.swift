@@ -89,6 +89,12 @@ extension SmallCluster {
     #expect(cluster.masters(after: 65, [refused, passes]) == [0])
   }
 
+  @Test func `a failover does not wait for a probe that is not being run`() throws {
+    var cluster = try SmallCluster.checked()
+    #expect(cluster.masters(after: 2, [passes, refused]) == [0])
+    #expect(cluster.masters(after: 3, [.refused, refused]) == [1])
+  }
+
   @Test func `a backup ranks last by its priority, and still takes over`() throws {
     var cluster = try SmallCluster.checked(nodes: 3)
     #expect(cluster.masters(after: 2, [passes, refused, passes]) == [0])

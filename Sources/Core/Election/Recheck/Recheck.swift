@@ -102,7 +102,10 @@ struct Recheck: Hashable, Codable, Sendable {
       current.results = FreshResults(of: failing, in: group, since: context.now, &outbox)
     }
     let id: WireID = context.ids[successor]
-    guard peers[successor].record?.rechecked == round || !context.peers[successor].knowsRechecks else {
+    // A successor whose probe is not being run would never answer, and clients would wait for the deadline.
+    let canAnswer: Bool =
+      context.peers[successor].knowsRechecks && peers[successor].record?.failedHooks.hasStaleProbe != true
+    guard peers[successor].record?.rechecked == round || !canAnswer else {
       current.confirmed.remove(id)
       return false
     }
