@@ -32,7 +32,10 @@ private func remedies(_ places: [PathWalk.Place], _ use: FileAdvice.Use) -> [Str
   @Test(arguments: foreign, [FileAdvice.Use.file, .program, .directory])
   func `no command changes what belongs to others`(places: [PathWalk.Place], use: FileAdvice.Use) {
     let found = remedies(places, use)
-    #expect(Set(found).count == 1 && found.allSatisfy { $0.hasPrefix("copy ") || $0.hasPrefix("name ") }, "\(found)")
+    #expect(
+      Set(found).count == 1 && found.allSatisfy { $0.hasSuffix("use the copy") || $0.hasPrefix("name ") },
+      "\(found)"
+    )
   }
 
   @Test func `what belongs to Baton is mended in place`() {
@@ -73,7 +76,8 @@ private func remedies(_ places: [PathWalk.Place], _ use: FileAdvice.Use) -> [Str
     }
     #expect(
       try suggestions("") == [
-        "copy the script to /usr/local/sbin as root, and use the copy, or set `user: \(user)` if it can run as that user"
+        "check that nobody has changed the script, copy it to /usr/local/sbin as root, and use the copy, "
+          + "or set `user: \(user)` if it can run as that user"
       ]
     )
     #expect(try suggestions(", user: \(user)") == [])

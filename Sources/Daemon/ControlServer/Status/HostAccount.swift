@@ -111,7 +111,17 @@ struct HostAccount {
   }
 
   /// The programs that have failed their test. Heartbeats are not encrypted, and carry no cause.
-  func programWarnings(in group: GroupStatus) -> [String] {
+  func programWarnings(in group: GroupStatus) -> [String] { programFaults(in: group) + staleProbeWarning(in: group) }
+
+  private func staleProbeWarning(in group: GroupStatus) -> [String] {
+    guard host != nil, let record = group.records[index], record.failedHooks.hasStaleProbe else { return [] }
+    let name: String = snapshot.settings.nodes[index].name
+    let outlook: String =
+      record.state == .master ? "; after 60 s it hands over, if that probe passes on a node that is as fit" : ""
+    return ["a probe is not being run on \(name), so its verdict there is out of date\(outlook)"]
+  }
+
+  private func programFaults(in group: GroupStatus) -> [String] {
     guard session != nil else { return snapshot.programFaults[group.settings.name]?.sorted() ?? [] }
     let place: String = "on \(snapshot.settings.nodes[index].name); `baton status` there says why"
     return switch failures(in: group)?.programs ?? .sound {

@@ -54,7 +54,7 @@ package enum FileAdvice {
     }
     return switch use {
     case .file: "copy the file to \(use.home) as root, and use the copy"
-    case .program: "copy the script to \(use.home) as root, and use the copy"
+    case .program: "check that nobody has changed the script, copy it to \(use.home) as root, and use the copy"
     case .directory: "name a directory of Baton's own, on a path that only root can modify"
     }
   }
