@@ -11,6 +11,8 @@ try_hazards() {
   may_lose=4 try "VIP: removed by restarts" removes_by_restart
   may_lose=4 try "VIP: the successor lacks one" keeps_address
   may_lose=30 try "VIP: it keeps moving" stops_flapping
+  # The service stays down until the case starts it again, so lost requests say nothing here.
+  may_lose=1000000 try "VIP: a hook stops the service" notices_outage
 }
 
 refuses_firewall() {
@@ -118,5 +120,14 @@ stops_flapping() {
     lab_on "$host" baton reload
   done
   trio
+  is_in_force alpha beta gamma
+}
+
+notices_outage() {
+  trap 'lab_on alpha systemctl start nginx; lab_on beta systemctl start nginx' EXIT
+  { describe; echo "    hooks: { master: [/usr/bin/systemctl, stop, nginx] }"; echo "control: { group: daemon }"; } \
+    >"$LAB/alpha/root/srv/next.yaml"
+  ends_with 1 operate baton apply /srv/next.yaml
+  has_said "web is down"
   is_in_force alpha beta gamma
 }
