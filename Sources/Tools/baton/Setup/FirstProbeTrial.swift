@@ -31,7 +31,12 @@ struct FirstProbeTrial {
 
   /// Nil without a probe, or when the file has mistakes, which are reported when it is written.
   func verdict(on first: FirstConfiguration) -> Verdict? {
-    let parsed = try? NodeConfiguration.parse(text: first.text, fileName: "", hostName: "", node: first.nodes.first?.name)
+    let parsed = try? NodeConfiguration.parse(
+      text: first.text,
+      fileName: "",
+      hostName: "",
+      node: first.nodes.first?.name
+    )
     let verdicts: [Verdict] = (parsed?.settings.groups.first?.probes ?? []).map { verdict(on: $0.kind) }
     if let other = verdicts.first(where: { $0 != .passes }) { return other }
     let stopped: LocalService? = host.services.first { $0.isStopped && $0.name == first.probe?.process }
@@ -60,7 +65,9 @@ struct FirstProbeTrial {
   }
 
   /// - Parameter fault: Says what is wrong with an answer; nil when nothing is.
-  private func judge(_ trial: ServiceTrial, as good: Verdict = .passes, fault: (ServiceTrial.Reply) -> String?) -> Verdict {
+  private func judge(_ trial: ServiceTrial, as good: Verdict = .passes, fault: (ServiceTrial.Reply) -> String?)
+    -> Verdict
+  {
     let reply: ServiceTrial.Reply = host.trial(trial)
     return (reply.failure ?? fault(reply)).map { .fails("\(trial.target): \($0)") } ?? good
   }
@@ -96,7 +103,8 @@ struct FirstProbeTrial {
   }
 
   private func greet(_ target: Target) -> Verdict {
-    judge(ServiceTrial(target, sending: Self.clientHello), as: .reaches(untried: "the URL has a good status")) { reply in
+    judge(ServiceTrial(target, sending: Self.clientHello), as: .reaches(untried: "the URL has a good status")) {
+      reply in
       switch reply.bytes.first {
       case 0x16: nil
       case 0x15: "the TLS handshake was refused; if the server needs SNI, add `server-name` to the probe"
@@ -112,7 +120,9 @@ struct FirstProbeTrial {
     let signatures: [UInt8] = [0, 13] + vector(vector([4, 3, 5, 3, 6, 3, 8, 4, 8, 5, 8, 7, 4, 1, 5, 1]))
     let versions: [UInt8] = [0, 43] + vector([4, 3, 4, 3, 3])
     let keyShare: [UInt8] = [0, 51] + vector([0, 0])
-    let ciphers: [UInt8] = [0x13, 1, 0x13, 2, 0x13, 3, 0xc0, 0x2b, 0xc0, 0x2c, 0xc0, 0x2f, 0xc0, 0x30, 0xcc, 0xa8, 0xcc, 0xa9]
+    let ciphers: [UInt8] = [
+      0x13, 1, 0x13, 2, 0x13, 3, 0xc0, 0x2b, 0xc0, 0x2c, 0xc0, 0x2f, 0xc0, 0x30, 0xcc, 0xa8, 0xcc, 0xa9,
+    ]
     let random: [UInt8] = (0..<32).map { _ in UInt8.random(in: 0 ... .max) }
     let extensions: [UInt8] = vector(groups + signatures + versions + keyShare)
     let fields: [[UInt8]] = [[3, 3], random, [0], vector(ciphers), [1, 0], extensions]
