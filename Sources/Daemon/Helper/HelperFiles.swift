@@ -1,4 +1,4 @@
-// What the helper does with files and sockets. Each path is resolved once, and the result is checked and used.
+// The helper resolves each path once, so that the file which it checks is the one that it uses.
 
 import CLinux
 import ConfigFile

@@ -56,7 +56,7 @@ package struct FirstConfiguration: Hashable, Sendable {
     package let process: String?
     /// Whether the service is a web server or proxy, which may serve on two hosts at once.
     package var isOfWebServer: Bool = false
-    /// What the operator has to do before it can pass, or has to know about it, as lines of text.
+    /// Lines for the operator: the steps that the probe needs before it can pass, and its limits.
     package var preparation: [String] = []
     /// The socket of the clients, which is watched beside a probe that asks another port.
     package var listener: String?

@@ -1,5 +1,5 @@
-// An `exec` probe whose program is not run keeps its last verdict, so that a `chmod` on all hosts takes nothing down. But
-// nobody watches the service then, so the group goes to a node whose probe runs, if there is one.
+// An `exec` probe whose program is not run keeps its last verdict, so that a `chmod` on all hosts leaves the master
+// serving. But nobody watches the service then, so the group goes to a node whose probe runs, if there is one.
 
 import Base
 import Health

@@ -6,7 +6,7 @@ import System
 
 /// Says how to make a file safe without taking anything from other users and programs.
 package enum FileAdvice {
-  /// What Baton uses a path for.
+  /// The purpose of a path, which decides where the advice moves it.
   package enum Use: Sendable {
     /// A configuration or a secret.
     case file

@@ -124,7 +124,7 @@ extension GroupReport {
     electedMaster.map { ("master ", $0) } ?? (isAnycast ? "anycast, " : "", servedText)
   }
 
-  /// What people call a node's state in it. A backup that could take over is a standby, as in the list of standbys.
+  /// The word for a node's state in this group. A backup that could take over is called a standby.
   package func word(for state: State, of node: String) -> String {
     switch state {
     case .master where isAnycast: "serving"

@@ -24,7 +24,7 @@ struct IptablesExtension {
     }
   }
 
-  /// What this target does to a packet; nil if the packet goes on to the next rule.
+  /// The verdict of this target on a packet; nil if the packet goes on to the next rule.
   func verdict(on packet: TrialPacket) -> PacketFilter.Verdict? {
     switch name {
     case "REJECT": .drop
