@@ -9,12 +9,16 @@ struct RunVariants: ParsableCommand {
     abstract: "Runs the built-in scenarios that are repeated with different seeds and timings."
   )
 
+  @OptionGroup var fingerprints: Fingerprints
+
   func run() throws {
     var (runs, failures): (Int, Int) = (0, 0)
     for variants in Variants.all {
       for scenario in try variants.scenarios() {
         runs += 1
-        guard let violation = scenario.run().violation else { continue }
+        let outcome: Outcome = scenario.run()
+        fingerprints.show(outcome.fingerprint, of: "variant \(runs), \(variants.name)")
+        guard let violation = outcome.violation else { continue }
         failures += 1
         print("\(variants.name): \(violation)\n\(scenario.text)")
       }

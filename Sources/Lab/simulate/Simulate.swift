@@ -29,6 +29,18 @@ enum Printout {
   }
 }
 
+struct Fingerprints: ParsableArguments {
+  @Flag(help: "Print each history's fingerprint, which covers its events and datagrams, and their times.")
+  var fingerprints: Bool = false
+
+  func show(_ fingerprint: UInt64, of history: @autoclosure () -> String) {
+    guard fingerprints else { return }
+    print("history \(history()): \(String(fingerprint, radix: 16))")
+    // Processes that share a pipe must write whole lines.
+    fflush(nil)
+  }
+}
+
 struct Seeds: ParsableCommand {
   static let configuration = CommandConfiguration(abstract: "Draws a scenario from each of many seeds and runs it.")
 
@@ -47,6 +59,7 @@ struct Seeds: ParsableCommand {
 
   @Flag(help: "Print each seed's course: the same before and after a change that changes no behaviour.")
   var courses = false
+  @OptionGroup var fingerprints: Fingerprints
 
   /// How long nothing is heard of a run that goes well.
   private static let silence = Duration.seconds(600)
@@ -72,6 +85,7 @@ struct Seeds: ParsableCommand {
       let outcome = scenario.run()
       tally.add(outcome)
       if courses { print("\(seed) \(String(outcome.course, radix: 16))") }
+      fingerprints.show(outcome.fingerprint, of: "seed \(seed), \(climate.rawValue)")
       if let violation = outcome.violation {
         print("seed \(seed): \(violation)")
         print("  see it again: make sim SEED=\(seed) OPTIONS=\"--climate \(climate.rawValue) [--shrink]\"")
@@ -132,6 +146,7 @@ struct Run: ParsableCommand {
   var keep = false
   @Flag(help: "Compare each with what it led to once, and only say how it came out.") var compare = false
   @Flag(help: "Take everything from a failing scenario that it fails without.") var shrink = false
+  @OptionGroup var fingerprints: Fingerprints
 
   func validate() throws {
     guard !keep && !compare || files.allSatisfy({ $0.hasSuffix(".txt") }) else {
@@ -148,6 +163,7 @@ struct Run: ParsableCommand {
     var scenario = try Scenario(parsing: text)
     if shrink { scenario = scenario.shrunk() }
     let outcome = scenario.run(keepsLines: true)
+    fingerprints.show(outcome.fingerprint, of: file)
     let transcript = file.replacing(".txt", with: ".transcript")
     let isStory = access(transcript, F_OK) == 0
     if compare {

@@ -22,6 +22,7 @@ struct Sweep: ParsableCommand {
   @Option(help: "Draw other timings, and give pairs other situations.") var round: Int = 0
   @Flag(help: "Print a line for each failure, in place of scenarios.") var list: Bool = false
   @Option(help: "Print the first history that the exception of this name excuses, as a scenario.") var show: String?
+  @OptionGroup var fingerprints: Fingerprints
 
   func validate() throws {
     guard (0...1_000_000).contains(round) else { throw ValidationError("--round takes a number from 0 to 1000000") }
@@ -54,14 +55,17 @@ struct Sweep: ParsableCommand {
   }
 
   private func sweep(_ combinations: [Combination], _ excuses: Exceptions) -> SweepReport {
-    let results = Mutex<[(findings: [Finding], violation: Violation?)]>(combinations.map { _ in ([], nil) })
+    let results = Mutex<[(findings: [Finding], violation: Violation?, fingerprint: UInt64)]>(
+      combinations.map { _ in ([], nil, 0) }
+    )
     DispatchQueue.concurrentPerform(iterations: combinations.count) { [round] index in
       let outcome: Outcome = combinations[index].scenario(round: round).run(exceptions: excuses)
-      results.withLock { $0[index] = (outcome.findings, outcome.violation) }
+      results.withLock { $0[index] = (outcome.findings, outcome.violation, outcome.fingerprint) }
     }
     var report = SweepReport(excuses)
     for (combination, result) in zip(combinations, results.withLock { $0 }) {
       report.add(result.findings, result.violation, of: combination)
+      fingerprints.show(result.fingerprint, of: "\(combination)")
     }
     return report
   }
