@@ -113,12 +113,13 @@ let package = Package(
     core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
     core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "Protocols", "VRRP"]),
     core.library("Connections", ["Base", "BGP", "Settings"]),
-    core.library("Election", ["Base", "Etcd", "Health", "Settings", "VRRP"]),
-    core.library("Wire", ["Base", "Connections", "Election", "Health", "Settings", "Sodium"]),  // the heartbeat codec
+    core.library("Heartbeats", ["Base", "Health", "Settings"]),  // records, sessions and failure detection
+    core.library("Election", ["Base", "Etcd", "Health", "Heartbeats", "Settings", "VRRP"]),
+    core.library("Wire", ["Base", "Connections", "Health", "Heartbeats", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("BGP", ["Base"]),
     core.library("Cloud", ["Base", "Settings"]),
-    core.library("Outages", ["Base", "Election", "Health"]),  // who measures which outage
+    core.library("Outages", ["Base", "Election", "Health", "Heartbeats"]),  // who measures which outage
     core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.
@@ -152,23 +153,24 @@ let package = Package(
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
-        "Health", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "System", logging, nioCore, nioPosix,
+        "Balancing", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian", "Health",
+        "Heartbeats", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "System", logging, nioCore,
+        nioPosix,
       ]
     ),
     daemon.library(
       "ControlServer",
       [
-        "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Health", "Journal", "Probes",
-        "Recording", "Settings", "System", nioCore, nioPosix,
+        "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Health", "Heartbeats", "Journal",
+        "Probes", "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(
       "Agent",
       [
         "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
-        "Election", "Etcd", "Guardian", "Health", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording",
-        "Settings", "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
+        "Election", "Etcd", "Guardian", "Health", "Heartbeats", "Journal", "LinuxNetwork", "Outages", "Probes",
+        "Recording", "Settings", "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
     ),
     daemon.library("Speaker", ["Base", "BGP", "CLinux", "System"]),
@@ -206,7 +208,7 @@ let package = Package(
 
     // Lab drills, simulates and fuzzes. Nothing of it is shipped.
     lab.library("Testbed", ["Base", "CLinux", "System"]),  // hosts and a switch as network namespaces
-    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Settings", "System", "Testbed"]),
+    lab.library("Drill", ["Base", "CLinux", "Control", "Election", "Heartbeats", "Settings", "System", "Testbed"]),
     // It names the programs that it drills, so one build brings all three.
     lab.program(
       "failover-drill",
@@ -214,7 +216,7 @@ let package = Package(
     ),
     lab.library(
       "Simulation",
-      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Outages", "Settings", "Supervision", "Wire"],
+      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Heartbeats", "Outages", "Settings", "Supervision", "Wire"],
       embedding: ["Judge/exceptions.txt"]
     ),
     lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),
@@ -222,8 +224,8 @@ let package = Package(
       "Fuzzing",
       [
         "Agent", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Etcd", "Guardian",
-        "Health", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording", "Settings",
-        "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "Health", "Heartbeats", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording",
+        "Settings", "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
     ),
 
@@ -234,8 +236,8 @@ let package = Package(
     unit.tests(
       "CompatibilityTests",
       [
-        "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "Election",
-        "Guardian", "Journal", "Outages", "Probes", "StatusServer", "System", "Wire",
+        "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
+        "Heartbeats", "Journal", "Outages", "Probes", "StatusServer", "System", "Wire",
       ],
       exclude: ["Inputs", "Releases", "keep-release"]
     ),
@@ -251,12 +253,12 @@ let package = Package(
       "DocumentTests",
       [
         "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
-        "Election", "Guardian", "Health", "Journal", "Outages", "Probes", "Settings", "System", "Wire",
+        "Election", "Guardian", "Health", "Heartbeats", "Journal", "Outages", "Probes", "Settings", "System", "Wire",
       ]
     ),
     unit.tests(
       "ElectionTests",
-      ["Base", "BGP", "ConfigFile", "Election", "Etcd", "Health", "Settings", "Simulation", "VRRP"]
+      ["Base", "BGP", "ConfigFile", "Election", "Etcd", "Health", "Heartbeats", "Settings", "Simulation", "VRRP"]
     ),
     unit.tests("EtcdTests", ["Base", "Etcd"]),
     unit.tests("FuzzingTests", ["Fuzzing", "Simulation"], exclude: ["Corpus"]),
@@ -281,7 +283,7 @@ let package = Package(
     unit.tests("VRRPTests", ["Base", "VRRP"]),
     unit.tests(
       "WireTests",
-      ["Balancing", "Base", "BGP", "Connections", "Election", "Health", "Protocols", "Settings", "Wire"]
+      ["Balancing", "Base", "BGP", "Connections", "Election", "Health", "Heartbeats", "Protocols", "Settings", "Wire"]
     ),
 
     // Integration tests run daemons and servers in network namespaces. Tests/System has the suites that are scripts.
@@ -289,8 +291,8 @@ let package = Package(
       "AgentTests",
       [
         "Agent", "Balancing", "Base", "BGP", "CLinux", "ConfigFile", "Control", "ControlServer", "Election", "Etcd",
-        "Guardian", "Health", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "Speaker",
-        "System", "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
+        "Guardian", "Health", "Heartbeats", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings",
+        "Speaker", "System", "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),
@@ -305,7 +307,7 @@ let package = Package(
     ),
     integration.tests(
       "NamespaceTests",
-      ["Base", "Control", "Drill", "Election", "Recording", "Settings", "System", "Testbed"]
+      ["Base", "Control", "Drill", "Election", "Heartbeats", "Recording", "Settings", "System", "Testbed"]
     ),
     integration.tests(
       "ProbesTests",

@@ -1,7 +1,7 @@
 // An outage as one node has measured it, and as heartbeats carry it.
 
 import Base
-import Election
+import Heartbeats
 
 /// A time in which the clients of some groups were not served. Times are of this node's clock.
 package struct MeasuredOutage: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Heartbeats
 
 extension Reason {
   /// Where it came from.

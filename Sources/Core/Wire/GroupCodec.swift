@@ -1,7 +1,7 @@
 // Group records as blocks. Common fields have fixed offsets; each optional field is a block within the record.
 
 import Base
-import Election
+import Heartbeats
 
 extension ByteWriter {
   /// Writes a record as a block.

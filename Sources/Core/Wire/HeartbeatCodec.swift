@@ -6,7 +6,7 @@
 // part of a value: a newer version may say more while old and new run side by side.
 
 import Base
-import Election
+import Heartbeats
 import Settings
 
 /// Turns heartbeats into datagrams and back.

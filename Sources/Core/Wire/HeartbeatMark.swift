@@ -1,7 +1,7 @@
 // The bytes common to all heartbeats to a node. A kernel filter can match them without knowing the format.
 
 import Base
-import Election
+import Heartbeats
 
 /// Bytes that stand at a fixed place.
 package struct HeartbeatMark: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // What a node says of its host, as a block of the heartbeat.
 
 import Base
-import Election
+import Heartbeats
 
 private let fileRefused: UInt8 = 1
 private let maintenanceEnds: UInt8 = 2

@@ -1,6 +1,6 @@
 // The blocks by which a master keeps its place.
 
-import Election
+import Heartbeats
 
 extension ByteWriter {
   mutating func writeIncumbency(of record: GroupRecord) {

@@ -2,7 +2,7 @@
 // node signs with the first key of its file that its peers have. Docs/Reference/WireFormat.md has the rules.
 
 import Base
-import Election
+import Heartbeats
 
 /// Chooses the signing key for each peer. Pure.
 package struct KeyChoice: Sendable {

@@ -3,7 +3,7 @@
 // remove the old one everywhere.
 
 import Base
-import Election
+import Heartbeats
 import Sodium
 
 /// Shared keys, ready to sign and verify with HMAC-SHA256 (RFC 2104, RFC 6234).

@@ -1,7 +1,7 @@
 // The block with a group's `handover-only` lists.
 
 import Base
-import Election
+import Heartbeats
 
 extension ByteWriter {
   mutating func write(_ record: ManualRecord) {

@@ -1,7 +1,7 @@
 // A list of nodes inside a block: their number, and their IDs.
 
 import Base
-import Election
+import Heartbeats
 
 extension ByteWriter {
   mutating func write(nodes: [WireID]) {

@@ -1,7 +1,7 @@
 // Outages as blocks of a heartbeat.
 
 import Base
-import Election
+import Heartbeats
 
 extension ByteWriter {
   /// Writes a notice as a block.

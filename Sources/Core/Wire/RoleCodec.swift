@@ -1,8 +1,8 @@
 // The block that describes a node's database. All its fields have fixed places, and 0 stands for none.
 
 import Base
-import Election
 import Health
+import Heartbeats
 
 extension ByteWriter {
   mutating func write(_ record: RoleRecord) {

@@ -1,6 +1,6 @@
 // The blocks on a node's BGP sessions.
 
-import Election
+import Heartbeats
 
 extension ByteWriter {
   mutating func write(_ sessions: SessionRecord) {

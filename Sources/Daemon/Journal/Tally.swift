@@ -2,6 +2,7 @@
 
 import Control
 import Election
+import Heartbeats
 
 /// Counts events. The number of keys is bounded by the configuration and the set of reasons.
 package struct Tally {

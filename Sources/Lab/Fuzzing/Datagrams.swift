@@ -2,7 +2,7 @@
 // reaches the parser that only a peer can reach otherwise.
 
 import Base
-import Election
+import Heartbeats
 import Sodium
 import Wire
 

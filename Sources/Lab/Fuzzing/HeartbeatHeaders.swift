@@ -1,6 +1,6 @@
 // What is read of a datagram before its MAC is verified.
 
-import Election
+import Heartbeats
 import Wire
 
 enum HeartbeatHeaders {

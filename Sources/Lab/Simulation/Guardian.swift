@@ -1,7 +1,7 @@
 // The second process of a host: the real `Watch`, in a process that can be stopped, killed and late like any other.
 
 import Base
-import Election
+import Heartbeats
 import Supervision
 
 /// A guardian's process.

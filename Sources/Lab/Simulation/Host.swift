@@ -3,6 +3,7 @@
 import Base
 import Election
 import Etcd
+import Heartbeats
 import Outages
 import Settings
 import Supervision

@@ -2,7 +2,7 @@
 // other. Of what they say, the answers may get through and the reports not, as when one of a heartbeat's many datagrams is lost.
 
 import Base
-import Election
+import Heartbeats
 
 extension Swarm {
   /// Puts a contest at the beginning of some histories with voters; drawn from dice of its own.

@@ -7,6 +7,7 @@
 
 import Base
 import Election
+import Heartbeats
 
 package struct Transcript: Sendable {
   /// The lines, if they were wanted.

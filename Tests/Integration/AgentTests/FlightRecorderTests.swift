@@ -3,8 +3,8 @@
 import Base
 import CLinux
 import ConfigFile
-import Election
 import Glibc
+import Heartbeats
 import Recording
 import Synchronization
 import Testing

@@ -2,8 +2,8 @@
 
 import Base
 import CLinux
-import Election
 import Glibc
+import Heartbeats
 import LinuxNetwork
 import NIOConcurrencyHelpers
 import NIOPosix

@@ -6,6 +6,7 @@ import Control
 import Dispatch
 import Election
 import Glibc
+import Heartbeats
 import NIOPosix
 import Settings
 import Testing

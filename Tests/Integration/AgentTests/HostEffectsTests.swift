@@ -2,8 +2,8 @@
 
 import Base
 import Control
-import Election
 import Guardian
+import Heartbeats
 import NIOEmbedded
 import Settings
 import System

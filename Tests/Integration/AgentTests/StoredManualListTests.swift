@@ -1,5 +1,5 @@
 import Base
-import Election
+import Heartbeats
 import Journal
 import Testing
 

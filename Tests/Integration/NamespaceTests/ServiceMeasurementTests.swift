@@ -5,6 +5,7 @@
 import Base
 import Election
 import Glibc
+import Heartbeats
 import Testing
 
 @testable import Drill

@@ -2,8 +2,8 @@
 
 import Base
 import ConfigFile
-import Election
 import Foundation
+import Heartbeats
 import Testing
 import Wire
 

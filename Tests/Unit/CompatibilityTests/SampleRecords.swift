@@ -12,6 +12,7 @@ import System
 
 @testable import Agent
 @testable import Election
+@testable import Heartbeats
 @testable import Journal
 
 let sampleRecords: [EventRecord] =

@@ -13,6 +13,7 @@ import Testing
 
 @testable import Agent
 @testable import Election
+@testable import Heartbeats
 @testable import Journal
 
 @Suite("Documents: events")

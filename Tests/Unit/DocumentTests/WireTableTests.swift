@@ -7,6 +7,7 @@ import Wire
 @testable import Agent
 @testable import ControlServer
 @testable import Election
+@testable import Heartbeats
 
 @Suite("Documents: wire format")
 struct WireTableTests {

@@ -6,6 +6,7 @@ import Simulation
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 private func address(_ number: UInt32) -> IPAddress { IPAddress(v4: 0x0a00_0000 + number) }
 

@@ -3,6 +3,7 @@
 import Base
 import Election
 import Health
+import Heartbeats
 import Settings
 import Simulation
 import Testing

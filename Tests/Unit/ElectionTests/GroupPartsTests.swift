@@ -6,6 +6,7 @@ import Simulation
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 private let start = Instant(nanoseconds: 5_000_000_000)
 

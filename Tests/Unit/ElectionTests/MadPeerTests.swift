@@ -6,6 +6,7 @@ import Simulation
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 @Suite("A peer that has lost its mind")
 struct MadPeerTests {

@@ -1,7 +1,7 @@
 // The rank of a node that cannot run the programs that a takeover needs.
 
 import Base
-import Election
+import Heartbeats
 import Settings
 import Simulation
 import Testing

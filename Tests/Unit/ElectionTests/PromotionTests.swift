@@ -5,6 +5,7 @@ import Health
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 private func primary(_ tenure: UInt32, _ history: RoleEvidence.History? = nil, after: UInt32? = nil) -> RoleRecord {
   var record = RoleRecord(role: .primary)

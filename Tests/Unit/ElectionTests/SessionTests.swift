@@ -5,6 +5,7 @@ import Simulation
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 private func at(_ span: Duration) -> Instant { Instant(nanoseconds: 0) + span }
 

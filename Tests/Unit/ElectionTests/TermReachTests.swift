@@ -6,6 +6,7 @@ import Settings
 import Testing
 
 @testable import Election
+@testable import Heartbeats
 
 @Suite("Terms out of reach")
 struct TermReachTests {

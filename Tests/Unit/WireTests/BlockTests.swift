@@ -1,8 +1,8 @@
 // Records and their blocks: what they look like, what a later version may make of them, and what is no heartbeat any more.
 
 import Base
-import Election
 import Health
+import Heartbeats
 import Testing
 
 @testable import Wire

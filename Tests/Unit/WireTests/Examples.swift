@@ -1,7 +1,7 @@
 // Heartbeats and keys that the tests of this target share.
 
 import Base
-import Election
+import Heartbeats
 
 @testable import Wire
 

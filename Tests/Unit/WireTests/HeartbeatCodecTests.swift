@@ -1,8 +1,8 @@
 // The header and the MAC of a heartbeat: by pinned vectors, and by everything that can be done wrong to a datagram.
 
 import Base
-import Election
 import Foundation
+import Heartbeats
 import Testing
 
 @testable import Wire

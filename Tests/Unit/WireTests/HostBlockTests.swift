@@ -1,7 +1,7 @@
 // The blocks in which a node describes its host.
 
 import Base
-import Election
+import Heartbeats
 import Settings
 import Testing
 

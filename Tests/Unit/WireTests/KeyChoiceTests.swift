@@ -1,7 +1,7 @@
 // Which key signs for whom.
 
 import Base
-import Election
+import Heartbeats
 import Testing
 
 @testable import Wire

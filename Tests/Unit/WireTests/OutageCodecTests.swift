@@ -1,7 +1,7 @@
 // Outages in heartbeats.
 
 import Base
-import Election
+import Heartbeats
 import Testing
 
 @testable import Wire

@@ -1,6 +1,8 @@
 // The addresses of a master: they are added, repaired while they are held, and removed; the kernel answers each time.
 
 import Base
+import Heartbeats
+import Settings
 
 extension Group {
   /// Begins: whatever an earlier incarnation left behind is removed first.
@@ -47,7 +49,7 @@ extension Group {
   private mutating func cleaned(failure: String?, _ context: Context) {
     // Without certainty that nothing is left, the node listens on and asks again.
     if let failure {
-      addresses.pause.refuse(because: failure, until: context.now + Self.removalRetry)
+      addresses.pause.refuse(because: failure, until: context.now + Timing.removalRetry)
     } else {
       // The node may have been mute until now: the time to listen begins.
       addresses.pause.succeed()
@@ -177,7 +179,7 @@ extension Group {
   /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
   mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
-    let rules = DrainRules(ifConfigured: self, context)
+    let rules = drainRulesIfConfigured(context)
     guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &operations, &outbox) else {
       return release(next: next, &outbox)
     }
@@ -212,7 +214,7 @@ extension Group {
   ) {
     if let failure {
       guard case .handOver(let successor, _) = next else {
-        return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Self.removalRetry))
+        return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Timing.removalRetry))
       }
       // The old master goes on serving: VIPs that may already be removed are restored.
       delivery.cancelDrain()
@@ -252,9 +254,6 @@ extension Group {
     let next: State = fault.map(State.fault) ?? .backup(Backup(successor: name))
     become(next, because: reason(ofHandoverTo: successor, cause, context), context, &outbox)
   }
-
-  /// How long until the kernel is asked again to remove addresses.
-  static let removalRetry: Duration = .seconds(1)
 
   // MARK: A kernel that does not answer
   //

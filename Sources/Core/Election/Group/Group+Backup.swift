@@ -214,47 +214,4 @@ extension Group {
     return peers[former].record == nil ? .noMaster : .masterReleased(node: name)
   }
 
-  /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is
-  /// not able.
-  func provenAt(_ context: Context) -> Instant? {
-    guard let candidacy = promotion.candidacy else { return nil }
-    let delayed: Instant = max(candidacy.since, since) + settings.preemptDelay
-    return max(delayed, dampedUntil(context) ?? delayed)
-  }
-
-  mutating func considerPreemption(
-    of master: Int,
-    _ ineligibility: Ineligibility?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
-    var isDue = false
-    if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
-      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
-    {
-      // This node could not accept the offer until it may vote.
-      let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)
-      isDue = !alarms.wait(for: .damping, until: ready, context)
-    }
-    // The group may have moved since it was asked for: then the new master is asked.
-    let asksOther = handover.map { $0.phase == .request && ($0.peer != master || $0.cause != cause) } ?? false
-    if isDue, handover == nil || asksOther {
-      handovers.begin(Handover(.request, with: master, cause: cause, context), context, &alarms, &outbox)
-    } else if !isDue, handover?.phase == .request {
-      handovers.end(&outbox)
-    }
-  }
-
-  /// When this node may ask a master of lower rank for the group; nil if it may not.
-  private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
-    guard settings.preempt, !isFailbackHeld(context), let record = peers[master].record, record.state == .master,
-      record.displaced?.node != context.ids[context.here],
-      Rank(record, address: context.addresses[master]) < ownRank(context),
-      peers.contenders(above: ownRank(context), in: settings, context).isEmpty
-    else { return nil }
-    // The `backup` hook may be about to restart the service.
-    let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since
-    return provenAt(context).map { max($0, afterHook, delivery.sessions.provenAt(after: reason, settings) ?? $0) }
-  }
 }

@@ -16,7 +16,7 @@ extension Group {
       alarms = Alarms()
       peers.request.takesAnyReport = false
       // The last master decides which nodes are `handover-only`, and whether such a node is a candidate.
-      ManualPolicy.review(&self, context, &outbox)
+      reviewHandoverOnly(context, &outbox)
       reviewSessions(context, &outbox)
       noteCandidacy(context, &outbox)
       // A drain that must end gives no more right to take the group back.
@@ -207,7 +207,7 @@ extension Group {
   }
 
   private mutating func reviewDelivery(_ context: Context, _ outbox: inout Outbox) {
-    if !delivery.isIdle { delivery.review(DrainRules(self, context), &alarms, &operations, &outbox) }
+    if !delivery.isIdle { delivery.review(drainRules(context), &alarms, &operations, &outbox) }
     delivery.rideThrough.review(
       isMaster: isMaster,
       keepsAddresses: delivery.keepsAddresses,
@@ -240,18 +240,6 @@ extension Group {
     guard case .native(var native) = election, native.ping != nil else { return }
     native.sendPing(id, to: servable, context, &alarms, &outbox)
     election = .native(native)
-  }
-
-  private mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
-    guard handovers.policy.isActive || handovers.manual.pending != nil else { return }
-    var move: PendingMove?
-    if handovers.policy.isActive, publicState != .initial {
-      let records: [GroupRecord?] = peers.indices.map {
-        $0 == context.here ? record(context) : peers.report(of: $0, context)
-      }
-      move = PendingMove(records, isVacant: evidenceOfMaster(context) == nil, settings, context)
-    }
-    handovers.manual.note(move, of: settings.name, context, &alarms, &outbox)
   }
 
   /// Tells the journal who holds the group, if that has changed.

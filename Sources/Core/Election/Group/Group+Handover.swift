@@ -2,6 +2,7 @@
 // successor fail; the successor answers offers, and accepts what is released to it.
 
 import Base
+import Heartbeats
 
 extension Group {
   /// Looks whether the phase is answered, failed, or to be sent again. Whether the state changed.
@@ -313,7 +314,7 @@ extension Group {
     let reason: Reason = reason(ofHandoverBy: master, record, context)
     guard isMaster || obtain(.hook, for: reason, context, &outbox),
       delivery.isIdle && peers.allSatisfy({ $0.record?.drain == nil })
-        || delivery.prepare(for: master, DrainRules(self, context), &alarms, &operations, &outbox)
+        || delivery.prepare(for: master, drainRules(context), &alarms, &operations, &outbox)
     else { return }
     let timeout = settings.hooks[.beforeRelease]?.timeout ?? .zero
     handovers.begin(

@@ -6,6 +6,7 @@
 // version or speaks only VRRP, the master goes by what it has seen.
 
 import Base
+import Heartbeats
 
 extension Group {
   mutating func notifyHook(of state: GroupState, _ outbox: inout Outbox) {

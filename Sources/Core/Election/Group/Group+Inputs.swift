@@ -3,6 +3,7 @@
 
 import Base
 import Etcd
+import Heartbeats
 
 extension Group {
   // MARK: The host
@@ -104,6 +105,6 @@ extension Group {
   }
 
   mutating func forwardingChanged(operation: UInt64?, failure: String?, _ context: Context, _ outbox: inout Outbox) {
-    delivery.forwardingChanged(operation: operation, failure: failure, DrainRules(self, context), &operations, &outbox)
+    delivery.forwardingChanged(operation: operation, failure: failure, drainRules(context), &operations, &outbox)
   }
 }

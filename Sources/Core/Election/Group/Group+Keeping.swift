@@ -3,6 +3,7 @@
 
 import Base
 import Health
+import Heartbeats
 import Settings
 
 extension Group {
@@ -116,5 +117,13 @@ extension Group {
       if other.isEntitled != keeping.isEntitled { return keeping.isEntitled }
       return (keeping.lastTerm, ownRank(context)) > (other.lastTerm, Rank(record, address: context.addresses[node]))
     }
+  }
+}
+
+extension GroupSettings {
+  /// Whether the group may move to an unhealthy node. A role, a provider or a hook might promote stale data there.
+  var movesWhileUnhealthy: Bool {
+    whenAllFail == .keep && !probes.isEmpty && vrrp == nil && !delivery.isAnycast && delivery.provider == nil
+      && hooks[.master] == nil && hooks[.beforePromote] == nil && !probes.contains(where: \.kind.asksRole)
   }
 }

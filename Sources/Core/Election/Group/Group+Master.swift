@@ -2,6 +2,7 @@
 // by a handover when a successor can be asked, at once when the addresses cannot answer here anyway.
 
 import Base
+import Heartbeats
 
 extension Group {
   mutating func concludeMaster(_ phase: Mastership.Phase, _ context: Context, _ outbox: inout Outbox) -> Bool {
@@ -122,7 +123,7 @@ extension Group {
     if let (keeper, cause) = unhealthySuccessor(for: ineligibility, context) {
       return offer(to: keeper, cause: cause, context, &outbox)
     }
-    if delivery.servesOutDrain(DrainRules(ifConfigured: self, context), &alarms) { return false }
+    if delivery.servesOutDrain(drainRulesIfConfigured(context), &alarms) { return false }
     probes.recheck.hasWaited = ineligibility.isOfProbe
     if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
     // Bypassing `fall` gains nothing where no other node could take over.

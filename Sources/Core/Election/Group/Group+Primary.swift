@@ -3,6 +3,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 extension Group {
   /// Brings the role and the mark up to date, before anything is concluded from them.

@@ -1,6 +1,7 @@
 // A group's reports for the peers, the status and the node's counters.
 
 import Base
+import Heartbeats
 
 extension Group {
   /// What this node reports to another one; nil for what it reports to everybody.
@@ -33,7 +34,7 @@ extension Group {
     if record.isAnycast, !context.isInMaintenance, case .keptThough = reason { record.reason = reason.code }
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
-    let offer: DrainRules? = handover?.phase == .offer && isHolding ? DrainRules(ifConfigured: self, context) : nil
+    let offer: DrainRules? = handover?.phase == .offer && isHolding ? drainRulesIfConfigured(context) : nil
     let receiver: String? = node.map { context.names[$0] }
     delivery.report(in: &record, to: receiver, offer: offer, at: context.now)
     if isMaster { record.recheck = probes.recheck.question }
@@ -65,6 +66,11 @@ extension Group {
       }
     }
     return record
+  }
+
+  /// The report of each node by its position, this node's included; nil for a node that is silent.
+  func records(_ context: Context) -> [GroupRecord?] {
+    peers.indices.map { $0 == context.here ? record(context) : peers.report(of: $0, context) }
   }
 
   /// Whether this node became a backup by giving way to another master.
@@ -120,10 +126,7 @@ extension Group {
       primaries: primary.isActive ? primary.conflict : nil,
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
-      records: peers.indices.map { node in
-        if node == context.here { return record(context) }
-        return peers.report(of: node, context)
-      }
+      records: records(context)
     )
   }
 
@@ -166,23 +169,7 @@ extension Group {
     }
   }
 
-  // MARK: Counters
-
-  var traits: GroupCounters.Traits {
-    var traits: GroupCounters.Traits = isUnderLease ? .needsLease : []
-    if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
-    if isCleaning { traits.insert(.isCleaning) }
-    if publicState == .initial { traits.insert(.isListening) }
-    if isMoving { traits.insert(.isMoving) }
-    if isMaster || isCleaning || delivery.keepsAddresses || handover?.phase == .release { traits.insert(.isOwed) }
-    return traits
-  }
-
-  private var traitsOfQuorum: GroupCounters.Traits {
-    var traits: GroupCounters.Traits = nextActivation == nil ? [] : .isUnsettled
-    if needsLease { traits.formUnion(needsMajority ? [.needsQuorumLease, .needsGrants] : .needsQuorumLease) }
-    return traits
-  }
+  // MARK: Votes
 
   /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
   var nextActivation: QuorumActivation? { voting.nextActivation(peers, isDefault: settings.isSafetyDefault) }
@@ -190,10 +177,4 @@ extension Group {
   /// The voters that grant the group to this node, whose position is `here`.
   func support(of here: Int) -> Support { voting.support(of: here, peers) }
 
-  /// What is counted of the group's votes on the node at that position.
-  func entry(on here: Int) -> Tally.Entry {
-    guard settings.safety == .quorum else { return Tally.Entry() }
-    let support: Support? = needsLease && needsMajority ? support(of: here) : nil
-    return Tally.Entry(support: support, withheld: voting.withheld(from: peers))
-  }
 }

@@ -5,6 +5,7 @@
 // of the two decides alone and the other one waits for what it says.
 
 import Base
+import Heartbeats
 
 extension Group {
   /// One of two masters yields, also where the kernel still keeps it waiting. Whether this one does.

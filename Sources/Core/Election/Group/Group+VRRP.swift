@@ -6,6 +6,7 @@
 // them.
 
 import Base
+import Heartbeats
 import Settings
 import VRRP
 

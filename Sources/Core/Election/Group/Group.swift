@@ -8,6 +8,7 @@
 
 import Base
 import Health
+import Heartbeats
 import Settings
 
 /// The state machine of one group on one node.
@@ -47,13 +48,13 @@ package struct Group: Hashable, Codable, Sendable {
     since = now
   }
 
-  /// Takes what an earlier incarnation knew.
-  mutating func remember(_ memory: Node.Memory) {
-    keeping.lastTerm = memory.masterTerms[id] ?? 0
-    handovers.lasting = memory.handovers[id]
-    (resumption.isChosen, resumption.stored) = (handovers.lasting != nil, memory.incumbencies[id])
-    if let role = memory.roles[id] { primary.remember(role) }
-    if let manual = memory.manual[id] { handovers.policy.remember(manual, terms) }
+  /// Restores what the previous agent has stored.
+  mutating func remember(_ memory: GroupMemory) {
+    keeping.lastTerm = memory.masterTerm
+    handovers.lasting = memory.handover
+    (resumption.isChosen, resumption.stored) = (memory.handover != nil, memory.incumbency)
+    if let role = memory.role { primary.remember(role) }
+    if let manual = memory.manual { handovers.policy.remember(manual, terms) }
     guard memory.wasKilled else { return }
     delivery.rideThrough.noteRestart(settings)
     resumption.noteKill(ofLastMaster: wasLastMaster)
@@ -173,13 +174,25 @@ package struct Group: Hashable, Codable, Sendable {
   /// Whether this node would take the group now for the sake of its connections, even while stopping or in maintenance.
   func mayTakeBackDrained(_ context: Context) -> Bool { isDraining && unfitness(context) == nil }
 
-  /// Whether a node gets the group only by a manual handover.
-  func isManual(_ node: Int, _ context: Context) -> Bool { handovers.policy.lists(node, settings, context) }
+  func drainRules(_ context: Context) -> DrainRules {
+    DrainRules(
+      id: id,
+      settings: settings,
+      state: publicState,
+      handover: handover,
+      peers: peers,
+      servable: servable,
+      context: context,
+      mayResume: precedence(context) != nil,
+      term: terms.current,
+      isSuperseded: supersededBy != nil,
+      unfitness: unfitness(context)
+    )
+  }
 
-  private func awaitsOperator(_ context: Context) -> Bool {
-    isManual(context.here, context) && !isMaster && !handovers.manual.mayResume(terms, peers, context)
-      && !ManualMoves.isAsked(handovers, terms, peers, context)
-      && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
+  /// Nil for a group without `drain`, whose own moves need none of these facts.
+  func drainRulesIfConfigured(_ context: Context) -> DrainRules? {
+    settings.delivery.drainOrOverlap == nil ? nil : drainRules(context)
   }
 
   /// How well routers can reach the group on a node, by default this one.

@@ -1,6 +1,7 @@
 // Data that belongs to one state and ends with it, so it needs no reset.
 
 import Base
+import Heartbeats
 
 package struct Backup: Hashable, Codable, Sendable {
   /// Since when no live master has been seen; nil while there is one.

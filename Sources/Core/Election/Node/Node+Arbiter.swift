@@ -5,6 +5,7 @@
 
 import Base
 import Etcd
+import Heartbeats
 import Settings
 
 extension Node {
@@ -34,7 +35,7 @@ extension Node {
       quorumState.arbiter.lease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
       update(groups.indices.filter { wasAway || groups[$0].voting.arbiterVote != nil }, &turn)
     case .manualList(let name, let text):
-      update(WireID(name: name), &turn) { group, _, _ in ManualPolicy.hear(fromArbiter: text, in: &group) }
+      update(WireID(name: name), &turn) { group, _, _ in group.hear(listOfArbiter: text) }
     case .granted(let name, _, _, _), .withheld(let name, _, _):
       update(WireID(name: name), &turn) { group, _, _ in group.hear(news) }
       if let index = index(of: WireID(name: name)), groups[index].voting.arbiterVote?.holder != nil {

@@ -2,6 +2,7 @@
 // hears the same of them, and keeps its groups as all of them can agree on (`Assignment`).
 
 import Base
+import Heartbeats
 
 extension Node {
   // MARK: Telling and hearing

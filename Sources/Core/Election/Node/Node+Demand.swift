@@ -4,15 +4,8 @@
 // away, and vote for many clusters.
 
 import Base
+import Heartbeats
 import Settings
-
-extension ClusterSettings {
-  /// Whether heartbeats between this node and another are rare until needed: one of the two serves nothing.
-  func isOnDemand(with node: Int) -> Bool { !serves(here) || !serves(node) }
-
-  /// Whether a node takes part in any group.
-  func serves(_ node: Int) -> Bool { groups.contains { $0.priorities[node] != nil } }
-}
 
 extension Node {
   /// Whether this node serves nothing and hears everybody, so that its heartbeats may be rare.

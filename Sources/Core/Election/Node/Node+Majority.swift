@@ -208,4 +208,16 @@ extension Node {
   var askingPause: Duration {
     max(timing.challengeSpacing, (sessions.map(\.worstRoundTrip).max() ?? .zero) * 2)
   }
+
+  var voteTiming: VoteTiming {
+    // An arbiter that is too slow in any case is not asked ever earlier: holding its vote delays a failover.
+    let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
+    return VoteTiming(
+      timing: leaseTiming,
+      interval: sendingInterval,
+      shortestInterval: reportingTime * 4,
+      roundTrip: sessions.reduce(.zero) { $1.isAlive ? max($0, $1.longestRoundTrip) : $0 },
+      arbiterLatency: settings.arbiter?.onLoss == .keep ? latency : .zero
+    )
+  }
 }

@@ -2,6 +2,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 extension Node {
   mutating func record(

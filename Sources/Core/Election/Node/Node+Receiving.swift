@@ -1,6 +1,7 @@
 // Incoming heartbeats: finding the sender's session, validation, and group records.
 
 import Base
+import Heartbeats
 
 extension Node {
   /// Refuses a datagram by its header alone where it can change nothing, whatever else it says; to be asked before its

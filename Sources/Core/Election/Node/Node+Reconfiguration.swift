@@ -1,6 +1,7 @@
 // A new configuration comes into force without a change of master: state carries over by name.
 
 import Base
+import Heartbeats
 import Settings
 
 extension Node {

@@ -1,6 +1,7 @@
 // Timer work: verdicts on silent peers, ends of pauses, and the next heartbeat.
 
 import Base
+import Heartbeats
 
 extension Node {
   mutating func passTime(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
@@ -49,5 +50,10 @@ extension Node {
       if scouts.count == PingBudget.mostScouts { break }
     }
     if !scouts.isEmpty { update(scouts, &turn) }
+  }
+
+  /// Whether this host has received nothing since a peer fell silent, and so may be the one that is cut off.
+  package func mayBeCutOff(from peer: String) -> Bool {
+    sessions.contains { settingsIndex.members.names[$0.node] == peer && $0.traffic.hasReceived != true }
   }
 }

@@ -2,20 +2,8 @@
 // waits stay short, so a noisy standby takes over as fast as a calm one.
 
 import Base
+import Heartbeats
 import Settings
-
-/// How long this node may be silent.
-package struct TimeoutStatus: Hashable, Sendable {
-  package let length: Duration
-  /// The configured one.
-  package let shortest: Duration
-  /// Nil unless a stall has lengthened it.
-  package let cause: Stall?
-
-  package init(_ length: Duration, shortest: Duration, cause: Stall?) {
-    (self.length, self.shortest, self.cause) = (length, shortest, cause)
-  }
-}
 
 extension Node {
   /// The time spans of this node's lease.
@@ -81,5 +69,22 @@ extension Node {
     turn.outbox.effects.append(.retimeGate(leaseTiming))
     refreshAddresses(given: lifetime, &turn)
     turn.outbox.journal(.timeoutChanged(timeout))
+  }
+
+  /// The longest interval by which this node, or one whose lease may still run, is known to live.
+  func longestInterval(at now: Instant) -> Duration {
+    var longest = schedule.intervals.own.announced
+    if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
+    for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
+    return longest
+  }
+
+  /// Keeps that interval for the next incarnation when it has changed: a peer may die unheard while this agent is away.
+  mutating func keepInterval(_ turn: inout Turn) {
+    let longest = longestInterval(at: turn.now)
+    guard longest != schedule.intervals.kept else { return }
+    schedule.intervals.kept = longest
+    // The write is to start before the echo that lets a peer lengthen its lease.
+    turn.outbox.effects.insert(.keepInterval(longest), at: 0)
   }
 }

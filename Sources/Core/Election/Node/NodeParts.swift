@@ -1,6 +1,7 @@
 // The values that a node is made of, apart from its sessions and groups.
 
 import Base
+import Heartbeats
 import Settings
 
 /// Whether a node is in maintenance, and until when; without an end when that is nil.
@@ -65,6 +66,17 @@ extension Node {
       voters: Set<String>? = nil
     ) {
       (self.terms, self.maintenance, self.interval, self.voters) = (terms, maintenance, interval, voters)
+    }
+
+    func of(_ group: WireID) -> GroupMemory {
+      GroupMemory(
+        masterTerm: masterTerms[group] ?? 0,
+        handover: handovers[group],
+        incumbency: incumbencies[group],
+        role: roles[group],
+        manual: manual[group],
+        wasKilled: wasKilled
+      )
     }
   }
 }

@@ -1,4 +1,4 @@
-// How a drain is reported to the peers, in the journal and in the status.
+// How a drain is reported to the peers.
 
 import Base
 
@@ -47,51 +47,7 @@ package struct DrainLoss: Hashable, Codable, Sendable {
   package init(connections: UInt32?, cause: DrainCause) { (self.connections, self.cause) = (connections, cause) }
 }
 
-/// Keeps a loss for long enough that a waiting command sees it.
-struct RecentDrainLoss: Hashable, Codable, Sendable {
-  private let loss: DrainLoss
-  private let until: Instant
-  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the
-  /// heartbeats.
-  private let concernsPeers: Bool
-
-  private static let lifetime: Duration = .seconds(5)
-
-  init(connections: UInt32?, cause: String, after move: HandoverCause, at now: Instant) {
-    loss = DrainLoss(connections: connections, cause: DrainCause(cause))
-    (until, concernsPeers) = (now + Self.lifetime, move == .operator)
-  }
-
-  func report(toPeer: Bool, at now: Instant) -> DrainLoss? { now < until && (concernsPeers || !toPeer) ? loss : nil }
-}
-
-/// How the drain of a group stands on this node.
-package struct DrainStatus: Hashable, Sendable {
-  package let since: Instant
-  package let deadline: Instant
-  /// The connections that are left; nil until they have been counted.
-  package let connections: Int?
-
-  package init(since: Instant, deadline: Instant, connections: Int?) {
-    (self.since, self.deadline, self.connections) = (since, deadline, connections)
-  }
-}
-
-package enum DrainEnd: Hashable, Codable, Sendable, CustomStringConvertible {
-  /// No connection is left.
-  case finished
-  case deadline
-  /// This node is master again, so its connections live on.
-  case takenBack
-  /// Something ended it early, for this cause.
-  case aborted(String)
-
-  package var description: String {
-    switch self {
-    case .finished: "no connection is left"
-    case .deadline: "the drain time is over"
-    case .takenBack: "this node is master again"
-    case .aborted(let cause): cause
-    }
-  }
+extension HardwareAddress {
+  /// Whether frames to it go to one host.
+  package var isOfHost: Bool { !isMulticast && self != .zero }
 }

@@ -229,10 +229,10 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case superseded = 9
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
-  var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
+  package var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
 
   /// Whether the group may go to an unhealthy node for it.
-  var movesUnhealthyGroup: Bool { self == .shutdown || self == .hiccup }
+  package var movesUnhealthyGroup: Bool { self == .shutdown || self == .hiccup }
 
   package var description: String {
     switch self {

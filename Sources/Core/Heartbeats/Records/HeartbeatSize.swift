@@ -16,7 +16,7 @@ extension Heartbeat {
   private static let arbiterSize: Int = 3 + 16
 
   /// The bytes that the blocks on the arbiter and on the sender's host take from its records.
-  var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) }
+  package var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) }
 
   /// The bytes of its datagram.
   package var encodedSize: Int {

@@ -1,7 +1,5 @@
 // What a node knows of its right to hold a group while all nodes are unhealthy.
 
-import Settings
-
 /// One node's claim to a group for which no node is eligible.
 package struct KeepingRecord: Hashable, Codable, Sendable {
   /// The last term in which the node was master; 0 if it never was.
@@ -12,13 +10,5 @@ package struct KeepingRecord: Hashable, Codable, Sendable {
 
   package init(lastTerm: UInt64 = 0, isEntitled: Bool = false) {
     (self.lastTerm, self.isEntitled) = (lastTerm, isEntitled)
-  }
-}
-
-extension GroupSettings {
-  /// Whether the group may move to an unhealthy node. A role, a provider or a hook might promote stale data there.
-  var movesWhileUnhealthy: Bool {
-    whenAllFail == .keep && !probes.isEmpty && vrrp == nil && !delivery.isAnycast && delivery.provider == nil
-      && hooks[.master] == nil && hooks[.beforePromote] == nil && !probes.contains(where: \.kind.asksRole)
   }
 }

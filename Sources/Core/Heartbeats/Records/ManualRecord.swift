@@ -15,7 +15,7 @@ package struct ManualList: Hashable, Comparable, Codable, Sendable {
   }
 
   /// Reads what `text` writes.
-  init?(text: String) {
+  package init?(text: String) {
     let words: [Substring] = text.split(separator: " ")
     let nodes: [WireID] = words.dropFirst(2).compactMap { UInt32($0, radix: 16).map(WireID.init(rawValue:)) }
     guard words.count == nodes.count + 2, nodes.count <= ManualRecord.mostNodes, let term = UInt64(words[0]),
@@ -25,11 +25,11 @@ package struct ManualList: Hashable, Comparable, Codable, Sendable {
   }
 
   /// The form in which etcd keeps it.
-  var text: String { (["\(term)", "\(revision)"] + nodes.map(\.description)).joined(separator: " ") }
+  package var text: String { (["\(term)", "\(revision)"] + nodes.map(\.description)).joined(separator: " ") }
 
-  var isKnown: Bool { revision > 0 }
+  package var isKnown: Bool { revision > 0 }
 
-  func replaced(by new: [WireID], in newTerm: UInt64) -> ManualList {
+  package func replaced(by new: [WireID], in newTerm: UInt64) -> ManualList {
     guard newTerm == term else { return ManualList(term: newTerm, revision: 1, nodes: new) }
     return isKnown && new == nodes ? self : ManualList(term: term, revision: min(revision, .max - 1) + 1, nodes: new)
   }
@@ -51,13 +51,4 @@ package struct ManualRecord: Hashable, Codable, Sendable {
   package init(list: ManualList, file: [WireID]) { (self.list, self.file) = (list, file.sorted()) }
 
   var encodedSize: Int { 14 + 4 * (list.nodes.count + file.count) }
-}
-
-/// The `handover-only` list in force, and the live nodes that disagree with it.
-package struct ManualStatus: Hashable, Sendable {
-  package let nodes: [String]
-  /// The nodes that follow the list although their files have another.
-  package let differing: [String]
-  /// The listed nodes of an earlier release that consider themselves eligible.
-  package let unaware: [String]
 }

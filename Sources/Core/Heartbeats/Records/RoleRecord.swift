@@ -64,7 +64,7 @@ package struct RoleRecord: Hashable, Codable, Sendable {
   }
 
   /// Whether this primary keeps the VIPs against another; nil when nothing tells them apart.
-  func prevails(over other: RoleRecord) -> Bool? {
+  package func prevails(over other: RoleRecord) -> Bool? {
     guard role == .primary, other.role == .primary else { return nil }
     if proof(over: other) != nil { return true }
     if other.proof(over: self) != nil { return false }

@@ -5,15 +5,17 @@ import Base
 import Health
 
 /// A time in which a node did not run, or was not heard.
-struct Absence: Hashable, Codable, Sendable {
-  let length: Duration
-  let until: Instant
+package struct Absence: Hashable, Codable, Sendable {
+  package let length: Duration
+  package let until: Instant
+
+  package init(length: Duration, until: Instant) { (self.length, self.until) = (length, until) }
 
   /// Shorter ones are not remembered: they would displace one that matters.
-  static let shortest: Duration = .milliseconds(150)
+  package static let shortest: Duration = .milliseconds(150)
 
   /// Whether the absence may be why a probe of the node's service has ended like this.
-  func explains(_ outcome: ProbeOutcome, of probe: ProbeSpecification, at now: Instant) -> Bool {
+  package func explains(_ outcome: ProbeOutcome, of probe: ProbeSpecification, at now: Instant) -> Bool {
     switch outcome {
     // An attempt may wait on its standing connection, and then again on a fresh one.
     case .timeout, .unreachable: length * 2 >= probe.timeout && now - until <= probe.timeout * 2

@@ -11,7 +11,7 @@ package struct CloseCall: Hashable, Codable, Sendable {
   /// The silence as a share of the detection time: 1 would have been a false alarm.
   package var share: Double { silence / detectionTime }
   /// Whether it is worth an event: one lost heartbeat is not, for the first question is answered at once then.
-  var isNear: Bool { share >= 0.95 }
+  package var isNear: Bool { share >= 0.95 }
 }
 
 /// The suspicions of a peer that were wrong, because it answered.

@@ -22,19 +22,19 @@ package struct PathSize: Hashable, Codable, Sendable {
   private static let review: Duration = .seconds(10)
 
   /// The most bytes of a datagram that may be lost for good if it is larger.
-  var limit: Int { carriesLarge == true ? Heartbeat.longest : Heartbeat.safeSize }
+  package var limit: Int { carriesLarge == true ? Heartbeat.longest : Heartbeat.safeSize }
 
   /// Notes that something was cut into several datagrams.
-  mutating func noteCut() { isWanted = true }
+  package mutating func noteCut() { isWanted = true }
 
   /// Whether a question is due that only a large datagram can ask.
-  func isDue(at now: Instant) -> Bool { isWanted && now >= nextQuestion }
+  package func isDue(at now: Instant) -> Bool { isWanted && now >= nextQuestion }
 
   /// Notes a question that is about to be sent.
   ///
   /// - Parameter failure: The chance that a small question or its answer gets lost. So many large ones are lost by
   ///   chance, too.
-  mutating func ask(_ nonce: UInt64, failure: Double, at now: Instant) {
+  package mutating func ask(_ nonce: UInt64, failure: Double, at now: Instant) {
     if question != 0 { unanswered += 1 }
     if unanswered >= Timing.challengesNeeded(failure: failure) { carriesLarge = false }
     question = nonce

@@ -24,7 +24,7 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   package private(set) var worstRoundTrip: Duration = .zero
   /// The share of this node's heartbeats that the peer reports as lost, 0 to 1.
   package private(set) var lossOutward: Double = 0
-  package internal(set) var size = PathSize()
+  package var size = PathSize()
 
   /// The last 128 sequence numbers, the newest lowest: a set bit arrived.
   private var history: UInt128 = 0

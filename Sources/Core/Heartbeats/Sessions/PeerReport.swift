@@ -8,7 +8,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
   package let version: Version
   package let fingerprint: UInt64
   /// The etcd cluster whose votes it counts; nil when it names none.
-  let arbiter: StoreIdentity?
+  package let arbiter: StoreIdentity?
   /// What it says of its host; nil from 0.1.0.
   package let host: HostRecord?
   /// When its maintenance ends by itself, by our clock.
@@ -16,7 +16,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
   /// Since when the peer has said that it does not hear us; nil while it does.
   package let oneWaySince: Instant?
   /// When it said all this, in nanoseconds of its own clock.
-  var writtenAt: Int64
+  package internal(set) var writtenAt: Int64
 
   init(_ heartbeat: Heartbeat, after former: PeerReport?, ownBootID: UInt64, at now: Instant) {
     // It may hear an earlier incarnation of ours.

@@ -48,7 +48,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package private(set) var node: Int
   package let id: WireID
   /// The paths, in the order of the addresses.
-  package internal(set) var paths: [PathStatistics]
+  package var paths: [PathStatistics]
   /// The incarnation that was admitted; nil before.
   package private(set) var bootID: UInt64?
   package internal(set) var liveness: Liveness = .unheard
@@ -57,9 +57,9 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// The spans of the peer's interval, as it says; of ours until then.
   package private(set) var timing: Timing
   /// Whether heartbeats are rare, since one of the two serves nothing and has a vote at most.
-  var isOnDemand = false
+  package private(set) var isOnDemand = false
   /// When the last regular heartbeat was sent to the peer.
-  var spokenAt: Instant?
+  package var spokenAt: Instant?
   /// How near it has come to being given up while it was alive.
   package private(set) var closeCalls = CloseCalls()
   /// The latest long gap between two heartbeats.
@@ -73,8 +73,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// voter.
   package private(set) var heardUs: Instant?
   /// The same whether or not it has a vote for us.
-  private(set) var echoed: Instant?
-  var traffic = TrafficWatch()
+  package private(set) var echoed: Instant?
+  package var traffic = TrafficWatch()
   /// The peer's clock as seen from ours; nil before it was heard.
   private var clockLead: ClockLead?
 
@@ -86,7 +86,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     timing = Timing(interval: interval)
   }
 
-  init(with node: Int, _ settings: ClusterSettings, lastSent: UInt64 = 0) {
+  package init(with node: Int, _ settings: ClusterSettings, lastSent: UInt64 = 0) {
     let peer = settings.nodes[node]
     self.init(
       node: node,
@@ -99,11 +99,11 @@ package struct PeerSession: Hashable, Codable, Sendable {
   }
 
   /// The highest number of a heartbeat to the peer, on any path.
-  var lastSent: UInt64 { paths.map(\.lastSent).max() ?? 0 }
+  package var lastSent: UInt64 { paths.map(\.lastSent).max() ?? 0 }
 
   /// The same session for a node that has another position and another number of paths in the configuration now; a new
   /// path's numbers go on from the others'.
-  func moved(to node: Int, in settings: ClusterSettings) -> PeerSession {
+  package func moved(to node: Int, in settings: ClusterSettings) -> PeerSession {
     var moved = self
     moved.node = node
     moved.isOnDemand = settings.isOnDemand(with: node)
@@ -186,7 +186,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   }
 
   /// What becomes of a datagram by its header alone; nil when it has to be read.
-  func refusal(of header: HeartbeatHeader, at now: Instant) -> Reception? {
+  package func refusal(of header: HeartbeatHeader, at now: Instant) -> Reception? {
     let isKnown = header.bootID == bootID
     guard !header.isSpecial, !isKnown || !paths[Int(header.path)].isFresh(header.sequence) else { return nil }
     if isKnown && (isAlive || hasLeft) || isOver(header.bootID) { return .replayed }
@@ -223,29 +223,29 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   /// For how long at least this host has stood still, if a heartbeat of the known incarnation shows that: the peer's
   /// clock has leapt ahead of ours, which no delay can do.
-  func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration? {
+  package func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration? {
     guard heartbeat.bootID == bootID, let span = clockLead?.standstill(shownBy: heartbeat, at: now) else { return nil }
     return span > Timing.catchUp ? span : nil
   }
 
   /// How far our clock is ahead of the peer's, at most.
-  var lead: Duration? { clockLead?.least }
+  package var lead: Duration? { clockLead?.least }
 
   /// By which share the peer's clock runs faster than ours; nil while that cannot be told.
   package var clockDrift: Double? { clockLead?.rates?.drift }
 
   /// The peer's present silence and its latest long one, each less the regular time between two heartbeats.
-  func absences(pace: Duration, at now: Instant) -> [Absence] {
+  package func absences(pace: Duration, at now: Instant) -> [Absence] {
     let gaps: [Absence?] = [lastHeard.map { Absence(length: now - $0, until: now) }, lastGap]
     return gaps.compactMap { $0.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) } }
   }
 
   /// Begins to compare the clocks anew, after this host stood still.
-  mutating func forgetClock() { clockLead?.forgetCertainty() }
+  package mutating func forgetClock() { clockLead?.forgetCertainty() }
 
   /// When a heartbeat that has just been taken was written, by our clock, as if the fastest ever had been on its way
   /// for no time at all.
-  func timeOfWriting(_ heartbeat: Heartbeat, at now: Instant) -> Instant {
+  package func timeOfWriting(_ heartbeat: Heartbeat, at now: Instant) -> Instant {
     guard let clockLead else { return now }
     return min(now, Instant(nanoseconds: heartbeat.sentAt) + clockLead.least)
   }
@@ -295,7 +295,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   // MARK: Admission
 
   /// Whether an unadmitted incarnation may be challenged now; notes that it is.
-  mutating func takeChallenge(at now: Instant) -> Bool {
+  package mutating func takeChallenge(at now: Instant) -> Bool {
     guard !admission.hasJustAsked(at: now, every: timing.challengeSpacing) else { return false }
     admission.noteAsking(at: now)
     return true
@@ -310,7 +310,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   }
 
   /// Whether an incarnation has recently asked for admission.
-  func isChallenged(at now: Instant) -> Bool {
+  package func isChallenged(at now: Instant) -> Bool {
     admission.lastAttempt.map { now - $0 < timing.detectionTime() } ?? false
   }
 

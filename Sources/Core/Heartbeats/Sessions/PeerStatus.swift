@@ -17,16 +17,16 @@ package struct PeerStatus: Hashable, Sendable {
   /// Whether its version keeps its sockets while a takeover is provisional.
   package let knowsRideThrough: Bool
   /// Whether its version probes afresh when the master asks. That came with the same release.
-  var knowsRechecks: Bool { knowsRideThrough }
+  package var knowsRechecks: Bool { knowsRideThrough }
   /// Whether its version probes afresh for any failure, and takes a group while all nodes are unhealthy.
-  let knowsSharedFailures: Bool
+  package let knowsSharedFailures: Bool
   /// Whether its version lets the last master resume, yields as a stand-in, and carries a manual handover. That came
   /// with the same release.
-  var knowsIncumbency: Bool { knowsSharedFailures }
+  package var knowsIncumbency: Bool { knowsSharedFailures }
   /// When it was declared dead for its silence.
-  let silentSince: Instant?
+  package let silentSince: Instant?
   /// Whether this host received any frame during its last silence; nil if that is not known.
-  let hadTraffic: Bool?
+  package let hadTraffic: Bool?
   /// The evidence for its death, if it was alive before.
   package let death: Death?
 
@@ -65,5 +65,5 @@ package struct PeerStatus: Hashable, Sendable {
   }
 
   /// The placeholder for this node, which has no session with itself.
-  static let none = PeerStatus()
+  package static let none = PeerStatus()
 }

@@ -3,10 +3,10 @@
 
 extension RandomNumberGenerator {
   /// A number for a challenge; never 0, which stands for none.
-  mutating func nonce() -> UInt64 { max(next(), 1) }
+  package mutating func nonce() -> UInt64 { max(next(), 1) }
 
   /// Any number in a range, each as likely as another.
-  mutating func number(in range: ClosedRange<Double>) -> Double {
+  package mutating func number(in range: ClosedRange<Double>) -> Double {
     AnyGenerator.number(in: range) { next() }
   }
 }

@@ -27,7 +27,7 @@ extension PeerSession {
   }
 
   /// Whether the peer is being challenged.
-  var isSuspect: Bool { if case .suspect = liveness { true } else { false } }
+  package var isSuspect: Bool { if case .suspect = liveness { true } else { false } }
 
   /// When the peer was last heard; nil for never in this incarnation of the agent.
   package var lastHeard: Instant? {
@@ -42,7 +42,7 @@ extension PeerSession {
   package var isTwoWay: Bool { isAlive && report?.flags.contains(.hearsReceiver) == true }
 
   /// Whether the peer has sent its shutdown notice.
-  var hasLeft: Bool {
+  package var hasLeft: Bool {
     if case .dead(_, _, .shutdownNotice) = liveness { true } else { false }
   }
 
@@ -181,5 +181,15 @@ extension PeerSession {
     case .alive, .unheard, .dead:
       break
     }
+  }
+
+  package var longestRoundTrip: Duration { paths.reduce(.zero) { max($0, $1.longestRoundTrip) } }
+
+  /// The round trip of the fastest path that is in use, without outliers; nil before one was measured.
+  package var usualRoundTrip: Duration? {
+    paths.compactMap { path in
+      guard let heard = path.lastHeard, let lastHeard, lastHeard - heard <= suspectAfter else { return nil }
+      return path.roundTrip.map { min($0, path.longestRoundTrip) }
+    }.min()
   }
 }

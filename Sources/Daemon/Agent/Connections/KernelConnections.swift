@@ -2,8 +2,8 @@
 
 import Base
 import Connections
-import Election
 import Glibc
+import Heartbeats
 import Journal
 import LinuxNetwork
 import Settings

@@ -3,6 +3,7 @@
 import Base
 import Connections
 import Election
+import Heartbeats
 import NIOCore
 import Settings
 import Wire

@@ -7,7 +7,7 @@
 
 import Base
 import CLinux
-import Election
+import Heartbeats
 import Settings
 import Wire
 

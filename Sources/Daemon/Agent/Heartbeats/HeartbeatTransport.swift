@@ -2,7 +2,7 @@
 // under a microsecond; the MAC is verified only after that.
 
 import Base
-import Election
+import Heartbeats
 import NIOCore
 import Settings
 import System

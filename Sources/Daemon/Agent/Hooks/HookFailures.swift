@@ -1,6 +1,6 @@
 // A hook's failure is reported until that hook succeeds, or a reload changes its command.
 
-import Election
+import Heartbeats
 import Settings
 
 /// The hooks whose last run has failed. Pure.

@@ -3,8 +3,8 @@
 import Base
 import ConfigFile
 import ControlServer
-import Election
 import Glibc
+import Heartbeats
 import Journal
 import NIOCore
 import Settings

@@ -9,6 +9,7 @@ import Base
 import Control
 import Election
 import Health
+import Heartbeats
 import Journal
 import NIOCore
 import Recording

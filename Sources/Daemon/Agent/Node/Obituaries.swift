@@ -2,8 +2,8 @@
 // with the last one. The guardian gets all of them with every beat, so that it never has an old one.
 
 import Base
-import Election
 import Guardian
+import Heartbeats
 import Settings
 
 /// The newest obituary for each path to each peer. Used on the heartbeat loop only.

@@ -4,6 +4,7 @@
 import Base
 import Election
 import Health
+import Heartbeats
 import Journal
 import NIOCore
 import Outages

@@ -5,6 +5,7 @@ import ConfigFile
 import Control
 import Election
 import Health
+import Heartbeats
 import Journal
 import Settings
 

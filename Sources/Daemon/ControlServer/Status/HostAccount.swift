@@ -4,6 +4,7 @@ import Base
 import Control
 import Election
 import Health
+import Heartbeats
 import Settings
 
 /// What one node says of its host, for reports.

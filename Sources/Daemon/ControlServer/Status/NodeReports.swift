@@ -2,7 +2,7 @@
 
 import Base
 import Control
-import Election
+import Heartbeats
 import Journal
 
 extension Snapshot {

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Heartbeats
 import NIOCore
 import Settings
 

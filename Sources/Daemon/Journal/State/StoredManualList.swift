@@ -1,5 +1,5 @@
 import Base
-import Election
+import Heartbeats
 
 /// A group's `handover-only` lists in the state file. Nodes are wire identities: the local file may not name them all.
 struct StoredManualList: Codable, Equatable {

@@ -5,6 +5,7 @@
 import Base
 import Election
 import Glibc
+import Heartbeats
 import Settings
 import Synchronization
 import Testbed

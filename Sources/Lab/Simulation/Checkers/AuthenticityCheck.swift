@@ -12,6 +12,7 @@
 
 import Base
 import Election
+import Heartbeats
 
 /// Watches what attackers achieve.
 final class AuthenticityCheck {

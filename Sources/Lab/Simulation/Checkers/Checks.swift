@@ -1,7 +1,7 @@
 // What must hold, checked from outside: by who answers, by what is on the wire, and by what agents say in public. Each
 // check has a file of its own and none of them shares a line with what it checks.
 
-import Election
+import Heartbeats
 
 /// A group on a host.
 struct Place: Hashable {

@@ -6,6 +6,7 @@
 
 import Base
 import Election
+import Heartbeats
 import Settings
 
 /// Compares reasons with the world.

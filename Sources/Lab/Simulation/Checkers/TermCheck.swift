@@ -8,6 +8,7 @@
 
 import Base
 import Election
+import Heartbeats
 
 /// Watches terms.
 final class TermCheck {

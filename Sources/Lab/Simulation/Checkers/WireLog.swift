@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Heartbeats
 import Settings
 
 /// The record of what was said.

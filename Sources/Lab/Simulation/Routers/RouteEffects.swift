@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Heartbeats
 
 extension World {
   func announceRoutes(to addresses: [VirtualAddress], of group: WireID, term: UInt64?, _ host: Int) {

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Heartbeats
 import Settings
 import Testing
 

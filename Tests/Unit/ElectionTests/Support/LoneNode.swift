@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Heartbeats
 import Settings
 import Simulation
 import Testing

@@ -2,6 +2,7 @@
 // leaves them alone.
 
 import Base
+import Heartbeats
 import Settings
 
 struct AddressState: Hashable, Codable, Sendable {

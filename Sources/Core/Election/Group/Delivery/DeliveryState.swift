@@ -2,6 +2,7 @@
 // ride-through. The election says what happens to the group, and only this part asks which `Delivery` it has.
 
 import Base
+import Heartbeats
 import Settings
 
 struct DeliveryState: Hashable, Codable, Sendable {
@@ -220,7 +221,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     }
     guard case .removing(operation, _)? = drain?.stage else { return }
     guard failure != nil else { return drain = nil }
-    drain?.stage = .removing(operation: operation, retryAt: context.now + Group.removalRetry)
+    drain?.stage = .removing(operation: operation, retryAt: context.now + Timing.removalRetry)
   }
 
   mutating func counted(_ connections: Int?, operation: UInt64, at now: Instant) {

@@ -2,6 +2,7 @@
 // else. Docs/Design/Election.md, "Drain".
 
 import Base
+import Heartbeats
 import Settings
 
 struct Drain: Hashable, Codable, Sendable {
@@ -161,7 +162,20 @@ extension DrainRecord {
   }
 }
 
-extension HardwareAddress {
-  /// Whether frames to it go to one host.
-  package var isOfHost: Bool { !isMulticast && self != .zero }
+/// Keeps a loss for long enough that a waiting command sees it.
+struct RecentDrainLoss: Hashable, Codable, Sendable {
+  private let loss: DrainLoss
+  private let until: Instant
+  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the
+  /// heartbeats.
+  private let concernsPeers: Bool
+
+  private static let lifetime: Duration = .seconds(5)
+
+  init(connections: UInt32?, cause: String, after move: HandoverCause, at now: Instant) {
+    loss = DrainLoss(connections: connections, cause: DrainCause(cause))
+    (until, concernsPeers) = (now + Self.lifetime, move == .operator)
+  }
+
+  func report(toPeer: Bool, at now: Instant) -> DrainLoss? { now < until && (concernsPeers || !toPeer) ? loss : nil }
 }

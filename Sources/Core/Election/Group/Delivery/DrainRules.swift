@@ -1,6 +1,7 @@
 // When a group may drain on a link, or overlap with its successor under BGP. Docs/Design/Election.md, "Drain".
 
 import Base
+import Heartbeats
 import Settings
 
 /// The facts about a group that decide on a drain, as they are at one moment.
@@ -14,22 +15,9 @@ struct DrainRules {
   let context: Context
   /// Whether this node has lost its lease as master, and nobody has taken the group.
   let mayResume: Bool
-  private let term: UInt64
-  private let isSuperseded: Bool
-  private let unfitness: Ineligibility?
-
-  init(_ group: Group, _ context: Context) {
-    (id, state, handover, peers, servable) = (group.id, group.publicState, group.handover, group.peers, group.servable)
-    (term, isSuperseded, unfitness) = (group.terms.current, group.supersededBy != nil, group.unfitness(context))
-    (settings, self.context) = (group.settings, context)
-    mayResume = group.precedence(context) != nil
-  }
-
-  /// Nil for a group without `drain`, whose own moves need none of these facts.
-  init?(ifConfigured group: Group, _ context: Context) {
-    guard group.settings.delivery.drainOrOverlap != nil else { return nil }
-    self.init(group, context)
-  }
+  let term: UInt64
+  let isSuperseded: Bool
+  let unfitness: Ineligibility?
 
   var time: Duration? { settings.delivery.drainOrOverlap }
 

@@ -2,6 +2,7 @@
 // then on does the kernel know which connections are this host's. Afterwards the chain can only shrink.
 
 import Base
+import Heartbeats
 
 struct Forwarder: Hashable, Codable, Sendable {
   /// What the kernel was last asked for.

@@ -7,6 +7,7 @@
 //     request                ──────────►  hands over as usual
 
 import Base
+import Heartbeats
 import Settings
 
 /// Both roles of one node in a group's ride-through.
@@ -139,17 +140,5 @@ struct RideThrough: Hashable, Codable, Sendable {
     standIn.end(.reloaded, former, &outbox)
     standIn.stopHolding(former, &outbox)
     setAwaiting(false, former, &outbox)
-  }
-}
-
-extension Ineligibility {
-  /// Whether a stall, a restart or a lost link brings it about for a moment.
-  var endsWithHiccup: Bool {
-    switch self {
-    case .holdDown, .probePending, .unreachable, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
-    case .notParticipating, .leaving, .vrrpUnavailable, .addressBarred, .probeFailing, .addressFailure, .heldElsewhere,
-      .maintenance, .promotionRefused, .superseded:
-      false
-    }
   }
 }

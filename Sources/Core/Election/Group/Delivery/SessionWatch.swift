@@ -4,6 +4,7 @@
 // are delayed.
 
 import Base
+import Heartbeats
 import Settings
 
 struct SessionWatch: Hashable, Codable, Sendable {

@@ -3,6 +3,7 @@
 // "Ride-through".
 
 import Base
+import Heartbeats
 import Settings
 
 /// The provisional takeover of one group on this node.

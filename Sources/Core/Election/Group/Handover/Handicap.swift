@@ -1,5 +1,7 @@
 // A node with a handicap stays eligible: when the master has to go, trying that node is better than a certain outage.
 
+import Heartbeats
+
 /// A known fault that keeps planned moves away from a node, unless the master has it too.
 package enum Handicap: Hashable, Sendable {
   case provider

@@ -13,6 +13,7 @@
 // that time a release is withdrawn: it names no successor any more, and an acceptance already sent can still be heard.
 
 import Base
+import Heartbeats
 import Settings
 
 /// The handover that a node takes part in: what it sends, to whom, and for how long.

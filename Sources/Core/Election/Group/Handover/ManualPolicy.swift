@@ -3,6 +3,7 @@
 // ineligible before it can use either. Docs/Design/Election.md, "Manual moves".
 
 import Base
+import Heartbeats
 import Settings
 
 struct ManualPolicy: Hashable, Codable, Sendable {
@@ -54,45 +55,27 @@ struct ManualPolicy: Hashable, Codable, Sendable {
 
   // MARK: The list in force
 
-  /// Brings a group's list up to date, and applies it to the reports of peers that cannot do so themselves.
-  static func review(_ group: inout Group, _ context: Context, _ outbox: inout Outbox) {
-    let former: ManualPolicy = group.handovers.policy
-    guard former.isActive || !group.settings.handoverOnly.isEmpty || group.peers.hasManualRecord else { return }
-    let memory: ManualRecord? = former.next(in: group, context)
-    group.handovers.policy = ManualPolicy(memory: memory, keptFor: group.id)
-    if group.handovers.policy != former { outbox.effects.append(.keepManual(group: group.id, memory)) }
-    if memory?.list.nodes != former.memory?.list.nodes { outbox.isDirty = true }
-    group.handovers.manual.observeMaster(isHere: group.isMaster, group.terms, group.peers, context)
-    for node in group.peers.indices {
-      let isListed: Bool = memory?.list.nodes.contains(context.ids[node]) ?? false
-      let isOverruled: Bool = isListed && overrules(node, in: group, context)
-      group.peers[node].setOverruled(isOverruled)
-    }
+  /// This node's part in the group, which decides whose list counts.
+  enum Standing {
+    case master(term: UInt64)
+    /// It is not master. Its own edit can count only if it has finished listening and nothing suggests a master.
+    case follower(isVacant: Bool)
   }
 
-  /// Takes the list that etcd has kept, for a candidate that no peer has told of a move.
-  static func hear(fromArbiter text: String, in group: inout Group) {
-    guard !group.isMaster, let own = group.handovers.policy.record(group.settings), let list = ManualList(text: text),
-      list > own.list, group.terms.isInReach(list.term)
-    else { return }
-    group.terms.hear(list.term, ofMaster: true)
-    group.handovers.policy = ManualPolicy(memory: ManualRecord(list: list, file: own.file), keptFor: nil)
-  }
-
-  private func next(in group: Group, _ context: Context) -> ManualRecord? {
-    guard case .native = group.election else { return nil }
-    let file: [WireID] = Self.file(group.settings)
+  /// The list that is in force after the peers' latest reports.
+  func next(as standing: Standing, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> ManualRecord {
+    let file: [WireID] = Self.file(settings)
     let own: ManualRecord = memory ?? ManualRecord(list: ManualList(term: 0), file: file)
-    let reports: [GroupRecord] = group.peers.indices.compactMap { group.peers.report(of: $0, context) }
+    let reports: [GroupRecord] = peers.indices.compactMap { peers.report(of: $0, context) }
     let files: [[WireID]] = reports.compactMap { $0.manual?.file }
     let isEdited: Bool = own.file != file
-    let isUnanimous: Bool = files.count { $0 == file } == group.peers.count - 1
-    if group.isMaster {
+    let isUnanimous: Bool = files.count { $0 == file } == peers.count - 1
+    if case .master(let term) = standing {
       // A master that its own file would have kept out has missed the move, and must not reopen the old site.
       let here: WireID = context.ids[context.here]
       let isOutdated: Bool = file.contains(here) && !own.list.nodes.isEmpty && !own.list.nodes.contains(here)
       let nodes: [WireID] = isOutdated && !isEdited && !isUnanimous ? own.list.nodes : file
-      return ManualRecord(list: own.list.replaced(by: nodes, in: group.terms.current), file: file)
+      return ManualRecord(list: own.list.replaced(by: nodes, in: term), file: file)
     }
     let latest: ManualList = reports.compactMap(Self.list).reduce(own.list) { max($0, $1) }
     let ofMasters: [ManualList] = reports.filter { $0.state == .master }.map {
@@ -102,9 +85,21 @@ struct ManualPolicy: Hashable, Codable, Sendable {
     if latest != own.list { return ManualRecord(list: latest, file: file) }
     // Without a master, agreement among the live nodes counts only after an edit: the old site agrees with itself too.
     guard latest.isKnown, isUnanimous || isEdited && files.allSatisfy({ $0 == file }),
-      group.publicState != .initial, group.evidenceOfMaster(context) == nil
+      case .follower(isVacant: true) = standing
     else { return own }
     return ManualRecord(list: latest.replaced(by: file, in: latest.term), file: file)
+  }
+
+  /// Puts a list in force, stores it, and tells the peers if it names other nodes.
+  mutating func adopt(_ new: ManualRecord?, in group: WireID, _ outbox: inout Outbox) {
+    if new != memory || keptFor != group { outbox.effects.append(.keepManual(group: group, new)) }
+    if new?.list.nodes != memory?.list.nodes { outbox.isDirty = true }
+    (memory, keptFor) = (new, group)
+  }
+
+  /// Puts the list from etcd in force. The next `adopt` stores it.
+  mutating func adopt(fromArbiter list: ManualList, _ settings: GroupSettings) {
+    (memory, keptFor) = (ManualRecord(list: list, file: Self.file(settings)), nil)
   }
 
   /// A list's term is trusted only as far as the report's, which has been checked.
@@ -114,24 +109,19 @@ struct ManualPolicy: Hashable, Codable, Sendable {
 
   // MARK: Earlier releases
 
-  private static func isUnaware(_ peer: PeerRecord) -> Bool {
+  /// Whether a peer considers itself eligible because its release follows only its own file.
+  static func isUnaware(_ peer: PeerRecord) -> Bool {
     guard let record = peer.record, record.manual == nil, record.state != .master else { return false }
     return record.isEligible || peer.isOverruled
   }
 
-  /// Whether a listed peer gets neither offers nor votes although it reports being eligible.
-  private static func overrules(_ node: Int, in group: Group, _ context: Context) -> Bool {
-    // Without a quorum nothing stops its takeover, and a backup that ignored it would become a second master.
-    guard isUnaware(group.peers[node]), group.isMaster || group.needsMajority, group.peers[node].record?.drain == nil
-    else { return false }
-    let id: WireID = context.ids[node]
-    let reports: [GroupRecord] = group.peers.indices.compactMap {
-      $0 == context.here ? group.record(context) : group.peers.report(of: $0, context)
-    }
-    let invitations: [HandoverPhase] = [.demand, .offer, .release]
-    return !reports.contains { report in
-      report.displaced == Displacement(node: id, isBarred: false)
-        || report.handoverPeer == id && invitations.contains(report.handover)
-    }
-  }
+}
+
+/// The `handover-only` list in force, and the live nodes that disagree with it.
+package struct ManualStatus: Hashable, Sendable {
+  package let nodes: [String]
+  /// The nodes that follow the list although their files have another.
+  package let differing: [String]
+  /// The listed nodes of an earlier release that consider themselves eligible.
+  package let unaware: [String]
 }

@@ -1,126 +1,28 @@
-// A master that has lost its lease still has the clients' connections. If it is heard again before anybody has taken
-// the group, it goes first. Docs/Design/Election.md, "The last master resumes".
-
 import Base
-import Settings
-
-/// How a node has a group, or had it until its mastership was interrupted.
-package enum Incumbency: String, Hashable, Codable, Sendable {
-  case serving
-  /// Although it is unhealthy.
-  case keeping
-}
 
 /// Records how this node's last mastership ended, which decides whether it may resume.
 struct Resumption: Hashable, Codable, Sendable {
   /// Whether a lapse, a lost link or the death of the agent has ended it, in this boot.
   var isInterrupted: Bool = false
   /// Whether it was keeping the group although it was unhealthy.
-  fileprivate(set) var wasKeeping: Bool = false
+  var wasKeeping: Bool = false
   /// Whether this agent has started with a manual handover, and has not been master since.
   var isChosen: Bool = false
   /// When it last resumed, and whether it was interrupted again right away.
-  fileprivate var resumedAt: Instant?
-  fileprivate var isRelapse: Bool = false
+  var resumedAt: Instant?
+  var isRelapse: Bool = false
   /// Whether the peers were last told that this node goes first.
-  fileprivate var isTold: Bool = false
+  var isTold: Bool = false
   /// Whether this agent follows a killed one, and no master has stood in for it since.
-  fileprivate var isUninvited: Bool = false
+  var isUninvited: Bool = false
   /// The value in the state file. After a kill, the next agent reads it to learn whether this node was master.
   var stored: Incumbency?
 
   /// A host that cannot keep its lease for so long would keep the others waiting for ever.
-  fileprivate static let probation: Duration = .seconds(2)
+  static let probation: Duration = .seconds(2)
 
   /// The last agent was killed, so the host has not rebooted since.
   mutating func noteKill(ofLastMaster wasLast: Bool) {
     (isInterrupted, wasKeeping, isUninvited) = (wasLast && stored != nil, wasLast && stored == .keeping, true)
-  }
-}
-
-extension Group {
-  /// Whether no other node is known to have been master since this one.
-  var wasLastMaster: Bool { keeping.lastTerm > 0 && keeping.lastTerm == terms.current }
-
-  /// Whether the group has moved from this node for good.
-  func isSucceeded(_ context: Context) -> Bool {
-    guard delivery.rideThrough.awaitsReturn else { return !wasLastMaster || !peers.servingMasters(context).isEmpty }
-    // Another master has come and gone while this node's agent was away.
-    return resumption.isUninvited && !wasLastMaster && !peers.knowsOtherMaster(among: Array(peers.indices), context)
-  }
-
-  /// This master lets go through no decision of its own.
-  mutating func noteInterruption(at now: Instant, _ outbox: inout Outbox) {
-    resumption.isRelapse = resumption.resumedAt.map { now - $0 < Resumption.probation } ?? false
-    (resumption.isInterrupted, resumption.wasKeeping) = (true, state.mastership?.keptThough != nil)
-    delivery.rideThrough.noteInterruption(settings, &outbox)
-  }
-
-  mutating func settleResumption(_ context: Context, _ outbox: inout Outbox) {
-    if isMaster, keeping.lastTerm != terms.current, case .native = election {
-      keeping.lastTerm = terms.current
-      outbox.effects.append(.keepMasterTerm(group: id, terms.current))
-    }
-    if needsLease { resumption.isChosen = false }
-    if resumption.isUninvited,
-      needsLease || peers.masters(context).contains(where: { delivery.rideThrough.isInvited(by: $0, peers, context) })
-    {
-      resumption.isUninvited = false
-    }
-    if resumption.isInterrupted, isAcquiring { resumption.resumedAt = since }
-    if resumption.isInterrupted, isHolding || !isMaster && isSucceeded(context) {
-      (resumption.isInterrupted, resumption.wasKeeping) = (false, false)
-    }
-    if exchange(&resumption.stored, with: incumbency) != incumbency {
-      outbox.effects.append(.keepIncumbency(group: id, incumbency))
-    }
-    let goesFirst: Bool = precedence(context) != nil
-    if exchange(&resumption.isTold, with: goesFirst) != goesFirst { outbox.isDirty = true }
-  }
-
-  private var incumbency: Incumbency? {
-    guard case .native = election else { return nil }
-    if resumption.isInterrupted { return resumption.wasKeeping ? .keeping : .serving }
-    return state.mastership.map { $0.keptThough == nil ? .serving : .keeping }
-  }
-
-  /// The term in which this node was master, if it goes before every rank now or in a moment; nil otherwise.
-  func precedence(_ context: Context) -> UInt64? {
-    guard resumption.isInterrupted || resumption.isChosen && wasLastMaster, !needsLease, case .native = election,
-      !resumption.isRelapse || probes.fault != nil || context.isInMaintenance, peers.incumbent(context) == nil,
-      peers.liveMembers(of: settings, context).allSatisfy({ context.peers[$0].knowsIncumbency })
-    else { return nil }
-    switch obstacleToResuming(context) {
-    case nil, .holdDown?, .probePending?: return keeping.lastTerm
-    default: return nil
-    }
-  }
-
-  /// Whether this node takes the group back although it is unhealthy or in maintenance.
-  func resumesIneligible(_ context: Context) -> Bool {
-    resumption.isInterrupted && precedence(context) != nil && obstacleToResuming(context) == nil
-  }
-
-  /// The last master is forbidden only what would have ended its mastership anyway.
-  private func obstacleToResuming(_ context: Context) -> Ineligibility? {
-    guard resumption.isInterrupted, wasLastMaster, !peers.hasEligibleNode(context) else {
-      return ineligibility(context)
-    }
-    var plain: Context = context
-    plain.isInMaintenance = false
-    guard let fault = probes.fault, case .probeFailing = fault else { return ineligibility(plain) }
-    return ineligibility(plain, ignoringProbes: mayStay(though: fault, context))
-  }
-
-  /// The end of the wait for a live node that goes first; nil if there is none. One that has stood in for another
-  /// comes after that one, which has the older connections.
-  func resumerEnds(_ context: Context) -> Instant? {
-    let own: (Int, UInt64) = precedence(context).map { (delivery.rideThrough.awaitsReturn ? 1 : 0, $0) } ?? (0, 0)
-    return peers.indices.compactMap { node -> Instant? in
-      guard context.peers[node].isTwoWay, let record = peers[node].record, let term = record.resumes,
-        (record.awaitsReturn ? 1 : 0, term) > own
-      else { return nil }
-      return peers[node].resumesSince.map { $0 + StandIn.grace(context) + settings.hookTimeout }
-    }.max()
   }
 }

@@ -1,6 +1,7 @@
 // Which hooks a group has notified, and which it waits for. No change ever waits for a hook that is only notified.
 
 import Base
+import Heartbeats
 import Settings
 
 /// A hook that a handover waits for.

@@ -1,6 +1,7 @@
 // A group's view of one peer. Node-wide facts, such as liveness, belong to the session and come with the context.
 
 import Base
+import Heartbeats
 
 /// A peer's last report on a group. It is forgotten when the peer falls silent, since it may be stale.
 package struct PeerRecord: Hashable, Codable, Sendable {

@@ -1,6 +1,7 @@
 // The peers' reports on one group, and queries over them. A report counts only while its node is alive.
 
 import Base
+import Heartbeats
 import Settings
 
 /// One `PeerRecord` for each node, by its position in `ClusterSettings.nodes`. This node's own stays empty.
@@ -256,4 +257,12 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     guard let said = peers[node].said, let answered = peers[node].answered else { return false }
     return answered >= instant || said - context.roundTrip >= instant
   }
+}
+
+/// A better node, as it is seen from here.
+struct Contender: Hashable, Codable, Sendable {
+  let node: Int
+  /// Its rank and its state; nil as long as it has said nothing.
+  let rank: Rank?
+  let state: GroupState?
 }

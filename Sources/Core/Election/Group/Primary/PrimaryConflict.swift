@@ -2,6 +2,7 @@
 // no alarm.
 
 import Base
+import Heartbeats
 
 /// Whether several servers of a group are primary.
 package struct PrimaryConflict: Hashable, Codable, Sendable {

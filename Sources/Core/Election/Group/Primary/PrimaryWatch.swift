@@ -3,19 +3,8 @@
 
 import Base
 import Health
+import Heartbeats
 import Settings
-
-/// What a journal notes of a group's databases.
-package enum PrimaryNews: Hashable, Sendable {
-  case promoted
-  /// An operator has declared this node's server the true primary.
-  case forced
-  case superseded(by: String)
-  case reinstated
-  /// These nodes' servers have all been primary for longer than a switchover takes.
-  case conflict([String])
-  case conflictEnded
-}
 
 /// The databases of one group, as this node knows them. Idle unless the group follows a primary.
 struct PrimaryWatch: Hashable, Codable, Sendable {

@@ -2,6 +2,7 @@
 // after any change of role, and for longer while the group has no primary or several.
 
 import Base
+import Heartbeats
 
 /// The attempts of a group's role probes outside their schedule.
 struct RolePolling: Hashable, Codable, Sendable {

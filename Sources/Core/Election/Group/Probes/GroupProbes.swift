@@ -2,6 +2,7 @@
 
 import Base
 import Health
+import Heartbeats
 import Settings
 
 /// The health of a group's service on this node.

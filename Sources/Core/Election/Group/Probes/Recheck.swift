@@ -4,6 +4,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 /// Both sides of the check before a move for a probe.
 struct Recheck: Hashable, Codable, Sendable {

@@ -3,6 +3,7 @@
 
 import Base
 import Health
+import Heartbeats
 import Settings
 
 /// The `exec` probes of a group whose verdict on this node is out of date.

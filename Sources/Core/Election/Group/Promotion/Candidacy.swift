@@ -10,14 +10,6 @@ struct Candidacy: Hashable, Codable, Sendable {
   let since: Instant
 }
 
-/// A better node, as it is seen from here.
-struct Contender: Hashable, Codable, Sendable {
-  let node: Int
-  /// Its rank and its state; nil as long as it has said nothing.
-  let rank: Rank?
-  let state: GroupState?
-}
-
 /// The better nodes that a backup waits for while there is no master.
 struct Contest: Hashable, Codable, Sendable {
   private(set) var contenders: [Contender] = []

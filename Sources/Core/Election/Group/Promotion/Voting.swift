@@ -9,6 +9,7 @@
 
 import Base
 import Etcd
+import Heartbeats
 import Settings
 
 /// Whether a group's voters know that they are asked.

@@ -2,6 +2,7 @@
 // spread the clients. Peers' reports matter only for whether another node serves. Docs/Design/Election.md, "Anycast".
 
 import Base
+import Heartbeats
 import Settings
 
 /// When this node joins an anycast group, and when it leaves.

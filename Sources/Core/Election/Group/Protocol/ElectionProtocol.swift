@@ -82,8 +82,3 @@ enum ObservedMaster: Hashable, Codable, Sendable {
   case heldByRouter(IPAddress)
   case vacant(since: Instant, isNoted: Bool)
 }
-
-extension Timing {
-  /// By then a takeover is over, even of many groups at once.
-  static let vacancy: Duration = .seconds(1)
-}

@@ -2,6 +2,7 @@
 // `VIPPing` decides what the answers to pings mean.
 
 import Base
+import Heartbeats
 import Settings
 
 struct NativeElection: Hashable, Codable, Sendable {

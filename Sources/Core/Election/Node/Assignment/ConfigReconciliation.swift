@@ -1,6 +1,7 @@
 // What a node knows of how the other nodes' files assign addresses to groups.
 
 import Base
+import Heartbeats
 import Settings
 
 package struct ConfigReconciliation: Hashable, Codable, Sendable {

@@ -3,6 +3,7 @@
 // Docs/Design/Election.md#configuration-mismatch says what follows.
 
 import Base
+import Heartbeats
 import Settings
 
 /// The groups of one other node, as it reports them.

@@ -50,15 +50,27 @@ struct GroupCounters: Hashable, Codable, Sendable {
   }
 }
 
-extension Node {
-  /// Must be called after every change to a group.
-  mutating func recount(_ index: Int, _ turn: inout Turn) {
-    counters.update(index, &groups[index])
-    turn.hasRecounted = true
+extension Group {
+  fileprivate var traits: GroupCounters.Traits {
+    var traits: GroupCounters.Traits = isUnderLease ? .needsLease : []
+    if settings.safety == .quorum { traits.formUnion(traitsOfQuorum) }
+    if isCleaning { traits.insert(.isCleaning) }
+    if publicState == .initial { traits.insert(.isListening) }
+    if isMoving { traits.insert(.isMoving) }
+    if isMaster || isCleaning || delivery.keepsAddresses || handover?.phase == .release { traits.insert(.isOwed) }
+    return traits
   }
 
-  /// Whether the votes that are counted are those that the groups have. The simulation asks.
-  package var isTallyRight: Bool {
-    groups.indices.allSatisfy { counters.tally[$0] == groups[$0].entry(on: settings.here) }
+  private var traitsOfQuorum: GroupCounters.Traits {
+    var traits: GroupCounters.Traits = nextActivation == nil ? [] : .isUnsettled
+    if needsLease { traits.formUnion(needsMajority ? [.needsQuorumLease, .needsGrants] : .needsQuorumLease) }
+    return traits
+  }
+
+  /// What is counted of the group's votes on the node at that position.
+  func entry(on here: Int) -> Tally.Entry {
+    guard settings.safety == .quorum else { return Tally.Entry() }
+    let support: Support? = needsLease && needsMajority ? support(of: here) : nil
+    return Tally.Entry(support: support, withheld: voting.withheld(from: peers))
   }
 }

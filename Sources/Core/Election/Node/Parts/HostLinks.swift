@@ -4,15 +4,6 @@
 
 import Base
 
-/// What keeps this host from serving addresses, whichever group has them.
-struct HostFaults: Hashable, Codable, Sendable {
-  /// The interfaces without a carrier.
-  fileprivate(set) var downLinks: Set<String> = []
-  var addressFaults: [VirtualAddress: AddressFault] = [:]
-  /// Why this host cannot speak VRRP for groups.
-  var routerFaults: [WireID: String] = [:]
-}
-
 /// Whether this node can hear at all.
 struct LocalAddressState: Hashable, Codable, Sendable {
   /// Since when; nil while none of its own addresses answers.

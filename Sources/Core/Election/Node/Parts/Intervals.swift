@@ -33,22 +33,3 @@ struct Intervals: Hashable, Codable, Sendable {
     former = Former(interval: kept, until: now + Timing(interval: kept).detectionTime())
   }
 }
-
-extension Node {
-  /// The longest interval by which this node, or one whose lease may still run, is known to live.
-  func longestInterval(at now: Instant) -> Duration {
-    var longest = schedule.intervals.own.announced
-    if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
-    for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
-    return longest
-  }
-
-  /// Keeps that interval for the next incarnation when it has changed: a peer may die unheard while this agent is away.
-  mutating func keepInterval(_ turn: inout Turn) {
-    let longest = longestInterval(at: turn.now)
-    guard longest != schedule.intervals.kept else { return }
-    schedule.intervals.kept = longest
-    // The write is to start before the echo that lets a peer lengthen its lease.
-    turn.outbox.effects.insert(.keepInterval(longest), at: 0)
-  }
-}

@@ -7,6 +7,7 @@
 // the operator must stop the rest.
 
 import Base
+import Heartbeats
 
 /// A node's part in the quorum, whichever group it is about.
 struct QuorumState: Hashable, Codable, Sendable {

@@ -3,6 +3,7 @@
 // lives.
 
 import Base
+import Heartbeats
 
 /// What a node remembers of groups and peers that reloads have removed.
 struct Removed: Hashable, Codable, Sendable {

@@ -3,6 +3,7 @@
 
 import Base
 import Etcd
+import Heartbeats
 import Settings
 import VRRP
 

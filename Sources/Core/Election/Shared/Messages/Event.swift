@@ -2,6 +2,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 package enum Event: Hashable, Sendable {
   /// A group changed its state on this node.
@@ -88,4 +89,16 @@ package enum Event: Hashable, Sendable {
   case reconfigured
   /// Something happened that must not: a defect of Baton.
   case defect(String)
+}
+
+/// What a journal notes of a group's databases.
+package enum PrimaryNews: Hashable, Sendable {
+  case promoted
+  /// An operator has declared this node's server the true primary.
+  case forced
+  case superseded(by: String)
+  case reinstated
+  /// These nodes' servers have all been primary for longer than a switchover takes.
+  case conflict([String])
+  case conflictEnded
 }

@@ -4,6 +4,7 @@
 import Base
 import Etcd
 import Health
+import Heartbeats
 import Settings
 import VRRP
 

@@ -1,6 +1,7 @@
 // The inputs from the node to a group's state machine, and its outputs.
 
 import Base
+import Heartbeats
 import Settings
 
 /// What holds for the whole node at one moment.
@@ -111,16 +112,4 @@ package struct Members: Hashable, Codable, Sendable {
   func name(ofRouter address: IPAddress) -> String {
     addresses.firstIndex(of: address).map { names[$0] } ?? "\(address)"
   }
-}
-
-/// Where conclusions go: effects in order, and whether peers must hear of it at once.
-package struct Outbox: Sendable {
-  package var effects: [Effect] = []
-  package var isDirty = false
-  /// When further groups may move.
-  var pacer = Pacer()
-  /// When further groups may ping.
-  var pings = PingBudget()
-
-  mutating func journal(_ event: Event) { effects.append(.journal(event)) }
 }

@@ -35,3 +35,10 @@ package struct QuorumContext: Hashable, Sendable {
     majority > context.peers.count && arbiterLease.map { $0.ends <= context.now + Self.arbiterMargin } ?? true
   }
 }
+
+/// The lease that covers all of the arbiter's grants.
+struct ArbiterLease: Hashable, Codable, Sendable {
+  let id: UInt64
+  /// By this node's clock, which may be slow.
+  let ends: Instant
+}

@@ -45,29 +45,3 @@ struct VoteTiming: Hashable, Sendable {
   /// The lower bound keeps a master from flooding voters that are too far away in any case.
   private func window(after delay: Duration) -> Duration { max(timing.heldLease - delay, timing.interval / 2) }
 }
-
-extension Node {
-  var voteTiming: VoteTiming {
-    // An arbiter that is too slow in any case is not asked ever earlier: holding its vote delays a failover.
-    let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
-    return VoteTiming(
-      timing: leaseTiming,
-      interval: sendingInterval,
-      shortestInterval: reportingTime * 4,
-      roundTrip: sessions.reduce(.zero) { $1.isAlive ? max($0, $1.longestRoundTrip) : $0 },
-      arbiterLatency: settings.arbiter?.onLoss == .keep ? latency : .zero
-    )
-  }
-}
-
-extension PeerSession {
-  fileprivate var longestRoundTrip: Duration { paths.reduce(.zero) { max($0, $1.longestRoundTrip) } }
-
-  /// The round trip of the fastest path that is in use, without outliers; nil before one was measured.
-  package var usualRoundTrip: Duration? {
-    paths.compactMap { path in
-      guard let heard = path.lastHeard, let lastHeard, lastHeard - heard <= suspectAfter else { return nil }
-      return path.roundTrip.map { min($0, path.longestRoundTrip) }
-    }.min()
-  }
-}

@@ -70,3 +70,16 @@ package struct AdaptiveTimeout: Hashable, Codable, Sendable {
     while let first = demands.first, now - first.cause.end >= Self.memory { demands.removeFirst() }
   }
 }
+
+/// How long this node may be silent.
+package struct TimeoutStatus: Hashable, Sendable {
+  package let length: Duration
+  /// The configured one.
+  package let shortest: Duration
+  /// Nil unless a stall has lengthened it.
+  package let cause: Stall?
+
+  package init(_ length: Duration, shortest: Duration, cause: Stall?) {
+    (self.length, self.shortest, self.cause) = (length, shortest, cause)
+  }
+}

@@ -1,6 +1,7 @@
 // What the agent knows of its host and the node passes on to the peers.
 
 import Base
+import Heartbeats
 import Settings
 
 /// A change of such a fact.
@@ -73,4 +74,13 @@ package struct HostFacts: Hashable, Codable, Sendable {
     record.failedHooks = (failedHooks[record.id] ?? HookSet()).with(staleProbe: record.failedHooks.hasStaleProbe)
     if differs, !keys.isEmpty, !group.probes.isEmpty { record.probeList = group.probeList }
   }
+}
+
+/// What keeps this host from serving addresses, whichever group has them.
+struct HostFaults: Hashable, Codable, Sendable {
+  /// The interfaces without a carrier.
+  var downLinks: Set<String> = []
+  var addressFaults: [VirtualAddress: AddressFault] = [:]
+  /// Why this host cannot speak VRRP for groups.
+  var routerFaults: [WireID: String] = [:]
 }

@@ -2,6 +2,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 package enum Ineligibility: Hashable, Codable, Sendable {
   /// The configuration gives this node no priority in the group.
@@ -53,6 +54,16 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .leaving, .notParticipating, .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressBarred,
       .addressFailure,
       .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
+      false
+    }
+  }
+
+  /// Whether a stall, a restart or a lost link brings it about for a moment.
+  var endsWithHiccup: Bool {
+    switch self {
+    case .holdDown, .probePending, .unreachable, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
+    case .notParticipating, .leaving, .vrrpUnavailable, .addressBarred, .probeFailing, .addressFailure, .heldElsewhere,
+      .maintenance, .promotionRefused, .superseded:
       false
     }
   }

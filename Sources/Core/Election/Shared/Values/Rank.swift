@@ -3,6 +3,7 @@
 // heartbeats, so no two can both think themselves first.
 
 import Base
+import Heartbeats
 
 /// A node's rank in the election of one group; greater is preferred. Only eligible nodes are compared.
 package struct Rank: Hashable, Comparable, Codable, Sendable {

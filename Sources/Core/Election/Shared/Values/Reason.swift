@@ -3,6 +3,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 /// Why a group is in its state on this node.
 package enum Reason: Hashable, Codable, Sendable {

@@ -2,6 +2,7 @@
 
 import Base
 import Health
+import Heartbeats
 
 /// The past of one group's database server on this node. The state file keeps it.
 package struct RoleMemory: Hashable, Codable, Sendable {

@@ -1,5 +1,6 @@
 // What a hook is told.
 
+import Heartbeats
 import Settings
 
 /// A change of a group on this node, made or about to be, as hooks are notified of it.

@@ -1,7 +1,6 @@
 // The reply to a ping of a VIP. It is not authenticated, so it can only delay a takeover.
 
 import Base
-import Settings
 
 /// An answer for a VIP from the MAC address of a configured node, or from the group's virtual one.
 package struct VIPAnswer: Hashable, Codable, Sendable {
@@ -23,13 +22,4 @@ package struct VIPAnswer: Hashable, Codable, Sendable {
   package init(_ kind: Kind, on interface: String, askedAt: Instant, by node: String?) {
     (self.kind, self.interface, self.askedAt, self.node) = (kind, interface, askedAt, node)
   }
-}
-
-extension Timing {
-  /// How long a takeover waits at least for the answer to a ping, if the pings before were answered.
-  package static let pingTimeout: Duration = .milliseconds(10)
-  /// How long a VIP may leave echoes unanswered while ARP is answered, before it counts as not served.
-  package static let echoTimeout: Duration = .seconds(2)
-  /// How long one echo answers further pings. Firewalls limit the rate of echoes, often to one or five a second.
-  package static let echoAge: Duration = .milliseconds(500)
 }

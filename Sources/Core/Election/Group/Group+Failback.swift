@@ -1,0 +1,168 @@
+// A node that outranks the master asks for the group, unless a manual handover suspends that or its recent losses
+// delay it. Docs/Design/Election.md#preemption
+
+import Base
+import Heartbeats
+import Settings
+
+extension Group {
+  /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is
+  /// not able.
+  func provenAt(_ context: Context) -> Instant? {
+    guard let candidacy = promotion.candidacy else { return nil }
+    let delayed: Instant = max(candidacy.since, since) + settings.preemptDelay
+    return max(delayed, dampedUntil(context) ?? delayed)
+  }
+
+  mutating func considerPreemption(
+    of master: Int,
+    _ ineligibility: Ineligibility?,
+    _ context: Context,
+    _ outbox: inout Outbox
+  ) {
+    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
+    var isDue = false
+    if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
+      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
+    {
+      // This node could not accept the offer until it may vote.
+      let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)
+      isDue = !alarms.wait(for: .damping, until: ready, context)
+    }
+    // The group may have moved since it was asked for: then the new master is asked.
+    let asksOther = handover.map { $0.phase == .request && ($0.peer != master || $0.cause != cause) } ?? false
+    if isDue, handover == nil || asksOther {
+      handovers.begin(Handover(.request, with: master, cause: cause, context), context, &alarms, &outbox)
+    } else if !isDue, handover?.phase == .request {
+      handovers.end(&outbox)
+    }
+  }
+
+  /// When this node may ask a master of lower rank for the group; nil if it may not.
+  private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
+    guard settings.preempt, !isFailbackHeld(context), let record = peers[master].record, record.state == .master,
+      record.displaced?.node != context.ids[context.here],
+      Rank(record, address: context.addresses[master]) < ownRank(context),
+      peers.contenders(above: ownRank(context), in: settings, context).isEmpty
+    else { return nil }
+    // The `backup` hook may be about to restart the service.
+    let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since
+    return provenAt(context).map { max($0, afterHook, delivery.sessions.provenAt(after: reason, settings) ?? $0) }
+  }
+
+  // MARK: A manual handover lasts
+
+  /// Whether a manual handover keeps this node from asking for the group.
+  func isFailbackHeld(_ context: Context) -> Bool {
+    handovers.isPreemptionHeld || !isMaster && peers.hasChosenMaster(context)
+  }
+
+  mutating func setLasting(_ new: LastingHandover?, _ outbox: inout Outbox) {
+    guard exchange(&handovers.lasting, with: new) != new else { return }
+    outbox.effects.append(.keepHandover(group: id, new))
+    outbox.isDirty = true
+  }
+
+  /// Takes note of a release that this node has just accepted. A master that had to go anyway gets its failback.
+  mutating func noteHandover(by release: GroupRecord, _ context: Context, _ outbox: inout Outbox) {
+    guard release.cause == .operator, release.state == .backup, release.reason != Reason.ineligible(.maintenance).code,
+      needsLasting(context)
+    else { return }
+    setLasting(LastingHandover(term: terms.current, priorities: priorityDigest(context)), &outbox)
+  }
+
+  mutating func settleLasting(_ context: Context, _ outbox: inout Outbox) {
+    guard let lasting = handovers.lasting else { return }
+    // A release that nobody accepts is no move.
+    let isUnaccepted: Bool = terms.current == terms.handedOver && peers.masters(context).isEmpty
+    let hasMoved: Bool = !isMaster && isSucceeded(context) && !isUnaccepted
+    if hasMoved || lasting.priorities != priorityDigest(context) || isMaster && !needsLasting(context) {
+      setLasting(nil, &outbox)
+    }
+  }
+
+  /// The node to which a handover would end the one by which a master has the group; nil if it has it otherwise.
+  func endOfLasting(on master: Int, _ context: Context) -> Int? {
+    guard master == context.here ? handovers.lasting != nil : peers[master].record?.lastingSince != nil else {
+      return nil
+    }
+    return peers.indices.filter { $0 != master && settings.priorities[$0] != nil }
+      .max { configuredRank(of: $0, context) < configuredRank(of: $1, context) }
+  }
+
+  /// Whether another node would ask for the group, now or once it is back and well.
+  private func needsLasting(_ context: Context) -> Bool {
+    guard case .native = election, settings.preempt, !settings.followsPrimary else { return false }
+    return peers.members(of: settings, context).contains { node in
+      configuredRank(of: node, context) > configuredRank(of: context.here, context)
+        || peers.report(of: node, context).map { Rank($0, address: context.addresses[node]) > ownRank(context) } == true
+    }
+  }
+
+  private func configuredRank(of node: Int, _ context: Context) -> Rank {
+    Rank(priority: settings.priorities[node] ?? 0, address: context.addresses[node])
+  }
+
+  private func priorityDigest(_ context: Context) -> UInt64 {
+    let entries: [String] = zip(context.names, settings.priorities).compactMap { name, priority in
+      priority.map { "\(name) \($0)" }
+    }
+    return fnv1a(entries.sorted().joined(separator: ",").utf8)
+  }
+
+  // MARK: Damping
+
+  /// Whether a master that lets go for this reason has had a fault.
+  func isLoss(_ reason: Reason, _ context: Context) -> Bool {
+    switch reason {
+    case .handedOverTo(_, let cause, _), .givenUp(let cause):
+      [.probe, .degraded, .coverage, .unrouted].contains(cause)
+    case .ineligible(.leaving), .ineligible(.maintenance), .ineligible(.notParticipating), .ineligible(.heldElsewhere):
+      false
+    case .ineligible, .late, .stoodStill, .leaseExpired, .noMajority, .yieldedToSuccessor, .yieldedToRouted,
+      .yieldedUnheard:
+      true
+    // With VRRP, a move for a weight is a preemption.
+    case .yielded: settings.vrrp != nil && effectivePriority(context) < settings.priorities[context.here] ?? 0
+    default: false
+    }
+  }
+
+  /// Counts a loss once another host has the group for good. A hiccup that is ridden through is none.
+  mutating func settleDamping(_ context: Context, _ outbox: inout Outbox) {
+    guard damping.isOpen, !delivery.rideThrough.awaitsReturn,
+      !peers.masters(context).isEmpty || election.router(at: context.now) != nil
+    else { return }
+    damping.isOpen = false
+    damping.row.note(at: context.now)
+    guard damping.isActive, settings.preempt || !election.hasOneMaster else { return }
+    outbox.journal(.damped(group: settings.name, losses: damping.row.losses, for: damping.row.time))
+  }
+
+  /// Until when this node's failback is damped; nil if it is not. The wait begins anew when its rank changes.
+  func dampedUntil(_ context: Context) -> Instant? {
+    var row: Damping = damping.row
+    // The loss is counted at the end of this evaluation, and must not be forestalled.
+    if damping.isOpen { row.note(at: context.now) }
+    guard row.time > .zero, let end = row.end, context.now < end, let candidacy = promotion.candidacy else {
+      return nil
+    }
+    // With VRRP, a master in trouble cannot offer the group, and of a foreign router nothing is known.
+    if settings.vrrp != nil {
+      guard let master = peers.incumbent(context).flatMap({ peers[$0].record }), master.isEligible, master.lacking == 0,
+        master.effectivePriority >= master.priority
+      else { return nil }
+    }
+    return min(max(candidacy.rankedSince, since) + row.time, end)
+  }
+
+  /// The end of the wait of a backup that would otherwise take the group, or join it; nil for any other node.
+  func dampedFailback(_ context: Context) -> Instant? {
+    guard publicState == .backup, let end = dampedUntil(context), context.now < end else { return nil }
+    guard election.hasOneMaster else { return end }
+    guard settings.preempt, !isFailbackHeld(context), let master = peers.incumbent(context),
+      let record = peers[master].record
+    else { return nil }
+    return Rank(record, address: context.addresses[master]) < ownRank(context) ? end : nil
+  }
+}

@@ -1,0 +1,70 @@
+// Applies the `handover-only` list that is in force, and tells the operator of a move that waits for a command.
+// Docs/Design/Election.md#manual-moves
+
+import Base
+import Heartbeats
+import Settings
+
+extension Group {
+  /// Whether a node gets the group only by a manual handover.
+  func isManual(_ node: Int, _ context: Context) -> Bool { handovers.policy.lists(node, settings, context) }
+
+  func awaitsOperator(_ context: Context) -> Bool {
+    isManual(context.here, context) && !isMaster && !handovers.manual.mayResume(terms, peers, context)
+      && !ManualMoves.isAsked(handovers, terms, peers, context)
+      && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
+  }
+
+  /// Brings the list up to date, and applies it to the reports of peers that cannot do so themselves.
+  /// Docs/Design/Election.md#differing-lists
+  mutating func reviewHandoverOnly(_ context: Context, _ outbox: inout Outbox) {
+    guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasManualRecord else { return }
+    let new: ManualRecord? = listInForce(context)
+    handovers.policy.adopt(new, in: id, &outbox)
+    handovers.manual.observeMaster(isHere: isMaster, terms, peers, context)
+    for node in peers.indices {
+      let isOverruled: Bool = new?.list.nodes.contains(context.ids[node]) == true && overrules(node, context)
+      peers[node].setOverruled(isOverruled)
+    }
+  }
+
+  private func listInForce(_ context: Context) -> ManualRecord? {
+    guard case .native = election else { return nil }
+    let standing: ManualPolicy.Standing =
+      isMaster
+      ? .master(term: terms.current) : .follower(isVacant: publicState != .initial && evidenceOfMaster(context) == nil)
+    return handovers.policy.next(as: standing, settings, peers, context)
+  }
+
+  /// Takes the list that etcd has kept, for a candidate that no peer has told of a move.
+  mutating func hear(listOfArbiter text: String) {
+    guard !isMaster, let own = handovers.policy.record(settings), let list = ManualList(text: text), list > own.list,
+      terms.isInReach(list.term)
+    else { return }
+    terms.hear(list.term, ofMaster: true)
+    handovers.policy.adopt(fromArbiter: list, settings)
+  }
+
+  /// Whether a listed peer gets neither offers nor votes although it reports being eligible.
+  private func overrules(_ node: Int, _ context: Context) -> Bool {
+    // Without a quorum nothing stops its takeover, and a backup that ignored it would become a second master.
+    guard ManualPolicy.isUnaware(peers[node]), isMaster || needsMajority, peers[node].record?.drain == nil else {
+      return false
+    }
+    let peer: WireID = context.ids[node]
+    let invitations: [HandoverPhase] = [.demand, .offer, .release]
+    return !records(context).compactMap(\.self).contains { report in
+      report.displaced == Displacement(node: peer, isBarred: false)
+        || report.handoverPeer == peer && invitations.contains(report.handover)
+    }
+  }
+
+  mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
+    guard handovers.policy.isActive || handovers.manual.pending != nil else { return }
+    var move: PendingMove?
+    if handovers.policy.isActive, publicState != .initial {
+      move = PendingMove(records(context), isVacant: evidenceOfMaster(context) == nil, settings, context)
+    }
+    handovers.manual.note(move, of: settings.name, context, &alarms, &outbox)
+  }
+}

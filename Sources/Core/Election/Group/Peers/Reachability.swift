@@ -1,0 +1,26 @@
+import Heartbeats
+
+/// How well routers can reach one group on one node.
+struct Reachability: Hashable, Codable, Sendable {
+  /// How many VIPs have no session for their address family.
+  var unrouted: Int = 0
+  var sessions: SessionRecord?
+
+  /// Lower is better.
+  var order: (Int, Int) { (unrouted, sessions?.deficit ?? 0) }
+
+  func isBehind(_ other: Reachability) -> Bool {
+    unrouted == other.unrouted ? sessions?.isBehind(other.sessions) == true : unrouted > other.unrouted
+  }
+
+  /// Why the operator cannot give the group to this node, which is behind another.
+  func refusal(toMove group: String, to node: String, ratherThan other: String) -> String {
+    let lack: String =
+      unrouted > 0 ? "has no BGP session to announce \(group)" : "has fewer of its BGP sessions than \(other)"
+    return "\(node) \(lack); `baton status` on \(node) says why"
+  }
+}
+
+extension GroupRecord {
+  var reachability: Reachability { Reachability(unrouted: Int(unrouted), sessions: sessions) }
+}

@@ -1,0 +1,105 @@
+// How a node drives its groups: it gathers what holds for all of them, changes their facts, and has each evaluated.
+
+import Base
+import Heartbeats
+import Settings
+
+extension Node {
+  package func context(at now: Instant) -> Context {
+    var peers = Array(repeating: PeerStatus.none, count: settings.nodes.count)
+    var suspects: [Int] = []
+    for session in sessions {
+      peers[session.node] = PeerStatus(session)
+      if session.isSuspect { suspects.append(session.node) }
+    }
+    return Context(
+      now: now,
+      members: settingsIndex.members,
+      peers: peers,
+      timing: timing,
+      formerLeaseEnds: schedule.intervals.former?.until,
+      reachSince: links.reach.since,
+      isCutOff: links.reach.isCutOff,
+      ownInterfaces: links.reach.interfaces,
+      fadingInterfaces: links.fadingInterfaces,
+      startupDelay: settings.startupDelay,
+      roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
+      speakingTime: speakingTime,
+      pacing: settingsIndex.pacing,
+      leaseEnds: lease.ends ?? now,
+      isGated: settings.isGated,
+      kernelTimeout: timing.kernelTimeout(forAddresses: settingsIndex.addressCount),
+      isLeaving: isLeaving,
+      isInMaintenance: maintenance.isOn,
+      holdDownUntil: health.holdDownUntil,
+      // Reconcile the peers' address assignments before any takeover.
+      catchUpUntil: reconciliation.reviewAt.map { max($0, health.catchUpUntil ?? $0) } ?? health.catchUpUntil,
+      contactUntil: sessions.compactMap(\.contactUntil).max(),
+      quorum: quorum,
+      pingsVIP: settings.pingsVIP && settings.isGated,
+      suspects: suspects,
+      isHurried: shutdown.isHurried,
+      hardwareAddresses: links.hardwareAddresses,
+      routedFamilies: links.routedFamilies,
+      silentFamilies: links.silentFamilies,
+      sessionCount: links.sessionCount,
+      prependDelay: settings.bgp?.prependDelay,
+      probedGroups: probedGroups,
+      host: host,
+      hooks: hooks.window,
+      isDrilled: health.isDrilled(at: now)
+    )
+  }
+
+  /// Changes one group's facts and lets it conclude; a group that is not configured any more is ignored.
+  mutating func update(
+    _ id: WireID,
+    _ turn: inout Turn,
+    _ change: (inout Group, Context, inout Outbox) -> Void
+  ) {
+    if let index = index(of: id) { update([index], &turn, change) }
+  }
+
+  /// Changes the facts of several groups and lets each conclude. Of thousands most do so in later turns, so that
+  /// heartbeats are sent and read in between.
+  mutating func update(
+    _ indices: some Sequence<Int>,
+    _ turn: inout Turn,
+    _ change: (inout Group, Context, inout Outbox) -> Void = { _, _, _ in }
+  ) {
+    let context = context(at: turn.now)
+    for (count, index) in indices.enumerated() {
+      change(&groups[index], context, &turn.outbox)
+      if count < Pacer.mostAtOnce {
+        groups[index].evaluate(context, &turn.outbox)
+      } else {
+        groups[index].waitForTurn(context)
+      }
+      recount(index, &turn)
+      if groups[index].probes.reprieves.awaitsHooks { hooks.waiting.insert(groups[index].id) }
+      if turn.outbox.isDirty {
+        turn.changed.append(index)
+        schedule.isOutdated = true
+      }
+      turn.outbox.isDirty = false
+    }
+  }
+
+  mutating func updateAll(
+    _ turn: inout Turn,
+    _ change: (inout Group, Context, inout Outbox) -> Void = { _, _, _ in }
+  ) {
+    update(groups.indices, &turn, change)
+  }
+
+  /// Must be called after every change to a group.
+  mutating func recount(_ index: Int, _ turn: inout Turn) {
+    counters.update(index, &groups[index])
+    turn.hasRecounted = true
+  }
+
+  /// Whether the votes that are counted are those that the groups have. The simulation asks.
+  package var isTallyRight: Bool {
+    groups.indices.allSatisfy { counters.tally[$0] == groups[$0].entry(on: settings.here) }
+  }
+}
