@@ -59,7 +59,7 @@ extension Ineligibility {
     case .notParticipating, .leaving, .maintenance, .awaitsOperator: .people
     case .probePending, .probeFailing, .addressFailure, .holdDown, .promotionRefused, .superseded: .software
     case .ownAddressLost, .vrrpUnavailable, .unreachable, .linkDown, .linkFading: .environment
-    case .addressBarred, .heldElsewhere: .unknown
+    case .addressFault, .heldElsewhere: .unknown
     }
   }
 }

@@ -63,8 +63,8 @@ extension ByteWriter {
       if record.awaitsCloud { writer.writeBlock(BlockType.awaitsCloud.rawValue) { _ in } }
       if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
       if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
-      if let manual = record.manual { writer.writeBlock(BlockType.manualLists.rawValue) { $0.write(manual) } }
-      if let sessions = record.sessions { writer.writeBlock(BlockType.sessions.rawValue) { $0.write(sessions) } }
+      if let manual = record.handoverOnly { writer.writeBlock(BlockType.manualLists.rawValue) { $0.write(manual) } }
+      if let sessions = record.bgpSessions { writer.writeBlock(BlockType.sessions.rawValue) { $0.write(sessions) } }
       if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
       writer.writeHealth(of: record)
       writer.writeIncumbency(of: record)
@@ -213,7 +213,7 @@ extension ByteReader {
     case .unrouted: return readUnrouted(into: &record)
     case .sessions: return readSessions(into: &record)
     case .manual: record.awaitsOperator = true
-    case .manualLists: return readManual(into: &record)
+    case .manualLists: return readHandoverOnly(into: &record)
     case .lastMaster: record.namesLastMaster = true
     case .displaced:
       guard let node = read(UInt32.self), let flags = read(UInt8.self) else { return false }

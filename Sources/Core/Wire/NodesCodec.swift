@@ -12,7 +12,9 @@ extension ByteWriter {
 
 extension ByteReader {
   mutating func readNodes() -> [WireID]? {
-    guard let count = read(UInt8.self), count <= ManualRecord.mostNodes, remaining >= 4 * Int(count) else { return nil }
+    guard let count = read(UInt8.self), count <= HandoverOnlyRecord.mostNodes, remaining >= 4 * Int(count) else {
+      return nil
+    }
     return (0..<count).compactMap { _ in read(UInt32.self).map(WireID.init(rawValue:)) }
   }
 }

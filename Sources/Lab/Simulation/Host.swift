@@ -177,7 +177,7 @@ final class Host {
   var longestInterval: Duration?
   var voters: Set<String>?
   var roles: [WireID: RoleMemory] = [:]
-  var manual: [WireID: ManualRecord] = [:]
+  var manual: [WireID: HandoverOnlyRecord] = [:]
 
   /// Until when a flood keeps the socket's buffer full.
   var floodEnds: Int64 = .min / 2

@@ -120,7 +120,7 @@ package func text(of event: Event) -> String {
   case .termRefused(let group, let node, let term): "\(group): refuses term \(term) of \(node)"
   case .addressRepaired(let group, let address): "\(group): puts \(address) back"
   case .addressClaimed(let group, let claim, _): "\(group): \(claim.owner) has \(claim.address), too"
-  case .addressBarred(let group, let address, let bar):
+  case .addressFault(let group, let address, let bar):
     "\(group): \(address) \(bar.map(String.init(describing:)) ?? "can be here again")"
   case .addressesFailed(let group, let cause): "\(group): \(cause)"
   case .promotionRefused(let group, let cause): "\(group): before-promote refused: \(cause)"

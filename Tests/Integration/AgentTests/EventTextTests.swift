@@ -15,7 +15,7 @@ import Testing
     let missing = MissingAddresses(named: AddressSpans(of: [address]))
     let cases: [(Event, String)] = [
       (.addressRepaired(group: "web", vip), "another program removed 10.0.0.5/24"),
-      (.addressBarred(group: "web", vip, .port(of: "br-ex")), "is a port of br-ex"),
+      (.addressFault(group: "web", vip, .port(of: "br-ex")), "is a port of br-ex"),
       (.configurationsDisagree(disagreement, node: "b"), "b has 10.0.0.5 in a differently named group"),
       (.addressesDropped(group: "web", missing, node: "b"), "VIPs are lost in the move to b"),
       (.heartbeatsBlocked(group: "web", node: "b"), "heartbeats from b are blocked"),

@@ -41,7 +41,7 @@ private let events: [Event] = [
   .vipUnanswered(group: "web", node: "beta", for: .seconds(2)),
   .termRefused(group: "web", node: "beta", term: .max),
   .addressClaimed(group: "web", AddressConflict(address: address, owner: "02:00:00:00:00:01"), yields: true),
-  .addressBarred(group: "web", virtual, .ownAddress),
+  .addressFault(group: "web", virtual, .ownAddress),
   .promotionRefused(group: "web", cause: "status 1"),
   .peerDead(node: "beta", silence: .seconds(1), challenges: 5),
   .nearMiss(node: "beta", CloseCall(silence: .milliseconds(175), detectionTime: .milliseconds(181))),

@@ -74,12 +74,12 @@ private func event(after event: Event) -> Event? {
   case .addressClaimed: .promotionRefused(group: "web", cause: "status 1")
   case .promotionRefused: .addressesFailed(group: "web", "add 192.0.2.10/24 on eth0: EPERM")
   case .addressesFailed:
-    .addressBarred(
+    .addressFault(
       group: "web",
       virtual,
       .ownAddress
     )
-  case .addressBarred: .peerAlive(node: "beta")
+  case .addressFault: .peerAlive(node: "beta")
   case .peerAlive: .peerRestarted(node: "beta")
   case .peerRestarted: .peerDead(node: "beta", silence: .seconds(1), challenges: 5)
   case .peerDead: .nearMiss(node: "beta", CloseCall(silence: .milliseconds(175), detectionTime: .milliseconds(181)))
@@ -112,7 +112,7 @@ private let otherLevels: [Event] = [
   .probeChanged(group: "web", probe: "http", of: nil, isPassing: false, detail: "timeout"),
   .probeSeen(group: "web", probe: "http", by: "beta", verdict: .timeout),
   .linkChanged(interface: "eth0", isUp: false),
-  .addressBarred(group: "web", virtual, nil),
+  .addressFault(group: "web", virtual, nil),
   .arbiterDisputed(nil),
   .rideThrough(group: "web", node: "beta", .returned(after: .seconds(1))),
   .rideThrough(group: "web", node: "beta", .returned(after: nil)),

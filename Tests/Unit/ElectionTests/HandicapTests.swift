@@ -39,7 +39,7 @@ private func provider(_ stage: ProviderStage) -> Input { .host(.providerStage(gr
     let refusal = Handicap.provider.refusal(toMove: cluster[0].group.settings.name, to: "b")
     #expect(cluster.handover(on: host, to: "b") == .refused(refusal))
     #expect(cluster.masters == [0])
-    #expect(cluster.after(.forcedHandover(request: 2, group: SmallCluster.group, to: "b"), on: host) == [1])
+    #expect(cluster.after(.handover(request: 2, group: SmallCluster.group, to: "b", isForced: true), on: host) == [1])
   }
 
   @Test(arguments: [0, 1]) func `maintenance waits until both providers work, or neither`(host: Int) throws {

@@ -27,7 +27,9 @@ extension SmallCluster {
   /// Starts another agent, which remembers its term and the list in force.
   fileprivate mutating func restart(_ host: Int, listing nodes: Set<String>? = nil, isOld: Bool = false) {
     var memory = Node.Memory(terms: [Self.group: self[host].group.terms.current])
-    for case .keepManual(let group, let record) in self[host].effects where !isOld { memory.manual[group] = record }
+    for case .keepHandoverOnly(let group, let record) in self[host].effects where !isOld {
+      memory.handoverOnly[group] = record
+    }
     var settings = self[host].node.settings
     if let nodes { settings.groups[0].handoverOnly = nodes }
     self[host] = Host(node: Node(settings: settings, bootID: self[host].node.bootID + 99, memory: memory, at: now))
@@ -69,7 +71,7 @@ struct ManualListTests {
     var cluster: SmallCluster = try .moved()
     cluster.restart(0, isOld: isOld)
     cluster.tell(1, .maintenance(on: true, until: nil))
-    let status = try #require(cluster.status(of: 1)?.manual)
+    let status = try #require(cluster.status(of: 1)?.handoverOnly)
     #expect(cluster.masters == [1] && status.nodes == ["a"])
     #expect(status.differing == (isOld ? ["c"] : ["a", "c"]))
     #expect(status.unaware == (isOld ? ["a"] : []))
@@ -117,9 +119,9 @@ struct ManualListTests {
     #expect(cluster.handover(on: 1) == .done(master: "b"))
     cluster.reload(1, listing: ["a"])
     cluster.lose(1)
-    #expect(cluster.masters == [2] && cluster.status(of: 0)?.manual?.nodes == ["a"])
+    #expect(cluster.masters == [2] && cluster.status(of: 0)?.handoverOnly?.nodes == ["a"])
     cluster.restart(1, listing: ["b", "c"])
-    #expect(cluster.status(of: 0)?.manual?.nodes == ["b", "c"])
+    #expect(cluster.status(of: 0)?.handoverOnly?.nodes == ["b", "c"])
   }
 
   @Test func `under a master of an earlier release each node follows its file`() throws {

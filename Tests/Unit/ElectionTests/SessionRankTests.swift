@@ -19,7 +19,7 @@ extension SmallCluster {
   }
 
   fileprivate mutating func setSessions(_ host: Int, _ up: Int, silent: Int = 0, isRenewing: Bool = false) {
-    let count = SessionCount(established: up, down: 2 - up, silent: silent, isRenewing: isRenewing)
+    let count = BGPSessionCount(established: up, down: 2 - up, silent: silent, isRenewing: isRenewing)
     tell(host, .bgpSessions(up > 0 ? [.v4] : [], count: count))
   }
 

@@ -133,7 +133,10 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
 
 @Test func `the lists of manual nodes are a block of their own`() throws {
   var record = plainRecord()
-  record.manual = ManualRecord(list: ManualList(term: 7, revision: 2, nodes: [WireID(rawValue: 9)]), file: [])
+  record.handoverOnly = HandoverOnlyRecord(
+    list: HandoverOnlyList(term: 7, revision: 2, nodes: [WireID(rawValue: 9)]),
+    file: []
+  )
   let stamp: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 2]
   let bytes: [UInt8] = block(1, plain + block(53, stamp + [1, 0, 0, 0, 9, 0]))
   #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
@@ -147,7 +150,7 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
 @Test(arguments: [true, false])
 func `the count of sessions is a block of its own`(isRanked: Bool) throws {
   var record = plainRecord()
-  record.sessions = SessionRecord(established: 3, missing: 4, isRanked: isRanked, isPinned: !isRanked)
+  record.bgpSessions = BGPSessionRecord(established: 3, missing: 4, isRanked: isRanked, isPinned: !isRanked)
   let bytes: [UInt8] = block(1, plain + block(55, [3, 4, isRanked ? 1 : 2]))
   #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)

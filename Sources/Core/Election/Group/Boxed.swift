@@ -3,7 +3,7 @@
 
 /// A large value that is replaced as a whole, of which all copies share one.
 @propertyWrapper
-package struct Shared<Value: Hashable & Codable & Sendable>: Hashable, Codable, Sendable {
+package struct Boxed<Value: Hashable & Codable & Sendable>: Hashable, Codable, Sendable {
   private final class Box: Sendable {
     let value: Value
 
@@ -19,7 +19,7 @@ package struct Shared<Value: Hashable & Codable & Sendable>: Hashable, Codable, 
     set { box = Box(newValue) }
   }
 
-  package static func == (a: Shared, b: Shared) -> Bool { a.box === b.box || a.box.value == b.box.value }
+  package static func == (a: Boxed, b: Boxed) -> Bool { a.box === b.box || a.box.value == b.box.value }
 
   package func hash(into hasher: inout Hasher) { hasher.combine(box.value) }
 

@@ -17,7 +17,7 @@ extension Group {
       peers.request.takesAnyReport = false
       // The last master decides which nodes are `handover-only`, and whether such a node is a candidate.
       reviewHandoverOnly(context, &outbox)
-      reviewSessions(context, &outbox)
+      reviewBGPSessions(context, &outbox)
       noteCandidacy(context, &outbox)
       // A drain that must end gives no more right to take the group back.
       reviewDelivery(context, &outbox)
@@ -109,7 +109,7 @@ extension Group {
       defer { election = .vrrp(vrrp) }
       if vrrp.awaitsRouters(since: since, settings, peers, context, &alarms) { return false }
     }
-    let addressTimeout: Duration? = SessionWatch.addressTimeout(after: reason, context)
+    let addressTimeout: Duration? = BGPSessionWatch.addressTimeout(after: reason, context)
     let until: Instant = max(until, context.listeningEnds(since: since, addressTimeout: addressTimeout))
     let others = peers.members(of: settings, context)
     let allHeard = others.allSatisfy { context.peers[$0].isAlive && peers[$0].record != nil }
@@ -188,9 +188,9 @@ extension Group {
     if publicState != .master, !delivery.keepsAddresses { notifyHook(of: publicState, &outbox) }
   }
 
-  private mutating func reviewSessions(_ context: Context, _ outbox: inout Outbox) {
-    guard settings.delivery.bgp != nil, election.hasOneMaster else { return delivery.sessions = SessionWatch() }
-    delivery.sessions.review(servable, isMaster: isMaster, peers, context, &outbox)
+  private mutating func reviewBGPSessions(_ context: Context, _ outbox: inout Outbox) {
+    guard settings.delivery.bgp != nil, election.hasOneMaster else { return delivery.bgpSessions = BGPSessionWatch() }
+    delivery.bgpSessions.review(servable, isMaster: isMaster, peers, context, &outbox)
   }
 
   private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {

@@ -47,7 +47,7 @@ extension Group {
     else { return nil }
     // The `backup` hook may be about to restart the service.
     let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since
-    return provenAt(context).map { max($0, afterHook, delivery.sessions.provenAt(after: reason, settings) ?? $0) }
+    return provenAt(context).map { max($0, afterHook, delivery.bgpSessions.provenAt(after: reason, settings) ?? $0) }
   }
 
   // MARK: A manual handover lasts

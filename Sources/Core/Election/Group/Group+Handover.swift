@@ -194,7 +194,7 @@ extension Group {
     let excess: Int = lacking(node) - lacking(master ?? context.here)
     // Writes belong on the primary, even if some routers do not reach it.
     guard excess == 0, !settings.followsPrimary else { return excess > 0 }
-    return reachability(of: node, context).sessions?.isBehind(reachability(of: master, context).sessions) == true
+    return reachability(of: node, context).bgpSessions?.isBehind(reachability(of: master, context).bgpSessions) == true
   }
 
   /// Asks a node whether it can take over, unless many other groups move first. Whether it did.

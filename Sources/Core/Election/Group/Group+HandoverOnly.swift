@@ -7,30 +7,30 @@ import Settings
 
 extension Group {
   /// Whether a node gets the group only by a manual handover.
-  func isManual(_ node: Int, _ context: Context) -> Bool { handovers.policy.lists(node, settings, context) }
+  func isHandoverOnly(_ node: Int, _ context: Context) -> Bool { handovers.policy.lists(node, settings, context) }
 
   func awaitsOperator(_ context: Context) -> Bool {
-    isManual(context.here, context) && !isMaster && !handovers.manual.mayResume(terms, peers, context)
-      && !ManualMoves.isAsked(handovers, terms, peers, context)
+    isHandoverOnly(context.here, context) && !isMaster && !handovers.moves.mayResume(terms, peers, context)
+      && !HandoverOnlyMoves.isAsked(handovers, terms, peers, context)
       && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
   }
 
   /// Brings the list up to date, and applies it to the reports of peers that cannot do so themselves.
   /// Docs/Design/Election.md#differing-lists
   mutating func reviewHandoverOnly(_ context: Context, _ outbox: inout Outbox) {
-    guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasManualRecord else { return }
-    let new: ManualRecord? = listInForce(context)
+    guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasHandoverOnlyRecord else { return }
+    let new: HandoverOnlyRecord? = listInForce(context)
     handovers.policy.adopt(new, in: id, &outbox)
-    handovers.manual.observeMaster(isHere: isMaster, terms, peers, context)
+    handovers.moves.observeMaster(isHere: isMaster, terms, peers, context)
     for node in peers.indices {
       let isOverruled: Bool = new?.list.nodes.contains(context.ids[node]) == true && overrules(node, context)
       peers[node].setOverruled(isOverruled)
     }
   }
 
-  private func listInForce(_ context: Context) -> ManualRecord? {
+  private func listInForce(_ context: Context) -> HandoverOnlyRecord? {
     guard case .native = election else { return nil }
-    let standing: ManualPolicy.Standing =
+    let standing: HandoverOnlyPolicy.Standing =
       isMaster
       ? .master(term: terms.current) : .follower(isVacant: publicState != .initial && evidenceOfMaster(context) == nil)
     return handovers.policy.next(as: standing, settings, peers, context)
@@ -38,7 +38,8 @@ extension Group {
 
   /// Takes the list that etcd has kept, for a candidate that no peer has told of a move.
   mutating func hear(listOfArbiter text: String) {
-    guard !isMaster, let own = handovers.policy.record(settings), let list = ManualList(text: text), list > own.list,
+    guard !isMaster, let own = handovers.policy.record(settings), let list = HandoverOnlyList(text: text),
+      list > own.list,
       terms.isInReach(list.term)
     else { return }
     terms.hear(list.term, ofMaster: true)
@@ -48,7 +49,7 @@ extension Group {
   /// Whether a listed peer gets neither offers nor votes although it reports being eligible.
   private func overrules(_ node: Int, _ context: Context) -> Bool {
     // Without a quorum nothing stops its takeover, and a backup that ignored it would become a second master.
-    guard ManualPolicy.isUnaware(peers[node]), isMaster || needsMajority, peers[node].record?.drain == nil else {
+    guard HandoverOnlyPolicy.isUnaware(peers[node]), isMaster || needsMajority, peers[node].record?.drain == nil else {
       return false
     }
     let peer: WireID = context.ids[node]
@@ -60,11 +61,11 @@ extension Group {
   }
 
   mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
-    guard handovers.policy.isActive || handovers.manual.pending != nil else { return }
+    guard handovers.policy.isActive || handovers.moves.pending != nil else { return }
     var move: PendingMove?
     if handovers.policy.isActive, publicState != .initial {
       move = PendingMove(records(context), isVacant: evidenceOfMaster(context) == nil, settings, context)
     }
-    handovers.manual.note(move, of: settings.name, context, &alarms, &outbox)
+    handovers.moves.note(move, of: settings.name, context, &alarms, &outbox)
   }
 }

@@ -99,7 +99,7 @@ extension Group {
       // Better served from here than not at all: without a successor the addresses stay.
       guard let successor = equalSuccessor(context) else { return false }
       return offer(to: successor, cause: .maintenance, context, &outbox)
-    case .ownAddressLost?, .unreachable?, .linkDown?, .linkFading?, .addressBarred?, .addressFailure?, .holdDown?,
+    case .ownAddressLost?, .unreachable?, .linkDown?, .linkFading?, .addressFault?, .addressFailure?, .holdDown?,
       .promotionRefused?,
       .vrrpUnavailable?, .awaitsOperator?, .superseded?, nil:
       return considerLaterPrimary(context, &outbox) || considerRequests(context, &outbox)
@@ -174,7 +174,7 @@ extension Group {
     let own = ownRank(context)
     // Of two that claim to be primary, the other one is likely a former primary that has come back.
     let ignoresRanks: Bool =
-      delivery.sessions.awaitsSession(context, &alarms) || settings.followsPrimary
+      delivery.bgpSessions.awaitsSession(context, &alarms) || settings.followsPrimary
       || delivery.rideThrough.isProvisional
     for node in peers.indices where context.peers[node].isAlive {
       // A request from an earlier term is settled, even if its end was not heard.
@@ -238,9 +238,9 @@ extension Group {
   /// Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
   private mutating func considerBetterSuccessor(than own: Rank, _ context: Context, _ outbox: inout Outbox) -> Bool {
     let isLowered: Bool = own.priority < settings.priorities[context.here] ?? 0
-    guard own.lacking > 0 || own.missingSessions > 0 || isLowered else { return false }
+    guard own.lacking > 0 || own.missingBGPSessions > 0 || isLowered else { return false }
     if let successor = equalSuccessor(context), let rank = peers.eligibleRank(of: successor, context), rank > own {
-      if rank.lacking < own.lacking || delivery.sessions.givesWay(to: peers[successor].record, context, &alarms) {
+      if rank.lacking < own.lacking || delivery.bgpSessions.givesWay(to: peers[successor].record, context, &alarms) {
         return offer(to: successor, cause: isBetterRouted(successor, context) ? .unrouted : .coverage, context, &outbox)
       }
       return isLowered && rank.outranks(master: own) && isHealthier(successor, context)
@@ -250,7 +250,7 @@ extension Group {
     // Only a failing probe is worth the VIPs that a successor's configuration lacks, or its handicap.
     guard isLowered, let successor = peers.bestSuccessor(context),
       let rank = peers.eligibleRank(of: successor, context),
-      rank.lacking <= own.lacking, rank.missingSessions <= own.missingSessions,
+      rank.lacking <= own.lacking, rank.missingBGPSessions <= own.missingBGPSessions,
       (rank.priority, rank.address) > (own.priority, own.address), isHealthier(successor, context),
       isRechecked(successor, context, &outbox)
     else { return false }

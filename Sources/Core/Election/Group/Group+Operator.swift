@@ -61,7 +61,7 @@ extension Group {
 
   /// The successor when the operator names none.
   private func defaultSuccessor(_ context: Context) -> Int? {
-    equalSuccessor(context) ?? peers.bestManualSuccessor(context) ?? peers.bestSuccessor(context)
+    equalSuccessor(context) ?? peers.bestHandoverOnlySuccessor(context) ?? peers.bestSuccessor(context)
   }
 
   /// Why no handover can be begun just now.
@@ -112,21 +112,21 @@ extension Group {
   private func refusalWithoutMaster(of target: Int, _ context: Context) -> String? {
     let name: String = settings.name
     if let refusal = refusalOfFormerPrimary(target, context) { return refusal }
-    guard isManual(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
-      guard let waiting = peers.bestManualSuccessor(context).map({ context.names[$0] }) else {
+    guard isHandoverOnly(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
+      guard let waiting = peers.bestHandoverOnlySuccessor(context).map({ context.names[$0] }) else {
         return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
       }
       return "no live node is master of \(name); `baton handover \(name) --to \(waiting)` lets \(waiting) take over"
     }
     if let obstacle = obstacle(to: target, context) { return obstacle }
-    if let refusal = refusalForSessions(of: target, context) { return refusal }
+    if let refusal = refusalForBGPSessions(of: target, context) { return refusal }
     // Voters know better than their last reports: a witness notices a death late.
     if needsMajority, isElectable(context) { return nil }
     return evidenceOfMaster(context).map { "\(context.names[target]) cannot take \(name) over: \($0)" }
   }
 
   /// Without a master, the target is compared with the other nodes that could take the group.
-  private func refusalForSessions(of target: Int, _ context: Context) -> String? {
+  private func refusalForBGPSessions(of target: Int, _ context: Context) -> String? {
     let routed: Reachability = reachability(of: target, context)
     let better: Int? = peers.indices.first {
       routed.isBehind(reachability(of: $0, context)) && isLessAble(target, than: $0, context)
@@ -206,7 +206,7 @@ extension Group {
           self.loss(on: request.target, inPlaceOf: $0, isForced: true, context)
         }
         let evidence: String? =
-          isManual(request.target, context) && !isMaster && peers.incumbent(context) == nil
+          isHandoverOnly(request.target, context) && !isMaster && peers.incumbent(context) == nil
           ? evidenceOfMaster(context) : nil
         let timeout: String = "\(target) did not take \(settings.name) over within \(time)"
         handovers.answer(.refused(loss ?? evidence.map { "\(timeout): \($0)" } ?? timeout), &outbox)

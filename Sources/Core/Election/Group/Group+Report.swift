@@ -27,9 +27,9 @@ extension Group {
     let routed: Reachability = reachability(context)
     record.lacking = UInt16(clamping: addresses.availability.lacking + routed.unrouted)
     record.unrouted = UInt16(clamping: routed.unrouted)
-    if election.hasOneMaster { record.sessions = routed.sessions }
+    if election.hasOneMaster { record.bgpSessions = routed.bgpSessions }
     record.awaitsOperator = ineligibility == .awaitsOperator
-    record.manual = handovers.policy.record(settings)
+    record.handoverOnly = handovers.policy.record(settings)
     record.isAnycast = !election.hasOneMaster
     if record.isAnycast, !context.isInMaintenance, case .keptThough = reason { record.reason = reason.code }
     record.votes = settings.safety == .quorum
@@ -61,8 +61,8 @@ extension Group {
       record.hearsMaster = peers.hasMaster(besides: node, context)
       record.findings = probes.findings(of: node, context)
       record.rechecked = probes.recheck.answer(to: context.ids[node])
-      if isManual(node, context), peers[node].record?.state != .master {
-        record.namesLastMaster = handovers.manual.wasLastMaster(node, terms, context)
+      if isHandoverOnly(node, context), peers[node].record?.state != .master {
+        record.namesLastMaster = handovers.moves.wasLastMaster(node, terms, context)
       }
     }
     return record
@@ -121,8 +121,8 @@ extension Group {
       forwardsTo: delivery.forwardsTo,
       announced: delivery.announced,
       awaitsPrepending: delivery.awaitsPrepending,
-      pendingMove: handovers.manual.pending,
-      manual: handovers.policy.status(settings, peers, context),
+      pendingMove: handovers.moves.pending,
+      handoverOnly: handovers.policy.status(settings, peers, context),
       primaries: primary.isActive ? primary.conflict : nil,
       health: health,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },

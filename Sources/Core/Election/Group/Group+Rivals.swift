@@ -98,7 +98,7 @@ extension Group {
       return prevails ? nil : .yieldedToPrimary(node: name)
     }
     let isDisplaced: Bool = peers[rival].record?.displaced?.node == context.ids[context.here]
-    switch delivery.sessions.verdict(against: peers[rival].record, context, &alarms) {
+    switch delivery.bgpSessions.verdict(against: peers[rival].record, context, &alarms) {
     case .stays?: return nil
     case .yields?: return isDisplaced ? .yieldedToSuccessor(node: name) : .yieldedToRouted(node: name)
     case nil: break
@@ -155,7 +155,7 @@ extension Group {
   func serviceBegan(towards node: Int?, _ context: Context) -> Instant? {
     guard settings.keepsMaster, case .master(let mastership) = state else { return nil }
     if let node, context.peers[node].isAlive, peers[node].record?.state == .master, !isPreferred(node, context),
-      !hasServedLonger(node, context), !delivery.sessions.awaitsPin(of: peers[node].record, context)
+      !hasServedLonger(node, context), !delivery.bgpSessions.awaitsPin(of: peers[node].record, context)
     {
       return nil
     }

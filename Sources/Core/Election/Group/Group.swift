@@ -14,7 +14,7 @@ import Settings
 /// The state machine of one group on one node.
 package struct Group: Hashable, Codable, Sendable {
   package internal(set) var id: WireID
-  @Shared package internal(set) var settings: GroupSettings
+  @Boxed package internal(set) var settings: GroupSettings
   /// Where the group stands, why, and since when.
   package internal(set) var state: State
   package internal(set) var reason: Reason = .started
@@ -38,7 +38,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {
     id = WireID(name: settings.name)
-    _settings = Shared(wrappedValue: settings)
+    _settings = Boxed(wrappedValue: settings)
     terms = Terms(kept: term)
     probes = GroupProbes(settings, peers: peers)
     primary = PrimaryWatch(settings)
@@ -54,7 +54,7 @@ package struct Group: Hashable, Codable, Sendable {
     handovers.lasting = memory.handover
     (resumption.isChosen, resumption.stored) = (memory.handover != nil, memory.incumbency)
     if let role = memory.role { primary.remember(role) }
-    if let manual = memory.manual { handovers.policy.remember(manual, terms) }
+    if let handoverOnly = memory.handoverOnly { handovers.policy.remember(handoverOnly, terms) }
     guard memory.wasKilled else { return }
     delivery.rideThrough.noteRestart(settings)
     resumption.noteKill(ofLastMaster: wasLastMaster)
@@ -146,7 +146,7 @@ package struct Group: Hashable, Codable, Sendable {
     if settings.priorities[context.here] == nil { return .notParticipating }
     if context.isCutOff, settings.priorities.count(where: { $0 != nil }) > 1 { return .ownAddressLost }
     if let shortage = addresses.availability.shortage(settings, context) { return shortage }
-    if election.hasOneMaster, let lost = SessionWatch.lostLink(settings, context) {
+    if election.hasOneMaster, let lost = BGPSessionWatch.lostLink(settings, context) {
       return .unreachable(interface: lost)
     }
     if let fault = election.fault { return .vrrpUnavailable(fault) }
@@ -200,7 +200,7 @@ package struct Group: Hashable, Codable, Sendable {
     if let node, node != context.here { return peers[node].record?.reachability ?? Reachability() }
     guard settings.delivery.bgp != nil else { return Reachability() }
     let own: [VirtualAddress] = settings.priorities[context.here] == nil ? [] : servable
-    return delivery.sessions.reachability(of: own, isSuccessor: !isMaster && election.hasOneMaster, context)
+    return delivery.bgpSessions.reachability(of: own, isSuccessor: !isMaster && election.hasOneMaster, context)
   }
 
   /// How many of the addresses clients could not reach here.
@@ -224,7 +224,7 @@ package struct Group: Hashable, Codable, Sendable {
   package func ownRank(_ context: Context) -> Rank {
     Rank(
       lacking: lacking(context),
-      missingSessions: reachability(context).sessions?.deficit ?? 0,
+      missingBGPSessions: reachability(context).bgpSessions?.deficit ?? 0,
       priority: effectivePriority(context),
       address: context.addresses[context.here]
     )

@@ -49,7 +49,7 @@ package struct GroupStatus: Sendable {
   /// The move that waits for the operator; nil when none does.
   package let pendingMove: PendingMove?
   /// Nil unless a master's `handover-only` list is in force.
-  package let manual: ManualStatus?
+  package let handoverOnly: HandoverOnlyStatus?
   /// Whose databases are primary; nil unless the group follows one.
   package let primaries: PrimaryConflict?
   package let health: GroupHealth

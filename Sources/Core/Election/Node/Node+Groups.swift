@@ -42,7 +42,7 @@ extension Node {
       hardwareAddresses: links.hardwareAddresses,
       routedFamilies: links.routedFamilies,
       silentFamilies: links.silentFamilies,
-      sessionCount: links.sessionCount,
+      bgpSessionCount: links.bgpSessionCount,
       prependDelay: settings.bgp?.prependDelay,
       probedGroups: probedGroups,
       host: host,

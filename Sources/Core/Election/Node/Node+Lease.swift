@@ -111,12 +111,12 @@ extension Node {
   /// speaks of the guardian's deed and not of the agent's.
   private func obituaries(for turn: Turn) -> [Effect] {
     guard !hasLeft else { return [] }
-    var spoken: Set<Route> = []
+    var spoken: Set<PeerPath> = []
     for case .send(let heartbeat, let peer) in turn.outbox.effects where !heartbeat.groups.isEmpty {
-      spoken.insert(Route(peer: peer, path: heartbeat.path))
+      spoken.insert(PeerPath(peer: peer, path: heartbeat.path))
     }
     return sessions.filter { $0.bootID != nil }.flatMap { session in
-      session.paths.indices.filter { spoken.contains(Route(peer: session.node, path: UInt8($0))) }.map { path in
+      session.paths.indices.filter { spoken.contains(PeerPath(peer: session.node, path: UInt8($0))) }.map { path in
         var heartbeat = blankHeartbeat
         session.stampObituary(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
         return .obituary(heartbeat, to: session.node)
@@ -124,7 +124,7 @@ extension Node {
     }
   }
 
-  private struct Route: Hashable {
+  private struct PeerPath: Hashable {
     let peer: Int
     let path: UInt8
   }

@@ -34,14 +34,16 @@ extension Node {
   }
 
   /// Records this host's BGP sessions.
-  mutating func setSessions(
+  mutating func setBGPSessions(
     _ families: Set<IPAddress.Family>,
     silent: Set<IPAddress.Family>,
-    _ count: SessionCount,
+    _ count: BGPSessionCount,
     _ turn: inout Turn
   ) {
-    guard (families, silent, count) != (links.routedFamilies, links.silentFamilies, links.sessionCount) else { return }
-    (links.routedFamilies, links.silentFamilies, links.sessionCount) = (families, silent, count)
+    guard (families, silent, count) != (links.routedFamilies, links.silentFamilies, links.bgpSessionCount) else {
+      return
+    }
+    (links.routedFamilies, links.silentFamilies, links.bgpSessionCount) = (families, silent, count)
     // Groups that have not started would conclude too early.
     guard schedule.next != nil else { return }
     update(groups.indices.filter { settings.groups[$0].delivery.isRouted }, &turn) { _, _, outbox in

@@ -5,8 +5,7 @@ import Settings
 
 extension Node {
   /// Hands a group over because an operator asks for it.
-  mutating func hand(_ id: WireID, over target: String?, _ request: UInt64, isForced: Bool = false, _ turn: inout Turn)
-  {
+  mutating func hand(_ id: WireID, over target: String?, _ request: UInt64, isForced: Bool, _ turn: inout Turn) {
     guard index(of: id) != nil else {
       turn.outbox.effects.append(.answer(request: request, .refused("there is no such group")))
       return

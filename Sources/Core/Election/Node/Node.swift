@@ -198,7 +198,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .probe(let id, let name, let node, let result): record(result, ofProbe: name, in: id, on: node, &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
-    case .barred(let addressFaults):
+    case .addressFaults(let addressFaults):
       links.faults.addressFaults = addressFaults
       let changed = groups.indices.filter { groups[$0].setFaults(addressFaults, &turn.outbox) }
       update(changed, &turn)
@@ -218,8 +218,8 @@ package struct Node: Hashable, Codable, Sendable {
     case .neighboursOutdated(let id): update(id, &turn) { group, context, _ in group.announceAnew(context) }
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
     case .sendEmpty(let node): sendEmpty(to: node, &turn)
-    case .handover(let request, let id, let target): hand(id, over: target, request, &turn)
-    case .forcedHandover(let request, let id, let target): hand(id, over: target, request, isForced: true, &turn)
+    case .handover(let request, let id, let target, let isForced):
+      hand(id, over: target, request, isForced: isForced, &turn)
     case .endManualHandover(let id): update(id, &turn) { group, _, outbox in group.setLasting(nil, &outbox) }
     case .drill(let end): health.noteDrill(until: end, at: turn.now)
     case .framesCounted(let count): for index in sessions.indices { sessions[index].traffic.counted(count) }
@@ -235,7 +235,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .leave: leave(isHurried: false, &turn)
     case .leaveNow: leave(isHurried: true, &turn)
     case .hardwareAddresses(let all): links.hardwareAddresses = all
-    case .bgpSessions(let families, let silent, let count): setSessions(families, silent: silent, count, &turn)
+    case .bgpSessions(let families, let silent, let count): setBGPSessions(families, silent: silent, count, &turn)
     case .forwardingChanged(let id, let operation, let failure):
       update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
     case .forwardingLost(let id, let cause):

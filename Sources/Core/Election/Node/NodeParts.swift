@@ -57,7 +57,7 @@ extension Node {
     /// The past of each group's database.
     package var roles: [WireID: RoleMemory] = [:]
     /// Each group's `handover-only` list in force.
-    package var manual: [WireID: ManualRecord] = [:]
+    package var handoverOnly: [WireID: HandoverOnlyRecord] = [:]
 
     package init(
       terms: [WireID: UInt64] = [:],
@@ -74,7 +74,7 @@ extension Node {
         handover: handovers[group],
         incumbency: incumbencies[group],
         role: roles[group],
-        manual: manual[group],
+        handoverOnly: handoverOnly[group],
         wasKilled: wasKilled
       )
     }

@@ -19,13 +19,13 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   /// How many of those only lack a BGP session.
   package var unrouted: UInt16 = 0
   /// Nil without `bgp`, with anycast, and from a release that does not compare sessions.
-  package var sessions: SessionRecord?
+  package var bgpSessions: BGPSessionRecord?
   /// Whether the sender would be eligible if the operator handed it the group.
   package var awaitsOperator: Bool = false
   /// Whether the receiver, which is not master, was the last one. Only said to a node that needs the operator.
   package var namesLastMaster: Bool = false
   /// Nil in a group without `handover-only`, and from a release that follows only its own file.
-  package var manual: ManualRecord?
+  package var handoverOnly: HandoverOnlyRecord?
   /// Whether the sender claims the group: it is about to become master, once a program of its own has been asked
   /// whether it may, or the better nodes have answered that they let it.
   package var isClaiming: Bool

@@ -66,7 +66,7 @@ extension GroupRecord {
     if addressDigest != nil { size += Self.blockSize + 8 }
     if holdsFailback { size += Self.blockSize }
     if unrouted > 0 { size += Self.blockSize + 2 }
-    if sessions != nil { size += Self.blockSize + 3 }
+    if bgpSessions != nil { size += Self.blockSize + 3 }
     if awaitsOperator { size += Self.blockSize }
     if isAnycast { size += Self.blockSize }
     if displaced != nil { size += Self.blockSize + 5 }
@@ -82,7 +82,7 @@ extension GroupRecord {
     if keeping != nil { size += Self.blockSize + 9 }
     if dampedSeconds > 0 { size += Self.blockSize + 2 }
     if role != nil { size += Self.blockSize + RoleRecord.size }
-    if let manual { size += Self.blockSize + manual.encodedSize }
+    if let handoverOnly { size += Self.blockSize + handoverOnly.encodedSize }
     if namesLastMaster { size += Self.blockSize }
     return size
   }

@@ -151,9 +151,9 @@ final class HostSpeaker: HostService {
   }
 
   /// A session that carries no address family is as good as down.
-  private var count: SessionCount {
+  private var count: BGPSessionCount {
     let down: [BGPSessionStatus] = sessions.filter(\.families.isEmpty)
-    return SessionCount(
+    return BGPSessionCount(
       established: sessions.count - down.count,
       down: down.count,
       silent: sessions.count { $0.isSilent && !$0.families.isEmpty },

@@ -75,7 +75,7 @@ final class HostEffects {
     defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {
     // The runner keeps the limit, and the driver answers. `NodeEffects` does the rest, for a witness too.
-    case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepManual, .keepInterval, .keepVoters,
+    case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
       .keepMaintenance, .keepHandover, .keepIncumbency:
       break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)

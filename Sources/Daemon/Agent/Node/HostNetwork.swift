@@ -283,7 +283,7 @@ final class HostNetwork {
     bars = new
     let own = Set(new.filter { $0.value == .ownAddress }.keys)
     if let loss = lease.spare(own, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
-    driver.handle(.barred(new))
+    driver.handle(.addressFaults(new))
     guard !freed.isEmpty else { return }
     // While the interface was a port, neighbours learned the MAC address of its bridge or bond.
     for group in driver.settings.groups where group.virtualAddresses.contains(where: freed.contains) {

@@ -224,10 +224,7 @@ final class NodeDriver: HeartbeatReceiver {
     if let target, !nodes.contains(target) { return answer(.failure(.unknownNode(target, known: nodes))) }
     let number = requests.begin(group: group, status, answer)
     let id = WireID(name: group)
-    handle(
-      isForced
-        ? .forcedHandover(request: number, group: id, to: target) : .handover(request: number, group: id, to: target)
-    )
+    handle(.handover(request: number, group: id, to: target, isForced: isForced))
   }
 
   /// Switches maintenance; the answer comes when every group has settled.

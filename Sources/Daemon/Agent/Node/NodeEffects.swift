@@ -55,7 +55,7 @@ final class NodeEffects: EffectHandler {
     case .keepMasterTerm(let group, let term): services.store.keepMasterTerm(term, of: group)
     case .keepHandover(let group, let handover): services.store.keepHandover(handover, of: group)
     case .keepIncumbency(let group, let incumbency): services.store.keepIncumbency(incumbency, of: group)
-    case .keepManual(let group, let record): services.store.keepManual(record, of: group)
+    case .keepHandoverOnly(let group, let record): services.store.keepHandoverOnly(record, of: group)
     case .keepRole(let group, let memory): services.store.keepRole(memory, of: group)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)

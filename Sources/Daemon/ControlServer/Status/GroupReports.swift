@@ -56,7 +56,7 @@ extension Snapshot {
     if report.isAnycast { report.master = group.state == .master ? settings.node.name : report.servers.first }
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
-    report.handoverOnly = group.manual.map {
+    report.handoverOnly = group.handoverOnly.map {
       HandoverOnlyReport(nodes: $0.nodes, differing: $0.differing, unaware: $0.unaware)
     }
     report.drainMilliseconds = (group.settings.delivery.drainOrOverlap ?? .zero).nanoseconds / 1_000_000

@@ -75,7 +75,7 @@ struct HostAccount {
     }
     report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
     report.unrouted = group.settings.delivery.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
-    if let record = group.records[index], record.priority > 0, let sessions = record.sessions, sessions.isRanked {
+    if let record = group.records[index], record.priority > 0, let sessions = record.bgpSessions, sessions.isRanked {
       (report.establishedSessions, report.missingSessions) = (Int(sessions.established), Int(sessions.missing))
     }
     report.awaitsHandover = group.records[index]?.awaitsOperator

@@ -44,7 +44,7 @@ extension Event {
     case .drainSkipped, .forwardingFailed: .warning
     case .arbiterDisputed(let dispute): dispute == nil ? .info : .warning
     case .linkChanged(_, let isUp, _): isUp ? .info : .warning
-    case .addressBarred(_, _, let bar): bar == nil ? .info : .warning
+    case .addressFault(_, _, let bar): bar == nil ? .info : .warning
     }
   }
 
@@ -54,7 +54,7 @@ extension Event {
     case .transition(let group, _, _, _, _), .handoverBegan(let group, _, _), .handoverFailed(let group, _, _),
       .kept(let group, _), .masterSeen(let group, _, _), .vacant(let group, _), .rivalSeen(let group, _),
       .addressRepaired(let group, _),
-      .addressClaimed(let group, _, _), .addressBarred(let group, _, _), .addressesFailed(let group, _),
+      .addressClaimed(let group, _, _), .addressFault(let group, _, _), .addressesFailed(let group, _),
       .promotionRefused(let group, _), .probeChanged(let group, _, _, _, _),
       .probeSeen(let group, _, _, _), .probeWeighs(let group, _, _), .termRefused(let group, _, _):
       group
@@ -85,7 +85,7 @@ extension Event {
     case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "draining"
     case .masterSeen, .vacant, .rivalSeen: "master"
     case .termRefused: "term"
-    case .addressRepaired, .addressBarred, .addressesFailed: "addresses"
+    case .addressRepaired, .addressFault, .addressesFailed: "addresses"
     case .addressClaimed: "conflict"
     case .heartbeatsBlocked, .vipUnanswered: "blocked"
     case .promotionRefused: "promotion"
@@ -132,7 +132,7 @@ extension Event {
       "\(group): another program removed \(address); restored"
     case .addressClaimed(let group, let claim, let yields):
       "\(group): address conflict: \(claim)" + (yields ? "; releasing the group" : "")
-    case .addressBarred(let group, let address, let bar):
+    case .addressFault(let group, let address, let bar):
       "\(group): \(address) \(bar.map(String.init(describing:)) ?? "is available again")"
     case .addressesFailed(let group, let cause): "\(group): \(cause)"
     case .promotionRefused(let group, let cause): "\(group): hook before-promote refused: \(cause)"
@@ -197,7 +197,7 @@ extension Event {
     case .heartbeatsBlocked(_, let node): ["node": node]
     case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
-    case .addressBarred(_, let address, let bar):
+    case .addressFault(_, let address, let bar):
       ["address": "\(address.address)", "interface": address.interface]
         .merging(bar.map { ["cause": "\($0)"] } ?? [:]) { first, _ in first }
     case .addressesFailed(_, let cause), .promotionRefused(_, let cause): ["cause": cause]

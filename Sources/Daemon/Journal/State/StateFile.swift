@@ -40,7 +40,7 @@ package struct StateFile: Codable, Equatable {
   /// The past of the databases that groups follow, by group name.
   var roles: [String: StoredRole]?
   /// The `handover-only` lists in force, by group name.
-  var handoverOnly: [String: StoredManualList]?
+  var handoverOnly: [String: StoredHandoverOnlyList]?
   /// When each node was last master, by group name.
   var lastServed: [String: LastServed.Entry]?
 

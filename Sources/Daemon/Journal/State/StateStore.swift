@@ -126,9 +126,9 @@ package final class StateStore: Sendable {
   }
 
   /// Keeps a group's `handover-only` list in force.
-  package func keepManual(_ record: ManualRecord?, of group: WireID) {
+  package func keepHandoverOnly(_ record: HandoverOnlyRecord?, of group: WireID) {
     change(at: .afterMoves) { state in
-      let stored: StoredManualList? = record.map { StoredManualList($0) }
+      let stored: StoredHandoverOnlyList? = record.map { StoredHandoverOnlyList($0) }
       guard let name = state.groups[group], stored != state.file.handoverOnly?[name] else { return false }
       if state.file.handoverOnly == nil { state.file.handoverOnly = [:] }
       state.file.handoverOnly?[name] = stored
@@ -236,7 +236,7 @@ extension StateFile {
       memory.handovers[WireID(name: group)] = LastingHandover(term: stored.term, priorities: stored.priorities)
     }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
-    for (group, list) in handoverOnly ?? [:] { memory.manual[WireID(name: group)] = list.record }
+    for (group, list) in handoverOnly ?? [:] { memory.handoverOnly[WireID(name: group)] = list.record }
     return memory
   }
 

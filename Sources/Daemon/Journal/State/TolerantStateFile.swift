@@ -41,7 +41,7 @@ struct TolerantStateFile: Decodable {
     let roles = take([String: Tolerant<StoredRole>].self, .roles, from: fields)
     file.roles = roles?.compactMapValues(\.value)
     if file.roles?.count != roles?.count { damaged.append(Field.roles.rawValue) }
-    let lists = take([String: Tolerant<StoredManualList>].self, .handoverOnly, from: fields)
+    let lists = take([String: Tolerant<StoredHandoverOnlyList>].self, .handoverOnly, from: fields)
     file.handoverOnly = lists?.compactMapValues(\.value).filter { $0.value.record != nil }
     if file.handoverOnly?.count != lists?.count { damaged.append(Field.handoverOnly.rawValue) }
     file.lastServed = take([String: LastServed.Entry].self, .lastServed, from: fields)

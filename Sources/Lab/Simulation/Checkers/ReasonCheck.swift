@@ -215,7 +215,7 @@ final class ReasonCheck {
       return service.state == .well && service.seen.isEmpty ? "the service is well, and has been" : nil
     case .probePending: return world.plan.hasProbes ? nil : "there is no probe"
     case .superseded: return world.plan.followsPrimary ? nil : "the group follows no database"
-    case .notParticipating, .addressBarred, .heldElsewhere, .vrrpUnavailable: return nil
+    case .notParticipating, .addressFault, .heldElsewhere, .vrrpUnavailable: return nil
     case .linkFading, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: return "that does not make a fault"
     }
   }
@@ -232,7 +232,7 @@ final class ReasonCheck {
       guard let service = service(probe, name, host, world) else { return nil }
       return service.state == .ill && service.seen.isEmpty ? "the service is ill, and has been" : nil
     case .leaving: return "who leaves does not come back"
-    case .notParticipating, .ownAddressLost, .unreachable, .linkFading, .addressBarred, .addressFailure, .probePending,
+    case .notParticipating, .ownAddressLost, .unreachable, .linkFading, .addressFault, .addressFailure, .probePending,
       .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       return nil
     }

@@ -37,7 +37,7 @@ extension World {
   func endSpeaker(of host: Int) {
     guard plan.isRouted else { return }
     (routers.speakers[host].routes, routers.speakers[host].leaseEnds) = ([:], .min)
-    routers.speakers[host].count = SessionCount()
+    routers.speakers[host].count = BGPSessionCount()
     look()
   }
 
@@ -45,7 +45,7 @@ extension World {
   func understood(_ heartbeat: Heartbeat, on route: Route) -> Heartbeat {
     guard plan.earlier.contains(route.from) || plan.earlier.contains(route.to) else { return heartbeat }
     var plain: Heartbeat = heartbeat
-    for index in plain.groups.indices { plain.groups[index].sessions = nil }
+    for index in plain.groups.indices { plain.groups[index].bgpSessions = nil }
     return plain
   }
 
@@ -61,7 +61,7 @@ extension World {
       let configured: Int = hosts[host].plan.routers
       let canConnect: Bool = now < speaker.leaseEnds && !hosts[host].isDown(0)
       let up: Int = canConnect ? (0..<configured).count { !speaker.refusing.contains($0) } : 0
-      let count: SessionCount = up > 0 ? .init(established: up, down: configured - up) : .init()
+      let count: BGPSessionCount = up > 0 ? .init(established: up, down: configured - up) : .init()
       if count != speaker.count, let incarnation = hosts[host].agent?.incarnation {
         routers.speakers[host].count = count
         let input: Input = .bgpSessions(up > 0 ? [.v4] : [], count: count)

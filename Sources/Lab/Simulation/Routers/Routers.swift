@@ -19,7 +19,7 @@ struct Routers {
     /// The routers that refuse its session.
     var refusing: Set<Int> = []
     /// What its agent was told last.
-    var count = SessionCount()
+    var count = BGPSessionCount()
     var isEstablished: Bool { count.established > 0 }
     /// What the routers have heard of it, and since when they hear nothing.
     fileprivate var sent: [VirtualAddress: Route] = [:]

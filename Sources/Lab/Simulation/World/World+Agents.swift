@@ -24,7 +24,7 @@ extension World {
       interval: hosts[host].longestInterval,
       voters: hosts[host].voters
     )
-    (memory.roles, memory.manual) = (hosts[host].roles, hosts[host].manual)
+    (memory.roles, memory.handoverOnly) = (hosts[host].roles, hosts[host].manual)
     (memory.masterTerms, memory.handovers) = (hosts[host].masterTerms, hosts[host].handovers)
     memory.incumbencies = hosts[host].incumbencies
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)

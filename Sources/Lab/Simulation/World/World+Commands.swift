@@ -193,10 +193,7 @@ extension World {
     let id = hosts[host].agent?.node.groups.map(\.id).first { Plan.id(of: $0) == first } ?? first
     let name: String? = target.map { Plan.names[$0] }
     give(
-      .input(
-        isForced
-          ? .forcedHandover(request: requests, group: id, to: name) : .handover(request: requests, group: id, to: name)
-      ),
+      .input(.handover(request: requests, group: id, to: name, isForced: isForced)),
       to: host
     )
   }

@@ -118,7 +118,7 @@ extension World {
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
-    case .keepManual, .keepRole, .keepTerm, .keepMasterTerm, .keepHandover, .keepInterval, .keepVoters,
+    case .keepHandoverOnly, .keepRole, .keepTerm, .keepMasterTerm, .keepHandover, .keepInterval, .keepVoters,
       .keepMaintenance, .keepIncumbency:
       store(effect, host)
     case .left: leave(host)
@@ -129,7 +129,7 @@ extension World {
   /// Writes the state file.
   private func store(_ effect: Effect, _ host: Int) {
     switch effect {
-    case .keepManual(let group, let record): hosts[host].manual[group] = record
+    case .keepHandoverOnly(let group, let record): hosts[host].manual[group] = record
     case .keepRole(let group, let memory): hosts[host].roles[group] = memory
     case .keepTerm(let group, let term): hosts[host].terms[group] = term
     case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
@@ -370,7 +370,8 @@ extension Command.EffectKind {
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepManual, .keepMasterTerm, .keepHandover, .retimeGate,
+        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepMasterTerm, .keepHandover,
+        .retimeGate,
         .countFrames, .keepIncumbency:
         .keep
       case .answer: .answer

@@ -6,7 +6,7 @@ extension GroupNodeReport {
   /// How many VIPs clients could not reach on this node.
   fileprivate var unreachable: Int { (lacking ?? 0) + (unrouted ?? 0) }
 
-  /// The election's `SessionRecord.isBehind`.
+  /// The election's `BGPSessionRecord.isBehind`.
   fileprivate func reachesFewerRouters(than other: GroupNodeReport?) -> Bool {
     guard let other, unreachable == other.unreachable, let missingSessions, let establishedSessions else {
       return false

@@ -155,7 +155,7 @@ struct SmallCluster {
         (heartbeat.groups[index].addresses, heartbeat.groups[index].hasStandIns) = (AddressSpans(), false)
       }
       if hosts[host].isOld || hosts[peer].isOld {
-        for index in heartbeat.groups.indices { heartbeat.groups[index].manual = nil }
+        for index in heartbeat.groups.indices { heartbeat.groups[index].handoverOnly = nil }
       }
       inputs.append((peer, .heartbeat(heartbeat)))
     case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _),

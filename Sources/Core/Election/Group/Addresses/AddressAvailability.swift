@@ -31,7 +31,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     for address in own { new[address] = all[address] }
     guard new != addressFaults else { return false }
     for address in own where new[address] != addressFaults[address] {
-      outbox.journal(.addressBarred(group: settings.name, address, new[address]))
+      outbox.journal(.addressFault(group: settings.name, address, new[address]))
     }
     addressFaults = new
     return true
@@ -45,9 +45,9 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     for address in settings.virtualAddresses {
       if isDown(address.interface), !settings.untracked.contains(address) {
         gaps[address] = .linkDown(interface: address.interface)
-      } else if let bar = addressFaults[address], bar.isFatal || settings.delivery.virtualMAC != nil {
+      } else if let fault = addressFaults[address], fault.isFatal || settings.delivery.virtualMAC != nil {
         // The kernel makes no macvlan on a port.
-        gaps[address] = .addressBarred(address, bar)
+        gaps[address] = .addressFault(address, fault)
       }
     }
   }
@@ -59,7 +59,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
   func reasons(_ settings: GroupSettings) -> [Ineligibility] {
     guard lacking > 0 else { return [] }
     return settings.virtualAddresses.compactMap { (address: VirtualAddress) -> Ineligibility? in
-      gaps[address] ?? addressFaults[address].map { .addressBarred(address, $0) }
+      gaps[address] ?? addressFaults[address].map { .addressFault(address, $0) }
     }.uniqued()
   }
 

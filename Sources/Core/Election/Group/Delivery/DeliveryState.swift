@@ -7,7 +7,7 @@ import Settings
 
 struct DeliveryState: Hashable, Codable, Sendable {
   var rideThrough = RideThrough()
-  var sessions = SessionWatch()
+  var bgpSessions = BGPSessionWatch()
   private var announcer = Announcer()
   private var drain: Drain?
   private var drainLoss: RecentDrainLoss?

@@ -61,7 +61,7 @@ struct StandIn: Hashable, Codable, Sendable {
     // Every killed agent awaits a return. A `handover-only` node gets back only what it is known to have had.
     let claimants: [Int] = (waiting + [former, oldMaster].compactMap(\.self)).filter { node in
       node == former || !handovers.policy.lists(node, settings, context)
-        || handovers.manual.wasMaster(context.ids[node], since: handovers.policy.term)
+        || handovers.moves.wasMaster(context.ids[node], since: handovers.policy.term)
     }
     guard let node = claimants.first(where: { Self.mayReturn($0, peers, context) }) else { return }
     let name: String = context.names[node]

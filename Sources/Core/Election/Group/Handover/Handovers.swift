@@ -27,8 +27,8 @@ struct Handovers: Hashable, Codable, Sendable {
   }
 
   var current: Handover?
-  var manual = ManualMoves()
-  var policy = ManualPolicy()
+  var moves = HandoverOnlyMoves()
+  var policy = HandoverOnlyPolicy()
   private(set) var request: OperatorRequest?
   /// The last live master that was seen, or the successor.
   var lastMaster: Int?

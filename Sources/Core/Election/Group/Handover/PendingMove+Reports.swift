@@ -25,7 +25,8 @@ extension PendingMove {
       self.init(node: best.name, cause: .masterUnfit)
       return
     }
-    let gainsRouter: Bool = best.rank > master.rank && master.record.sessions?.isBehind(best.record.sessions) == true
+    let gainsRouter: Bool =
+      best.rank > master.rank && master.record.bgpSessions?.isBehind(best.record.bgpSessions) == true
     guard gainsRouter || best.rank.outranks(master: master.rank) else { return nil }
     if gainsRouter || best.rank.lacking < master.rank.lacking
       || master.record.effectivePriority < master.record.priority

@@ -184,10 +184,10 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
       .max { $0.1 < $1.1 }?.0
   }
 
-  var hasManualRecord: Bool { indices.contains { peers[$0].record?.manual != nil } }
+  var hasHandoverOnlyRecord: Bool { indices.contains { peers[$0].record?.handoverOnly != nil } }
 
   /// The highest-ranked node that takes over only when the operator asks; nil when there is none.
-  func bestManualSuccessor(_ context: Context) -> Int? {
+  func bestHandoverOnlySuccessor(_ context: Context) -> Int? {
     indices.filter { context.peers[$0].isTwoWay && peers[$0].record?.awaitsOperator == true }
       .compactMap { node in report(of: node, context).map { (node, Rank($0, address: context.addresses[node])) } }
       .max { $0.1 < $1.1 }?.0

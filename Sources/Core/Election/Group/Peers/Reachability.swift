@@ -4,13 +4,13 @@ import Heartbeats
 struct Reachability: Hashable, Codable, Sendable {
   /// How many VIPs have no session for their address family.
   var unrouted: Int = 0
-  var sessions: SessionRecord?
+  var bgpSessions: BGPSessionRecord?
 
   /// Lower is better.
-  var order: (Int, Int) { (unrouted, sessions?.deficit ?? 0) }
+  var order: (Int, Int) { (unrouted, bgpSessions?.deficit ?? 0) }
 
   func isBehind(_ other: Reachability) -> Bool {
-    unrouted == other.unrouted ? sessions?.isBehind(other.sessions) == true : unrouted > other.unrouted
+    unrouted == other.unrouted ? bgpSessions?.isBehind(other.bgpSessions) == true : unrouted > other.unrouted
   }
 
   /// Why the operator cannot give the group to this node, which is behind another.
@@ -22,5 +22,5 @@ struct Reachability: Hashable, Codable, Sendable {
 }
 
 extension GroupRecord {
-  var reachability: Reachability { Reachability(unrouted: Int(unrouted), sessions: sessions) }
+  var reachability: Reachability { Reachability(unrouted: Int(unrouted), bgpSessions: bgpSessions) }
 }

@@ -7,7 +7,7 @@ import Settings
 /// Where another live node has addresses.
 struct AssignedPeer {
   /// Where it has one.
-  struct Place {
+  struct Placement {
     let node: Int
     /// The node's first address, which decides between nodes.
     let rank: IPAddress
@@ -48,11 +48,11 @@ struct AssignedPeer {
   }
 
   /// Where the node has an address; nil when it has not.
-  func place(of address: IPAddress) -> Place? {
+  func placement(of address: IPAddress) -> Placement? {
     guard let id = held.group(of: address) ?? others.group(of: address), let entry = assignment.entries[id] else {
       return nil
     }
-    return Place(
+    return Placement(
       node: node,
       rank: rank,
       group: names[id] ?? id,
@@ -78,7 +78,7 @@ struct DisagreementNotes {
 
   init(_ group: String) { self.group = group }
 
-  mutating func add(_ address: IPAddress, _ home: WireID, _ places: [AssignedPeer.Place]) {
+  mutating func add(_ address: IPAddress, _ home: WireID, _ places: [AssignedPeer.Placement]) {
     for place in places where place.isRenamed || place.isLeaving == (place.group == home) {
       if let index = all.firstIndex(where: { $0.node == place.node }) {
         all[index].count += 1

@@ -67,7 +67,7 @@ struct Assignment {
       }
       for virtual in group.virtualAddresses {
         let address = virtual.address
-        let others = peers.compactMap { $0.place(of: address) }
+        let others = peers.compactMap { $0.placement(of: address) }
         notes.add(address, home, others)
         let (target, holder) = self.group(of: address, home, others)
         if !known.contains(target) {
@@ -106,7 +106,9 @@ struct Assignment {
   ) {
     for address in standIns {
       // The widened spans of another group may cover the address too.
-      let others: [AssignedPeer.Place] = peers.compactMap { $0.has(address, in: home) ? nil : $0.place(of: address) }
+      let others: [AssignedPeer.Placement] = peers.compactMap {
+        $0.has(address, in: home) ? nil : $0.placement(of: address)
+      }
       notes.add(address, home, others)
       guard let rival = others.first(where: { $0.isMaster && $0.group != home }) else { continue }
       if held.contains(home), rival.rank < rank {
@@ -121,7 +123,9 @@ struct Assignment {
   private static let mostLeaving = 4
 
   /// The group that an address belongs to, and the other node that answers for it there, if one does.
-  private func group(of address: IPAddress, _ home: WireID, _ others: [AssignedPeer.Place]) -> (WireID, holder: Int?) {
+  private func group(of address: IPAddress, _ home: WireID, _ others: [AssignedPeer.Placement]) -> (
+    WireID, holder: Int?
+  ) {
     let server = others.first(where: \.isMaster)
     if let own = places[address], own.isHeld, server.map({ $0.rank < rank || $0.group == own.group }) ?? true {
       return (own.group == home || !mayMove(address, to: home, others) ? own.group : home, nil)
@@ -134,9 +138,9 @@ struct Assignment {
 
   /// Whether an address that is served here can go where the configuration has it: all others have it there, and that
   /// group's master takes it.
-  private func mayMove(_ address: IPAddress, to home: WireID, _ others: [AssignedPeer.Place]) -> Bool {
+  private func mayMove(_ address: IPAddress, to home: WireID, _ others: [AssignedPeer.Placement]) -> Bool {
     others.allSatisfy { $0.isLeaving != ($0.group == home) }
-      && (held.contains(home) || peers.allSatisfy { !$0.holds(home) || $0.place(of: address) != nil })
+      && (held.contains(home) || peers.allSatisfy { !$0.holds(home) || $0.placement(of: address) != nil })
   }
 
   /// Groups that the configuration has no more, and that have addresses all the same. Their probes do not run.

@@ -112,20 +112,20 @@ struct PeerAssignment: Hashable, Codable, Sendable {
 
 /// Finds the group that an address is in.
 struct AddressIndex {
-  private struct Place {
+  private struct Entry {
     let span: ClosedRange<IPAddress>
     let group: WireID
-    /// The greatest address of this and all places before.
+    /// The greatest address of this and all entries before.
     let reach: IPAddress
   }
 
-  private var places: [Place] = []
+  private var sorted: [Entry] = []
 
   init(_ entries: [WireID: PeerAssignment.Entry]) {
     let spans = entries.flatMap { id, entry in entry.addresses.spans.map { (span: $0, group: id) } }
     for (span, group) in spans.sorted(by: { ($0.span.lowerBound, $0.group) < ($1.span.lowerBound, $1.group) }) {
-      let reach = max(places.last?.reach ?? span.upperBound, span.upperBound)
-      places.append(Place(span: span, group: group, reach: reach))
+      let reach = max(sorted.last?.reach ?? span.upperBound, span.upperBound)
+      sorted.append(Entry(span: span, group: group, reach: reach))
     }
   }
 
@@ -134,13 +134,13 @@ struct AddressIndex {
 
   /// The same for any address of a span.
   func group(ofAny span: ClosedRange<IPAddress>) -> WireID? {
-    var (low, high) = (0, places.count)
+    var (low, high) = (0, sorted.count)
     while low < high {
       let middle = (low + high) / 2
-      if places[middle].span.lowerBound <= span.upperBound { low = middle + 1 } else { high = middle }
+      if sorted[middle].span.lowerBound <= span.upperBound { low = middle + 1 } else { high = middle }
     }
-    while low > 0, places[low - 1].reach >= span.lowerBound {
-      if places[low - 1].span.upperBound >= span.lowerBound { return places[low - 1].group }
+    while low > 0, sorted[low - 1].reach >= span.lowerBound {
+      if sorted[low - 1].span.upperBound >= span.lowerBound { return sorted[low - 1].group }
       low -= 1
     }
     return nil

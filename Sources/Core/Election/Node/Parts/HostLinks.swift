@@ -50,7 +50,7 @@ struct HostLinks: Hashable, Codable, Sendable {
   var routedFamilies: Set<IPAddress.Family> = []
   /// The routed families whose routers have all been silent for two keepalive intervals.
   var silentFamilies: Set<IPAddress.Family> = []
-  var sessionCount = SessionCount()
+  var bgpSessionCount = BGPSessionCount()
   private(set) var reach: LocalAddressState
   /// Interfaces that have just lost their carrier, and until when that does not count.
   private var fading: [String: Instant] = [:]

@@ -103,7 +103,7 @@ package enum Effect: Hashable, Sendable {
   /// Keep this for the next incarnation: the past of a group's database.
   case keepRole(group: WireID, RoleMemory)
   /// Keep this for the next incarnation: the `handover-only` list in force.
-  case keepManual(group: WireID, ManualRecord?)
+  case keepHandoverOnly(group: WireID, HandoverOnlyRecord?)
   /// Keep this for the next incarnation: whether the node is in maintenance, and until when.
   case keepMaintenance(on: Bool, until: Instant?)
   /// Keep this for the next incarnation: the longest interval by which a node of the cluster is known to live.
@@ -125,7 +125,7 @@ extension Effect {
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepManual, .keepMasterTerm, .keepHandover, .keepIncumbency, .countFrames:
+      .keepHandoverOnly, .keepMasterTerm, .keepHandover, .keepIncumbency, .countFrames:
       false
     }
   }

@@ -46,7 +46,7 @@ package enum Event: Hashable, Sendable {
   /// Another host, which is none of the cluster's, answers for an address that is held here.
   case addressClaimed(group: String, AddressConflict, yields: Bool)
   /// Something bars this host from an address of the group, or nothing does any more.
-  case addressBarred(group: String, VirtualAddress, AddressFault?)
+  case addressFault(group: String, VirtualAddress, AddressFault?)
   /// The hook before a promotion refused it, or did not answer.
   case promotionRefused(group: String, cause: String)
   /// An operation on addresses failed.

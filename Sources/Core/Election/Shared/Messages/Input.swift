@@ -27,7 +27,7 @@ package enum Input: Hashable, Codable, Sendable {
   /// on these interfaces.
   case reach(Bool, through: Set<String>)
   /// All that bars this host from virtual addresses, whenever that has changed or the configuration has.
-  case barred([VirtualAddress: AddressFault])
+  case addressFaults([VirtualAddress: AddressFault])
   /// An effect on addresses is done.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the
@@ -35,7 +35,11 @@ package enum Input: Hashable, Codable, Sendable {
   case hardwareAddresses([String: HardwareAddress])
   /// The address families that an established BGP session carries, and those of them whose routers have all been silent
   /// for two keepalive intervals, whenever these or the count have changed.
-  case bgpSessions(Set<IPAddress.Family>, silent: Set<IPAddress.Family> = [], count: SessionCount = SessionCount())
+  case bgpSessions(
+    Set<IPAddress.Family>,
+    silent: Set<IPAddress.Family> = [],
+    count: BGPSessionCount = BGPSessionCount()
+  )
   /// `Effect.forward` is done.
   case forwardingChanged(group: WireID, operation: UInt64, failure: String?)
   /// The kernel cannot go on forwarding, for this cause.
@@ -63,9 +67,8 @@ package enum Input: Hashable, Codable, Sendable {
   /// A peer, by its position, is to get a heartbeat without groups, which has room for `Heartbeat.outages`.
   case sendEmpty(to: Int)
   /// The operator asks for a handover; to the best successor when no node is named.
-  case handover(request: UInt64, group: WireID, to: String?)
-  /// The same, and the node's database is declared the true primary; this node's when none is named.
-  case forcedHandover(request: UInt64, group: WireID, to: String?)
+  /// A forced one overrules a handicap, or declares that node's database the true primary.
+  case handover(request: UInt64, group: WireID, to: String?, isForced: Bool = false)
   /// A manual handover to this node is not to suspend failback any longer.
   case endManualHandover(group: WireID)
   /// Faults are injected on purpose until then, and say nothing of the hosts; nil when that is over.

@@ -58,7 +58,7 @@ package struct Context: Sendable {
   package var routedFamilies: Set<IPAddress.Family> = []
   /// The routed families whose routers have all been silent for two keepalive intervals.
   package var silentFamilies: Set<IPAddress.Family> = []
-  var sessionCount = SessionCount()
+  var bgpSessionCount = BGPSessionCount()
   /// How long a new master's AS path stays plain; nil if it is never prepended.
   package var prependDelay: Duration?
   /// The anycast groups whose real servers all have a verdict.

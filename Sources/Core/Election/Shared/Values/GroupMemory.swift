@@ -26,7 +26,7 @@ struct GroupMemory {
   let handover: LastingHandover?
   let incumbency: Incumbency?
   let role: RoleMemory?
-  let manual: ManualRecord?
+  let handoverOnly: HandoverOnlyRecord?
   /// Whether the previous agent was killed in this boot, so that its connections may still be open.
   let wasKilled: Bool
 }

@@ -20,7 +20,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// The same, and the carrier may be back in a moment: a master goes on, and a backup does not take over.
   case linkFading(interface: String)
   /// This host cannot have an address of the group.
-  case addressBarred(VirtualAddress, AddressFault)
+  case addressFault(VirtualAddress, AddressFault)
   /// A probe has not reached its first verdict.
   case probePending(name: String)
   case probeFailing(name: String, outcome: ProbeOutcome)
@@ -41,7 +41,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   /// Whether the addresses must go at once, because they cannot answer anyway.
   var isImmediate: Bool {
     switch self {
-    case .ownAddressLost, .vrrpUnavailable, .unreachable, .linkDown, .addressBarred, .addressFailure: true
+    case .ownAddressLost, .vrrpUnavailable, .unreachable, .linkDown, .addressFault, .addressFailure: true
     case .leaving, .notParticipating, .linkFading, .probePending, .probeFailing, .heldElsewhere, .maintenance,
       .holdDown, .promotionRefused, .awaitsOperator, .superseded:
       false
@@ -51,7 +51,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   var isOfProbe: Bool {
     switch self {
     case .probePending, .probeFailing: true
-    case .leaving, .notParticipating, .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressBarred,
+    case .leaving, .notParticipating, .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressFault,
       .addressFailure,
       .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       false
@@ -62,7 +62,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   var endsWithHiccup: Bool {
     switch self {
     case .holdDown, .probePending, .unreachable, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
-    case .notParticipating, .leaving, .vrrpUnavailable, .addressBarred, .probeFailing, .addressFailure, .heldElsewhere,
+    case .notParticipating, .leaving, .vrrpUnavailable, .addressFault, .probeFailing, .addressFailure, .heldElsewhere,
       .maintenance, .promotionRefused, .superseded:
       false
     }
@@ -77,7 +77,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     case .leaving: .shutdown
     case .maintenance: .maintenance
     case .notParticipating: .operator
-    case .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressBarred, .probePending, .probeFailing,
+    case .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressFault, .probePending, .probeFailing,
       .addressFailure,
       .heldElsewhere, .holdDown, .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
       .probe
@@ -88,7 +88,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   var isFault: Bool {
     switch self {
     case .linkFading, .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: false
-    case .notParticipating, .leaving, .ownAddressLost, .unreachable, .linkDown, .addressBarred, .probePending,
+    case .notParticipating, .leaving, .ownAddressLost, .unreachable, .linkDown, .addressFault, .probePending,
       .probeFailing,
       .addressFailure, .vrrpUnavailable, .superseded:
       true
@@ -107,7 +107,7 @@ extension Ineligibility: CustomStringConvertible {
     case .linkDown(let interface, let isMissing):
       "interface \(interface) \(isMissing ? "does not exist" : "has no carrier")"
     case .linkFading(let interface): "interface \(interface) has no carrier (waiting for carrier-delay)"
-    case .addressBarred(let address, let bar): "\(address) \(bar)"
+    case .addressFault(let address, let fault): "\(address) \(fault)"
     case .probePending(let name): "probe \(name) has no result yet"
     case .probeFailing(let name, let outcome): "probe \(name) fails: \(outcome)"
     case .superseded(let node): "its database is superseded by the primary on \(node)"
@@ -129,7 +129,7 @@ extension Ineligibility: CustomStringConvertible {
     case .unreachable: "a heartbeat link or a BGP session is up again"
     case .vrrpUnavailable: "VRRP is available again"
     case .linkDown(let interface, _), .linkFading(let interface): "interface \(interface) has a carrier again"
-    case .addressBarred(let address, _): "\(address) is available again"
+    case .addressFault(let address, _): "\(address) is available again"
     case .probePending(let name): "probe \(name) is no longer pending"
     case .probeFailing(let name, _): "probe \(name) recovered"
     case .superseded: "its database is no longer superseded"

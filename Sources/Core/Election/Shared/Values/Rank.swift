@@ -9,16 +9,16 @@ import Heartbeats
 package struct Rank: Hashable, Comparable, Codable, Sendable {
   /// How many of the group's addresses the node cannot serve.
   package let lacking: Int
-  let missingSessions: Int
+  let missingBGPSessions: Int
   /// The priority after the weights of failing probes, 1 to 254.
   package let priority: Int
   /// The node's first address.
   package let address: IPAddress
 
-  package init(lacking: Int = 0, missingSessions: Int = 0, priority: Int, address: IPAddress) {
+  package init(lacking: Int = 0, missingBGPSessions: Int = 0, priority: Int, address: IPAddress) {
     // No more than a heartbeat says, so that all come to the same.
     self.lacking = min(lacking, Int(UInt16.max))
-    self.missingSessions = missingSessions
+    self.missingBGPSessions = missingBGPSessions
     self.priority = priority
     self.address = address
   }
@@ -27,7 +27,7 @@ package struct Rank: Hashable, Comparable, Codable, Sendable {
   init(_ record: GroupRecord, address: IPAddress) {
     self.init(
       lacking: Int(record.lacking),
-      missingSessions: record.sessions?.deficit ?? 0,
+      missingBGPSessions: record.bgpSessions?.deficit ?? 0,
       priority: Int(record.effectivePriority),
       address: address
     )
@@ -35,12 +35,12 @@ package struct Rank: Hashable, Comparable, Codable, Sendable {
 
   /// Whether this rank is higher, and not only because a master lacks some sessions. Those have a grace of their own.
   func outranks(master: Rank) -> Bool {
-    let missing: Int = min(missingSessions, master.missingSessions)
+    let missing: Int = min(missingBGPSessions, master.missingBGPSessions)
     return self
-      > Rank(lacking: master.lacking, missingSessions: missing, priority: master.priority, address: master.address)
+      > Rank(lacking: master.lacking, missingBGPSessions: missing, priority: master.priority, address: master.address)
   }
 
   package static func < (a: Rank, b: Rank) -> Bool {
-    (b.lacking, b.missingSessions, a.priority, a.address) < (a.lacking, a.missingSessions, b.priority, b.address)
+    (b.lacking, b.missingBGPSessions, a.priority, a.address) < (a.lacking, a.missingBGPSessions, b.priority, b.address)
   }
 }

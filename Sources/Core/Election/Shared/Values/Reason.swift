@@ -169,7 +169,7 @@ extension Reason: CustomStringConvertible {
       case .maintenance: 26
       case .holdDown: 27
       case .promotionRefused: 28
-      case .addressBarred: 29
+      case .addressFault: 29
       case .heldElsewhere: 30
       case .linkFading: 35
       case .ownAddressLost: 36

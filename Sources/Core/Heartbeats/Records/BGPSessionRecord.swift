@@ -1,5 +1,5 @@
 /// A node's sessions in a group's record. Its presence says that the sender knows the rules that compare them.
-package struct SessionRecord: Hashable, Codable, Sendable {
+package struct BGPSessionRecord: Hashable, Codable, Sendable {
   package let established: UInt8
   package let missing: UInt8
   /// Whether every node that the sender hears knows the rules. The sender decides that for its own rank, so nodes that
@@ -17,7 +17,7 @@ package struct SessionRecord: Hashable, Codable, Sendable {
 
   /// Whether a move to the other node would gain a router. A router that only one file has, and that has no session,
   /// makes no difference to clients.
-  package func isBehind(_ other: SessionRecord?) -> Bool {
+  package func isBehind(_ other: BGPSessionRecord?) -> Bool {
     guard let other, other.isRanked else { return false }
     return deficit > other.deficit && established < other.established
   }

@@ -3,7 +3,7 @@
 import Base
 
 /// The `handover-only` list of a master. Of two lists, the greater one is the later.
-package struct ManualList: Hashable, Comparable, Codable, Sendable {
+package struct HandoverOnlyList: Hashable, Comparable, Codable, Sendable {
   package let term: UInt64
   /// Counts the lists of one term from 1. It is 0 if the master has sent none, as earlier releases do.
   package let revision: UInt32
@@ -18,7 +18,7 @@ package struct ManualList: Hashable, Comparable, Codable, Sendable {
   package init?(text: String) {
     let words: [Substring] = text.split(separator: " ")
     let nodes: [WireID] = words.dropFirst(2).compactMap { UInt32($0, radix: 16).map(WireID.init(rawValue:)) }
-    guard words.count == nodes.count + 2, nodes.count <= ManualRecord.mostNodes, let term = UInt64(words[0]),
+    guard words.count == nodes.count + 2, nodes.count <= HandoverOnlyRecord.mostNodes, let term = UInt64(words[0]),
       let revision = UInt32(words[1])
     else { return nil }
     self.init(term: term, revision: revision, nodes: nodes)
@@ -29,26 +29,27 @@ package struct ManualList: Hashable, Comparable, Codable, Sendable {
 
   package var isKnown: Bool { revision > 0 }
 
-  package func replaced(by new: [WireID], in newTerm: UInt64) -> ManualList {
-    guard newTerm == term else { return ManualList(term: newTerm, revision: 1, nodes: new) }
-    return isKnown && new == nodes ? self : ManualList(term: term, revision: min(revision, .max - 1) + 1, nodes: new)
+  package func replaced(by new: [WireID], in newTerm: UInt64) -> HandoverOnlyList {
+    guard newTerm == term else { return HandoverOnlyList(term: newTerm, revision: 1, nodes: new) }
+    return isKnown && new == nodes
+      ? self : HandoverOnlyList(term: term, revision: min(revision, .max - 1) + 1, nodes: new)
   }
 
-  package static func < (a: ManualList, b: ManualList) -> Bool {
+  package static func < (a: HandoverOnlyList, b: HandoverOnlyList) -> Bool {
     guard (a.term, a.revision) == (b.term, b.revision) else { return (a.term, a.revision) < (b.term, b.revision) }
     return a.nodes.lexicographicallyPrecedes(b.nodes)
   }
 }
 
 /// The latest master's list as one node knows it, beside the list in that node's file.
-package struct ManualRecord: Hashable, Codable, Sendable {
+package struct HandoverOnlyRecord: Hashable, Codable, Sendable {
   package static let mostNodes: Int = 16
 
-  package let list: ManualList
+  package let list: HandoverOnlyList
   /// In ascending order.
   package let file: [WireID]
 
-  package init(list: ManualList, file: [WireID]) { (self.list, self.file) = (list, file.sorted()) }
+  package init(list: HandoverOnlyList, file: [WireID]) { (self.list, self.file) = (list, file.sorted()) }
 
   var encodedSize: Int { 14 + 4 * (list.nodes.count + file.count) }
 }

@@ -3,7 +3,7 @@
 import Heartbeats
 
 extension ByteWriter {
-  mutating func write(_ sessions: SessionRecord) {
+  mutating func write(_ sessions: BGPSessionRecord) {
     let flags: UInt8 = (sessions.isRanked ? 1 : 0) | (sessions.isPinned ? 2 : 0)
     write(sessions.established)
     write(sessions.missing)
@@ -17,7 +17,7 @@ extension ByteReader {
     guard let established = read(UInt8.self), let missing = read(UInt8.self), let flags = read(UInt8.self) else {
       return false
     }
-    record.sessions = SessionRecord(
+    record.bgpSessions = BGPSessionRecord(
       established: established,
       missing: missing,
       isRanked: flags & 1 != 0,

@@ -7,7 +7,7 @@ import Base
 import Heartbeats
 import Settings
 
-struct SessionWatch: Hashable, Codable, Sendable {
+struct BGPSessionWatch: Hashable, Codable, Sendable {
   /// The outcome of a split brain, as far as the sessions decide it.
   enum Verdict { case stays, yields }
 
@@ -21,7 +21,7 @@ struct SessionWatch: Hashable, Codable, Sendable {
 
   private var isRanked = false
   private var pin: Pin?
-  private var grace: SessionGrace = .shared
+  private var grace: BGPSessionGrace = .shared
   /// Since when an eligible node has had more of its sessions than this one.
   private var behindSince: Instant?
   private var last = Reachability()
@@ -41,11 +41,11 @@ struct SessionWatch: Hashable, Codable, Sendable {
   func reachability(of servable: [VirtualAddress], isSuccessor: Bool, _ context: Context) -> Reachability {
     if let pin { return pin.reachability }
     let families: Set<IPAddress.Family> = context.routedFamilies.subtracting(isSuccessor ? context.silentFamilies : [])
-    let count: SessionCount = context.sessionCount
+    let count: BGPSessionCount = context.bgpSessionCount
     let silent: Int = isSuccessor ? count.silent : 0
     return Reachability(
       unrouted: families.count == 2 ? 0 : servable.count { !families.contains($0.address.family) },
-      sessions: SessionRecord(
+      bgpSessions: BGPSessionRecord(
         established: UInt8(clamping: count.established - silent),
         missing: UInt8(clamping: count.down + silent),
         isRanked: isRanked
@@ -74,14 +74,14 @@ struct SessionWatch: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) {
     let records: [GroupRecord] = peers.indices.compactMap { peers.report(of: $0, context) }
-    isRanked = records.allSatisfy { $0.sessions != nil }
+    isRanked = records.allSatisfy { $0.bgpSessions != nil }
     reviewPin(rivals: isMaster && isRanked ? records.filter { $0.state == .master } : [], servable, context, &outbox)
     let own: Reachability = reachability(of: servable, isSuccessor: !isMaster, context)
     if own != last { outbox.isDirty = true }
     if own.order < last.order { recoveredAt = context.now }
     last = own
     grace.review(unrouted: own.unrouted, peers, context)
-    let isBehind: Bool = records.contains { $0.isEligible && own.sessions?.isBehind($0.sessions) == true }
+    let isBehind: Bool = records.contains { $0.isEligible && own.bgpSessions?.isBehind($0.bgpSessions) == true }
     behindSince = isBehind ? behindSince ?? context.now : nil
   }
 
@@ -96,7 +96,7 @@ struct SessionWatch: Hashable, Codable, Sendable {
     guard !rivals.isEmpty else { return pin = nil }
     if pin == nil {
       var own: Reachability = reachability(of: servable, isSuccessor: true, context)
-      own.sessions?.isPinned = true
+      own.bgpSessions?.isPinned = true
       pin = Pin(reachability: own, since: context.now)
     }
     // A rival may be waiting for the verdict on seniority, which is withheld until then.
@@ -110,13 +110,13 @@ struct SessionWatch: Hashable, Codable, Sendable {
 
   /// Whether a rival's report may still change, so that nothing can be concluded from it.
   func awaitsPin(of rival: GroupRecord?, _ context: Context) -> Bool {
-    guard let end = pinDeadline(context), let sessions = rival?.sessions else { return false }
-    return sessions.isRanked && !sessions.isPinned && context.now < end
+    guard let end = pinDeadline(context), let bgpSessions = rival?.bgpSessions else { return false }
+    return bgpSessions.isRanked && !bgpSessions.isPinned && context.now < end
   }
 
   /// Nil if the other rules decide.
   func verdict(against rival: GroupRecord?, _ context: Context, _ alarms: inout Alarms) -> Verdict? {
-    guard let own = pin?.reachability, let other = rival?.reachability, other.sessions?.isRanked == true else {
+    guard let own = pin?.reachability, let other = rival?.reachability, other.bgpSessions?.isRanked == true else {
       return nil
     }
     if awaitsPin(of: rival, context), let end = pinDeadline(context) {
@@ -134,8 +134,8 @@ struct SessionWatch: Hashable, Codable, Sendable {
 
   /// Whether this master has had fewer sessions than a peer for so long that it hands over.
   func givesWay(to peer: GroupRecord?, _ context: Context, _ alarms: inout Alarms) -> Bool {
-    guard let behindSince, last.sessions?.isBehind(peer?.sessions) == true else { return false }
-    let time: Duration = context.sessionCount.isRenewing ? Self.renewalGrace : Self.partialGrace
+    guard let behindSince, last.bgpSessions?.isBehind(peer?.bgpSessions) == true else { return false }
+    let time: Duration = context.bgpSessionCount.isRenewing ? Self.renewalGrace : Self.partialGrace
     return !alarms.wait(for: .session, until: behindSince + time, context)
   }
 

@@ -4,7 +4,7 @@
 import Base
 import Settings
 
-struct ManualMoves: Hashable, Codable, Sendable {
+struct HandoverOnlyMoves: Hashable, Codable, Sendable {
   private struct Tenure: Hashable, Codable {
     let node: WireID
     let term: UInt64

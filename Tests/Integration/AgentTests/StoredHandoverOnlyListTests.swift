@@ -9,10 +9,10 @@ import Testing
       "mail": {"term": 3, "revision": 2, "nodes": \(Array(1...17)), "file": []}}}
     """
   let (file, damaged) = try #require(StateFile.read(Array(text.utf8)))
-  let record = ManualRecord(
-    list: ManualList(term: 3, revision: 2, nodes: [WireID(rawValue: 7)]),
+  let record = HandoverOnlyRecord(
+    list: HandoverOnlyList(term: 3, revision: 2, nodes: [WireID(rawValue: 7)]),
     file: [WireID(rawValue: 8)]
   )
-  #expect(file.memory(at: Instant(nanoseconds: 0)).manual == [WireID(name: "web"): record])
+  #expect(file.memory(at: Instant(nanoseconds: 0)).handoverOnly == [WireID(name: "web"): record])
   #expect(damaged == ["handoverOnly"])
 }

@@ -1,5 +1,5 @@
 /// The sessions with this host's configured routers.
-package struct SessionCount: Hashable, Codable, Sendable {
+package struct BGPSessionCount: Hashable, Codable, Sendable {
   package let established: Int
   package let down: Int
   /// How many of the established ones have been silent for two keepalive intervals.

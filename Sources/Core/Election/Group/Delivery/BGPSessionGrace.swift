@@ -5,7 +5,7 @@
 import Base
 
 /// How long a node without a BGP session keeps its group from one that has a session.
-enum SessionGrace: Hashable, Codable, Sendable {
+enum BGPSessionGrace: Hashable, Codable, Sendable {
   /// This node has its sessions.
   case unneeded
   /// No other node is better off.

@@ -4,7 +4,7 @@ import Base
 import Heartbeats
 
 extension ByteWriter {
-  mutating func write(_ record: ManualRecord) {
+  mutating func write(_ record: HandoverOnlyRecord) {
     write(record.list.term)
     write(record.list.revision)
     write(nodes: record.list.nodes)
@@ -14,11 +14,14 @@ extension ByteWriter {
 
 extension ByteReader {
   /// Whether the block is whole, and its lists are no longer than a file's.
-  mutating func readManual(into record: inout GroupRecord) -> Bool {
+  mutating func readHandoverOnly(into record: inout GroupRecord) -> Bool {
     guard let term = read(UInt64.self), let revision = read(UInt32.self), let nodes = readNodes(),
       let file = readNodes()
     else { return false }
-    record.manual = ManualRecord(list: ManualList(term: term, revision: revision, nodes: nodes), file: file)
+    record.handoverOnly = HandoverOnlyRecord(
+      list: HandoverOnlyList(term: term, revision: revision, nodes: nodes),
+      file: file
+    )
     return true
   }
 }
