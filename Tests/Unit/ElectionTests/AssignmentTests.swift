@@ -42,7 +42,7 @@ private func result(
   let start = Instant(nanoseconds: 0)
   let peer = PeerAssignment(other, isMaster: { id in held.contains { WireID(name: $0) == id } }, at: start)
   let isHeld = { holding.contains(former.groups[$0].name) }
-  return Assignment(new, former: former, isHeld: isHeld, peers: [(1, peer)]).resolve()
+  return Assignment(new, former: former, isHeld: isHeld, peers: [(1, peer)]).result()
 }
 
 extension Assignment.Result {
@@ -79,8 +79,8 @@ struct AssignmentTests {
         record.leaving = dice.chance(0.5) ? AddressSpans() : AddressSpans(of: [address(11)])
         _ = peer.take(record, isSame: false, at: start)
       }
-      let whole = Assignment(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]).resolve()
-      #expect(Assignment.resolveDisputed(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]) == whole)
+      let whole = Assignment(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]).result()
+      #expect(Assignment.result(new, former: former, isHeld: { held[$0] }, peers: [(1, peer)]) == whole)
       if whole.groups != new.groups { disputes += 1 }
     }
     #expect((100...400).contains(disputes))

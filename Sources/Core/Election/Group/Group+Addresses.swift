@@ -6,44 +6,48 @@ import Settings
 
 extension Group {
   /// Begins: whatever an earlier incarnation left behind is removed first.
-  mutating func start(_ context: Context, _ outbox: inout Outbox) {
-    if delivery.rideThrough.awaitsReturn { outbox.effects.append(.keepSockets(group: settings.name, true)) }
-    clean(until: context.now + context.listeningTime, &outbox)
-    askForOwners(context, &outbox)
-    evaluate(context, &outbox)
+  mutating func start(_ pass: inout Pass) {
+    if delivery.rideThrough.awaitsReturn { pass.emit(.keepSockets(group: settings.name, true)) }
+    clean(until: pass.now + pass.context.listeningTime, &pass)
+    askForOwners(&pass)
+    evaluate(&pass)
   }
 
   /// Has whatever an earlier incarnation left behind removed, and listens meanwhile.
-  mutating func clean(until: Instant, _ outbox: inout Outbox) {
-    state = .initial(until: until, cleaning: remove(settings.virtualAddresses, &outbox))
+  mutating func clean(until: Instant, _ pass: inout Pass) {
+    state = .initial(until: until, cleaning: remove(settings.virtualAddresses, &pass))
+  }
+
+  /// Asks the kernel again to remove leftover addresses, once the pause after its refusal is over.
+  mutating func reviewCleaning(until end: Instant, _ pass: inout Pass) {
+    guard let refusal = addresses.pause.refusal, pass.wait(for: .cleaningRetry, until: refusal.until) == .over else {
+      return
+    }
+    addresses.pause.end()
+    clean(until: end, &pass)
   }
 
   /// Takes the kernel's answer to an operation; answers to operations that no longer matter are only noted.
-  mutating func addressesChanged(
-    operation: UInt64,
-    failure: String?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    if let failure { outbox.journal(.addressesFailed(group: settings.name, failure)) }
-    if addresses.departing.removeValue(forKey: operation) != nil { outbox.isDirty = true }
-    delivery.addressesChanged(operation: operation, failure: failure, context, &outbox)
+  mutating func addressesChanged(operation: UInt64, failure: String?, _ pass: inout Pass) {
+    if let failure { pass.journal(.addressesFailed(group: settings.name, failure)) }
+    if addresses.departing.removeValue(forKey: operation) != nil { pass.tellPeers() }
+    delivery.addressesChanged(operation: operation, failure: failure, &pass)
     switch state {
-    case .initial(_, operation): cleaned(failure: failure, context)
+    case .initial(_, operation): cleaned(failure: failure, pass.context)
     case .master(let mastership):
       switch mastership.phase {
-      case .acquiring(operation): acquired(failure: failure, context, &outbox)
-      case .releasing(operation, let next, _): released(failure: failure, next, operation, context, &outbox)
+      case .acquiring(operation): acquired(failure: failure, &pass)
+      case .releasing(operation, let next, _): released(failure: failure, next, operation, &pass)
       case .holding(let holding):
         if let added = holding.repairs.underWay[operation] {
           state.updateHolding { $0.repairs.underWay[operation] = nil }
-          repaired(added, failure: failure, context, &outbox)
+          repaired(added, failure: failure, &pass)
         }
       case .acquiring, .releasing: break
       }
     case .initial, .backup, .fault: break
     }
-    evaluate(context, &outbox)
+    evaluate(&pass)
   }
 
   private mutating func cleaned(failure: String?, _ context: Context) {
@@ -58,15 +62,15 @@ extension Group {
   }
 
   /// Changes what this host can serve. Where the group is held, the addresses that it can serve again are added.
-  mutating func updateAvailability(_ outbox: inout Outbox, _ change: (inout AddressAvailability) -> Void) {
+  mutating func updateAvailability(_ pass: inout Pass, _ change: (inout AddressAvailability) -> Void) {
     let former: [VirtualAddress: Ineligibility] = addresses.availability.gaps
     change(&addresses.availability)
     addresses.availability.review(settings)
     let regained: [VirtualAddress] = former.isEmpty ? [] : servable.filter { former[$0] != nil }
     guard !regained.isEmpty else { return }
     switch phase {
-    case .acquiring: state.enter(.acquiring(operation: acquire(&outbox)))
-    case .holding: add(regained, &outbox)
+    case .acquiring: state.enter(.acquiring(operation: acquire(&pass)))
+    case .holding: add(regained, &pass)
     case .releasing, nil: break
     }
   }
@@ -74,41 +78,41 @@ extension Group {
   // MARK: Acquiring
 
   /// Has the kernel add what can be served here; the number of the operation.
-  mutating func acquire(_ outbox: inout Outbox) -> UInt64 {
-    let operation = operations.next()
-    outbox.effects.append(.addAddresses(group: id, operation: operation, servable))
+  mutating func acquire(_ pass: inout Pass) -> UInt64 {
+    let operation = pass.nextOperation()
+    pass.emit(.addAddresses(group: id, operation: operation, servable))
     return operation
   }
 
   /// The kernel has answered the request to add the addresses.
-  private mutating func acquired(failure: String?, _ context: Context, _ outbox: inout Outbox) {
+  private mutating func acquired(failure: String?, _ pass: inout Pass) {
     guard let failure else {
       addresses.pause.succeed()
-      openGate(context, &outbox)
+      openGate(&pass)
       state.enter(
-        .holding(Mastership.Holding(announcements: Announcements(from: context.now, settings.delivery.announcement)))
+        .holding(Mastership.Holding(announcements: Announcements(from: pass.now, settings.delivery.announcement)))
       )
-      outbox.isDirty = true
-      state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: context.now) }
-      notifyHook(of: .master, &outbox)
+      pass.tellPeers()
+      state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: pass.now) }
+      notifyHook(of: .master, &pass)
       return
     }
     // Half of the addresses is worse than none: another node can hold them all.
-    addresses.pause.refuse(because: failure, at: context.now)
-    release(next: .fault(.addressFailure(failure)), &outbox)
+    addresses.pause.refuse(because: failure, at: pass.now)
+    release(next: .fault(.addressFailure(failure)), &pass)
   }
 
   /// Lets the addresses be answered for, before anybody is told that they are here.
-  private func openGate(_ context: Context, _ outbox: inout Outbox) {
-    outbox.effects.append(.openGate(settings.virtualAddresses, until: context.leaseEnds))
+  private func openGate(_ pass: inout Pass) {
+    pass.emit(.openGate(settings.virtualAddresses, until: pass.context.leaseEnds))
   }
 
   // MARK: Repairing
 
   /// Addresses vanished without our doing: they are put back, and the neighbours are told.
-  mutating func repair(_ some: [VirtualAddress], _ context: Context, _ outbox: inout Outbox) {
+  mutating func repair(_ some: [VirtualAddress], _ pass: inout Pass) {
     if isDraining, let lost = some.first(where: Set(drained).contains) {
-      endDrain(.aborted("another program has removed \(lost)"), at: context.now, &outbox)
+      endDrain(.aborted("another program has removed \(lost)"), &pass)
     }
     guard case .holding(var holding) = phase else { return }
     var wanted = Set(servable).subtracting(holding.repairs.missing)
@@ -116,51 +120,46 @@ extension Group {
     guard !lost.isEmpty else { return }
     var due: [VirtualAddress] = []
     for address in lost {
-      outbox.journal(.addressRepaired(group: settings.name, address))
-      let pause = holding.repairs.pause(after: address, at: context.now)
+      pass.journal(.addressRepaired(group: settings.name, address))
+      let pause = holding.repairs.pause(after: address, at: pass.now)
       if pause > .zero {
         holding.repairs.missing.insert(address)
-        holding.repairs.retryAt = min(holding.repairs.retryAt ?? context.now + pause, context.now + pause)
+        holding.repairs.retryAt = min(holding.repairs.retryAt ?? pass.now + pause, pass.now + pause)
       } else {
         due.append(address)
       }
     }
     state.enter(.holding(holding))
-    if !due.isEmpty { add(due, &outbox) }
-    evaluate(context, &outbox)
+    if !due.isEmpty { add(due, &pass) }
+    evaluate(&pass)
   }
 
   /// Adds addresses that are missing while the group is held.
-  mutating func add(_ some: [VirtualAddress], _ outbox: inout Outbox) {
-    let operation = operations.next()
+  mutating func add(_ some: [VirtualAddress], _ pass: inout Pass) {
+    let operation = pass.nextOperation()
     state.updateHolding {
       $0.repairs.missing.formUnion(some)
       $0.repairs.underWay[operation] = some
     }
-    outbox.effects.append(.addAddresses(group: id, operation: operation, some))
+    pass.emit(.addAddresses(group: id, operation: operation, some))
   }
 
   /// The kernel has answered the request to add what was missing. After a refusal it is asked again, and what is here
   /// is served; when nothing is, another node gets the group.
-  private mutating func repaired(
-    _ some: [VirtualAddress],
-    failure: String?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  private mutating func repaired(_ some: [VirtualAddress], failure: String?, _ pass: inout Pass) {
     guard let failure else {
       state.updateHolding { $0.repairs.succeed(some) }
-      openGate(context, &outbox)
-      announceAnew(context)
-      notifyOutdatedHook(&outbox)
+      openGate(&pass)
+      announceAnew(pass.context)
+      notifyOutdatedHook(&pass)
       return
     }
     guard case .holding(let holding) = phase, holding.repairs.missing.isSuperset(of: servable),
-      mayHaveSuccessor(context)
-    else { return state.updateHolding { $0.repairs.refuse(at: context.now) } }
-    addresses.pause.refuse(because: failure, at: context.now)
+      mayHaveSuccessor(pass.context)
+    else { return state.updateHolding { $0.repairs.refuse(at: pass.now) } }
+    addresses.pause.refuse(because: failure, at: pass.now)
     handovers.current = nil
-    release(next: .fault(.addressFailure(failure)), &outbox)
+    release(next: .fault(.addressFailure(failure)), &pass)
   }
 
   // MARK: Releasing
@@ -168,39 +167,39 @@ extension Group {
   /// Has the addresses removed; what follows then is kept with the operation. A master that hands over serves until
   /// they are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel
   /// says.
-  mutating func release(next: Mastership.AfterRelease, _ outbox: inout Outbox) {
+  mutating func release(next: Mastership.AfterRelease, _ pass: inout Pass) {
     delivery.cancelDrain()
-    delivery.withdraw(settings.virtualAddresses, settings, &outbox)
-    if case .handOver = next {} else { outbox.effects.append(.closeGate(settings.virtualAddresses)) }
-    let operation = remove(settings.virtualAddresses, &outbox)
+    delivery.withdraw(settings.virtualAddresses, settings, &pass)
+    if case .handOver = next {} else { pass.emit(.closeGate(settings.virtualAddresses)) }
+    let operation = remove(settings.virtualAddresses, &pass)
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
   /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
-  mutating func release(to successor: Int, cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) {
+  mutating func release(to successor: Int, cause: HandoverCause, _ pass: inout Pass) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
-    let rules = drainRulesIfConfigured(context)
-    guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &operations, &outbox) else {
-      return release(next: next, &outbox)
+    let rules = drainRulesIfConfigured(pass.context)
+    guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &pass) else {
+      return release(next: next, &pass)
     }
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
-  mutating func endDrain(_ end: DrainEnd, at now: Instant, _ outbox: inout Outbox) {
-    delivery.endDrain(end, of: id, settings, at: now, &operations, &outbox)
+  mutating func endDrain(_ end: DrainEnd, _ pass: inout Pass) {
+    delivery.endDrain(end, of: id, settings, &pass)
   }
 
   /// Closes the gate for addresses and has them removed; the number of the operation.
   @discardableResult
-  mutating func withdraw(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
-    delivery.withdraw(some, settings, &outbox)
-    outbox.effects.append(.closeGate(some))
-    return remove(some, &outbox)
+  mutating func withdraw(_ some: [VirtualAddress], _ pass: inout Pass) -> UInt64 {
+    delivery.withdraw(some, settings, &pass)
+    pass.emit(.closeGate(some))
+    return remove(some, &pass)
   }
 
-  private mutating func remove(_ some: [VirtualAddress], _ outbox: inout Outbox) -> UInt64 {
-    let operation = operations.next()
-    outbox.effects.append(.removeAddresses(group: id, operation: operation, some))
+  private mutating func remove(_ some: [VirtualAddress], _ pass: inout Pass) -> UInt64 {
+    let operation = pass.nextOperation()
+    pass.emit(.removeAddresses(group: id, operation: operation, some))
     return operation
   }
 
@@ -209,50 +208,45 @@ extension Group {
     failure: String?,
     _ next: Mastership.AfterRelease,
     _ operation: UInt64,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     if let failure {
       guard case .handOver(let successor, _) = next else {
-        return state.enter(.releasing(operation: operation, next: next, retryAt: context.now + Timing.removalRetry))
+        return state.enter(.releasing(operation: operation, next: next, retryAt: pass.now + Timing.removalRetry))
       }
       // The old master goes on serving: VIPs that may already be removed are restored.
       delivery.cancelDrain()
-      failOffer(to: successor, because: failure, context, &outbox)
-      return state.enter(.acquiring(operation: acquire(&outbox)))
+      failOffer(to: successor, because: failure, &pass)
+      return state.enter(.acquiring(operation: acquire(&pass)))
     }
     terms.letGo()
-    election.stop(settings, at: context.now, &outbox)
+    election.stop(settings, &pass)
     switch next {
-    case .handOver(let successor, let cause): handedOver(to: successor, cause, context, &outbox)
+    case .handOver(let successor, let cause): handedOver(to: successor, cause, &pass)
     case .backup(let reason, let hasYielded):
-      become(.backup(Backup(hasYielded: hasYielded)), because: reason, context, &outbox)
+      become(.backup(Backup(hasYielded: hasYielded)), because: reason, &pass)
     case .fault(let ineligibility):
-      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
+      become(faulty: ineligibility, &pass)
     }
   }
 
-  private mutating func handedOver(
-    to successor: Int,
-    _ cause: HandoverCause,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    let ineligibility = ineligibility(context)
-    let name = context.names[successor]
-    warnOfLoss(to: successor, context, &outbox)
-    delivery.handedOver(to: name, settings, &outbox)
-    let wasHeld: Bool = delivery.rideThrough.handedOver(to: successor, settings, peers, context, &outbox)
+  private mutating func handedOver(to successor: Int, _ cause: HandoverCause, _ pass: inout Pass) {
+    let ineligibility = ineligibility(pass.context)
+    let name = pass.context.names[successor]
+    warnOfLoss(to: successor, &pass)
+    delivery.handedOver(to: name, settings, &pass)
+    let wasHeld: Bool = delivery.rideThrough.wasPreemptionHeld(beforeStandingInFor: pass.context.ids[successor])
+    delivery.rideThrough.handedOver(to: successor, settings, peers, &pass)
     handovers.isPreemptionHeld =
-      wasHeld || cause == .operator && ineligibility == nil && !context.peers[successor].knowsIncumbency
+      wasHeld || cause == .operator && ineligibility == nil && !pass.context.peers[successor].knowsIncumbency
     handovers.lastMaster = successor
     terms.handOver()
-    keepTerm(&outbox)
-    if let quorum = quorum(context), !quorum.isSuspended { voting.pass(to: successor) }
-    handovers.begin(Handover(.release, with: successor, cause: cause, context), context, &alarms, &outbox)
+    keepTerm(&pass)
+    if let quorum = quorum(pass.context), !quorum.isSuspended { voting.pass(to: successor) }
+    handovers.begin(Handover(.release, with: successor, cause: cause, pass.context), &pass)
     let fault: Ineligibility? = isDraining || ineligibility?.isFault != true ? nil : ineligibility
     let next: State = fault.map(State.fault) ?? .backup(Backup(successor: name))
-    become(next, because: reason(ofHandoverTo: successor, cause, context), context, &outbox)
+    become(next, because: reason(ofHandoverTo: successor, cause, pass.context), &pass)
   }
 
   // MARK: A kernel that does not answer
@@ -260,28 +254,34 @@ extension Group {
   // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports
   // to be master all the same: the peers must not wait with it.
 
-  /// Lets another node serve when the kernel has kept this one waiting for too long. A late addition is undone at once,
-  /// since the removal is queued right behind it. Whether this node has let go.
-  mutating func considerSilentKernel(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .master(let mastership) = state else { return false }
+  /// Lets another node serve when the kernel has kept this one waiting for too long. Docs/Design/Election.md#takeover
+  mutating func decideSilentKernel(_ pass: inout Pass) -> RuleResult {
+    guard case .master(let mastership) = state else { return .settled }
     // Kernel replies that arrived while this agent was stalled are still unread.
-    let isCatchingUp = context.catchUpUntil.map { context.now < $0 } ?? false
-    let since = isCatchingUp ? context.now : mastership.waitsSince ?? context.now
-    state.updateMastership { $0.waitsSince = since }
-    guard !alarms.wait(for: .kernel, until: since + context.kernelTimeout, context),
-      !mayAnswerBehindTheKernel(context),
-      mayHaveSuccessor(context)
-    else { return false }
-    let cause = "the kernel has not changed the addresses within \(context.kernelTimeout.readable)"
-    outbox.journal(.addressesFailed(group: settings.name, cause))
-    addresses.pause.refuse(because: cause, at: context.now)
+    let isCatchingUp: Bool = pass.context.catchUpUntil.map { pass.now < $0 } ?? false
+    let start: Instant = isCatchingUp ? pass.now : mastership.waitsSince ?? pass.now
+    state.updateMastership { $0.waitsSince = start }
+    guard pass.wait(for: .kernel, until: start + pass.context.kernelTimeout) == .over,
+      !mayAnswerBehindTheKernel(pass.context), mayHaveSuccessor(pass.context)
+    else { return .settled }
+    abandonAddresses(
+      because: "the kernel has not changed the addresses within \(pass.context.kernelTimeout.readable)",
+      &pass
+    )
+    return .changed
+  }
+
+  /// Stops being master without waiting for the kernel. A late addition is undone at once, since the removal is queued
+  /// right behind it.
+  private mutating func abandonAddresses(because cause: String, _ pass: inout Pass) {
+    pass.journal(.addressesFailed(group: settings.name, cause))
+    addresses.pause.refuse(because: cause, at: pass.now)
     handovers.current = nil
     terms.letGo()
-    let removal: UInt64 = withdraw(settings.virtualAddresses, &outbox)
-    election.stop(settings, at: context.now, &outbox)
-    let listening = State.initial(until: context.now + context.listeningTime, cleaning: removal)
-    become(listening, because: .ineligible(.addressFailure(cause)), context, &outbox)
-    return true
+    let removal: UInt64 = withdraw(settings.virtualAddresses, &pass)
+    election.stop(settings, &pass)
+    let listening: State = .initial(until: pass.now + pass.context.listeningTime, cleaning: removal)
+    become(listening, because: .ineligible(.addressFailure(cause)), &pass)
   }
 
   /// Whether this host may answer as long as the kernel has not removed the addresses: without a gate, once they were

@@ -17,64 +17,59 @@ extension Group {
       }
   }
 
-  /// Begins to serve when nothing speaks against it. Whether the state changed.
-  mutating func concludeAnycastBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let ineligibility: Ineligibility? = ineligibility(context)
+  /// Begins to serve when nothing speaks against it. Docs/Design/Election.md#anycast
+  mutating func decideAnycastBackup(_ pass: inout Pass) -> RuleResult {
+    let ineligibility: Ineligibility? = ineligibility(pass.context)
     if let ineligibility, ineligibility.isFault, !isDraining {
-      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
-      return true
+      become(faulty: ineligibility, &pass)
+      return .changed
     }
-    if reviewPromotionHook(context, &outbox) { return true }
+    if decidePromotionHook(&pass) == .changed { return .changed }
     guard ineligibility == nil, handover?.phase != .release else {
-      promotion.permits.drop(&outbox)
-      refuseOffers(context, &outbox)
-      return false
+      promotion.permits.drop(&pass)
+      refuseOffers(&pass)
+      return .settled
     }
-    // From a master whose file still says `failover`.
-    if acceptRelease(context, &outbox) { return true }
-    answerOffers(context, &outbox)
-    guard
-      let reason = AnycastElection.reasonToJoin(
-        since: since,
-        dampedUntil: dampedUntil(context),
-        settings,
-        peers,
-        context,
-        &alarms
-      )
-    else {
-      if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
-      return false
+    // A master whose file still says `failover` may hand the group over.
+    if decideAccepting(&pass) == .changed { return .changed }
+    answerOffers(&pass)
+    switch AnycastElection.joining(since: since, dampedUntil: dampedUntil(pass.context), settings, peers, pass.context)
+    {
+    case .now(let reason):
+      if !isClaiming, waitForSlot(of: .takeover, &pass) == .pending { return .settled }
+      return promote(term: terms.next, because: reason, &pass)
+    case .after(let alarm, let time): pass.wait(for: alarm, until: time)
+    case .blocked: break
     }
-    if !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
-    return promote(term: terms.next, because: reason, context, &outbox)
+    if peers.offerer(pass.context) == nil { promotion.permits.drop(&pass) }
+    return .settled
   }
 
-  /// Withdraws when something forbids to serve, and lets go once the routers have followed. Whether it lets go now.
-  mutating func considerWithdrawing(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .anycast(var anycast) = election else { return false }
-    let course: AnycastElection.Course = anycast.course(
-      for: ineligibility(context),
-      lacking: lacking(context),
+  /// Withdraws when something forbids to serve, and lets go once the routers have followed.
+  /// Docs/Design/Election.md#anycast
+  mutating func decideWithdrawing(_ pass: inout Pass) -> RuleResult {
+    guard case .anycast(var anycast) = election else { return .settled }
+    let course: AnycastElection.Course = anycast.reviewCourse(
+      for: ineligibility(pass.context),
+      lacking: lacking(pass.context),
       settings,
       peers,
-      context,
-      &alarms
+      &pass
     )
     election = .anycast(anycast)
-    explain(course, &outbox)
-    if case .ask = course { peers.request.send(context, &alarms, &outbox) }
+    explain(course, &pass)
+    if case .ask = course { peers.request.send(&pass) }
     guard case .release(let cause) = course else {
       if releaseHook != nil { abandonMove() }
-      return false
+      return .settled
     }
-    guard cause.isImmediate || prepareRelease(because: .ineligible(cause), context, &outbox) else { return false }
-    release(next: cause.isFault ? .fault(cause) : .backup(.ineligible(cause), hasYielded: false), &outbox)
-    return true
+    guard cause.isImmediate || prepareRelease(because: .ineligible(cause), &pass) == .over else { return .settled }
+    release(next: cause.isFault ? .fault(cause) : .backup(.ineligible(cause), hasYielded: false), &pass)
+    return .changed
   }
 
   /// Keeps the reason up to date while the state stays `master`.
-  private mutating func explain(_ course: AnycastElection.Course, _ outbox: inout Outbox) {
+  private mutating func explain(_ course: AnycastElection.Course, _ pass: inout Pass) {
     let new: Reason =
       switch (course, reason) {
       case (.serve, .ineligible(let former)), (.serve, .keptThough(let former)): .recovered(from: former)
@@ -84,9 +79,9 @@ extension Group {
       }
     guard new != reason else { return }
     if case .keep(let cause) = course, new.code != reason.code {
-      outbox.journal(.kept(group: settings.name, though: cause))
+      pass.journal(.kept(group: settings.name, though: cause))
     }
     reason = new
-    outbox.isDirty = true
+    pass.tellPeers()
   }
 }

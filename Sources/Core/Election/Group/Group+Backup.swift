@@ -9,140 +9,177 @@ import Base
 import Settings
 
 extension Group {
-  mutating func concludeBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let ineligibility = ineligibility(context)
+  /// Answers offers, follows the master, and takes over when there is none. Docs/Design/Election.md#states
+  mutating func decideBackup(_ pass: inout Pass) -> RuleResult {
+    let ineligibility: Ineligibility? = ineligibility(pass.context)
     // A stopping node stays a backup while it drains, so that it can take the group back.
     if let ineligibility, ineligibility.isFault, !isDraining {
-      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
-      return true
+      become(faulty: ineligibility, &pass)
+      return .changed
     }
-    let master = peers.incumbent(context)
-    if let master { addresses.missing = peers.missingAddresses(on: context.here, of: master, settings) }
-    let isAble =
-      ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
-      || resumesIneligible(context)
-    if !isAble || master != nil && peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
-    if reviewPromotionHook(context, &outbox) { return true }
+    let master: Int? = peers.incumbent(pass.context)
+    if let master { addresses.missing = peers.missingAddresses(on: pass.here, of: master, settings) }
+    let isCandidate: Bool = mayTakeOver(though: ineligibility, pass.context)
+    if !isCandidate || master != nil && peers.offerer(pass.context) == nil { promotion.permits.drop(&pass) }
+    if decidePromotionHook(&pass) == .changed { return .changed }
     if ineligibility == nil {
-      if acceptRelease(context, &outbox) { return true }
-      // The voters are being asked.
-      if quorum(context) != nil, isClaiming,
-        peers.indices.contains(where: { peers.openRelease(of: $0, terms, context) != nil })
-      {
-        return false
-      }
-      answerOffers(context, &outbox)
+      if decideAccepting(&pass) == .changed { return .changed }
+      if asksVotersForRelease(pass.context) { return .settled }
+      answerOffers(&pass)
     } else {
-      refuseOffers(context, &outbox)
+      refuseOffers(&pass)
     }
+    guard let master else { return decideVacancy(isCandidate: isCandidate, &pass) }
+    handovers.lastMaster = master
+    promotion.permits.stopAskingPeers(&pass)
+    noteMaster()
+    reviewPreemption(of: master, ineligibility, &pass)
+    return .settled
+  }
 
-    if let master {
-      handovers.lastMaster = master
-      promotion.permits.stopAskingPeers(&outbox)
-      addresses.takeEarlyConflict()
-      state.updateBackup { $0.masterlessSince = nil }
-      considerPreemption(of: master, ineligibility, context, &outbox)
-      return false
-    }
+  /// Whether this node is eligible, or takes back a group that it has just had although it is not.
+  private func mayTakeOver(though ineligibility: Ineligibility?, _ context: Context) -> Bool {
+    ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
+      || resumesIneligible(context)
+  }
+
+  /// Whether the group has been released to this node, which still waits for its majority.
+  private func asksVotersForRelease(_ context: Context) -> Bool {
+    quorum(context) != nil && isClaiming && peers.indices.contains { peers.openRelease(of: $0, terms, context) != nil }
+  }
+
+  /// Notes that the group has a master. Once that is gone, the ranks take their turns from the beginning.
+  private mutating func noteMaster() {
+    addresses.takeEarlyConflict()
+    state.updateBackup { $0.masterlessSince = nil }
+  }
+
+  // MARK: Takeover
+
+  /// Handles a group of which no live node reports being master. Docs/Design/Election.md#takeover
+  private mutating func decideVacancy(isCandidate: Bool, _ pass: inout Pass) -> RuleResult {
     if handover?.phase == .request { handovers.current = nil }
     if election.ping?.isBlocked == true {
-      // There is a master. Once it is gone, the ranks take their turns from the beginning.
-      promotion.permits.drop(&outbox)
-      addresses.takeEarlyConflict()
-      state.updateBackup { $0.masterlessSince = nil }
-      return false
+      // A master that is not heard still answers pings.
+      promotion.permits.drop(&pass)
+      noteMaster()
+      return .settled
     }
-    if isAble, leaveToOwner(context, &outbox) { return true }
-    return isAble ? considerTakeover(context, &outbox) : noteMasterless(context)
+    if isCandidate, decideForeignOwner(&pass) == .changed { return .changed }
+    let isNew: Bool = state.backup?.masterlessSince == nil
+    if isNew { state.updateBackup { $0.masterlessSince = pass.now } }
+    // While a successor has this node's release, the group is on its way there.
+    guard isCandidate, handover?.phase != .release, election.ping?.holdsBack != true,
+      pass.wait(for: .catchUp, until: pass.context.catchUpUntil) == .over
+    else { return .settled }
+    reviewContest(isNew: isNew, &pass)
+    return decideTakeover(&pass)
   }
 
-  /// Notes that there is no master. Never a change that leads to more.
-  private mutating func noteMasterless(_ context: Context) -> Bool {
-    state.updateBackup { $0.masterlessSince = $0.masterlessSince ?? context.now }
-    return false
+  /// Updates which higher-ranked nodes this one waits for, and for how long at most. Docs/Design/Election.md#takeover
+  ///
+  /// - Parameter isNew: Whether the group has lost its master only now.
+  private mutating func reviewContest(isNew: Bool, _ pass: inout Pass) {
+    guard var backup = state.backup, let start = backup.masterlessSince else { return }
+    let goesFirst: Bool = isDraining || precedence(pass.context) != nil
+    let better: [Contender] =
+      goesFirst ? [] : peers.contenders(above: ownRank(pass.context), in: settings, pass.context)
+    // The time in which this node could not have taken over itself does not count as waiting for others.
+    backup.electableSince = hearsMajority(pass.context) ? backup.electableSince ?? pass.now : nil
+    let waitingSince: Instant = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? pass.now)
+    // The backups time out in the order of their ranks.
+    var end: Instant = waitingSince + timeout(pass.context) + pass.context.rankDelay * better.count
+    if !isNew, let former = backup.timeoutEnds { end = max(end, former) }
+    backup.timeoutEnds = end
+    let isOverdue: Bool = pass.wait(for: .timeout, until: end) == .over
+    backup.contest.update(
+      isOverdue ? [] : contenders(among: better, backup.contest.contenders, isNew: isNew),
+      at: pass.now
+    )
+    state = .backup(backup)
   }
 
-  /// Takes over a group without a master when it is this node's turn. Returns whether it did.
-  private mutating func considerTakeover(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .backup(var backup) = state else { return false }
-    let isFirstLook = backup.masterlessSince == nil
-    let start = backup.masterlessSince ?? context.now
-    backup.masterlessSince = start
-    state = .backup(backup)
-    // While a successor has our release, the group is on its way.
-    guard handover?.phase != .release, election.ping?.holdsBack != true else { return false }
-    if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return false }
-    let delay = context.timing.rankDelay + context.roundTrip * 2 + context.pacing
-    // After the timeout, stop waiting for nodes that could have taken over. The backups time out in order of rank.
-    let resumes: Bool = precedence(context) != nil
-    let better = isDraining || resumes ? [] : peers.contenders(above: ownRank(context), in: settings, context)
-    // For as long as this node could not take over itself, it has not waited for anybody.
-    backup.electableSince = hearsMajority(context) ? backup.electableSince ?? context.now : nil
-    let waitingSince = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? context.now)
-    var timeoutEnds = waitingSince + timeout(context) + delay * better.count
-    if !isFirstLook, let former = backup.timeoutEnds { timeoutEnds = max(timeoutEnds, former) }
-    backup.timeoutEnds = timeoutEnds
-    let isOverdue = !alarms.wait(for: .timeout, until: timeoutEnds, context)
-    let contenders = isOverdue ? [] : contenders(among: better, backup.contest.contenders, isFirstLook: isFirstLook)
-    backup.contest.update(contenders, at: context.now)
-    state = .backup(backup)
-    // The last master and then the newest drain go before every rank: their connections live on only there.
-    if resumerEnds(context).map({ alarms.wait(for: .rankDelay, until: $0, context) }) == true
-      || !isOverdue && !resumes && peers.hasDrainer(since: delivery.runningDrain?.term, context)
+  /// The reason why a candidate does not take over yet.
+  private enum TakeoverObstacle {
+    /// The last master has the clients' connections, and goes before every rank.
+    case lastMaster(until: Instant)
+    /// A node that drains the group has connections too, and comes next.
+    case drainer
+    /// The higher ranks have not had their turn, or the peers have not had the time to hear of this node.
+    case turn(at: Instant)
+    /// A live node has not reported since this one became a candidate, and may be master by now.
+    case missingReport
+    /// Another node has claimed the group first, or ranks higher and claims it too.
+    case rivalClaim
+  }
+
+  private func obstacleToTakeover(as backup: Backup, _ context: Context) -> TakeoverObstacle? {
+    let isOverdue: Bool = backup.isOverdue(at: context.now)
+    if let end = resumerEnds(context), context.now < end { return .lastMaster(until: end) }
+    if !isOverdue, precedence(context) == nil, peers.hasDrainer(since: delivery.runningDrain?.term, context) {
+      return .drainer
+    }
+    let earliest: Instant = earliestTakeover(context)
+    let vacancy: Instant = (backup.masterlessSince ?? context.now) + handoverTimeout(context)
+    let turn: Instant =
+      max(vacancy, earliest, backup.contest.since) + context.rankDelay * backup.contest.contenders.count
+    if context.now < turn { return .turn(at: turn) }
+    if isOverdue { return nil }
+    let asked: Set<Int> = preVoters(of: backup, context)
+    if peers.lacksReport(context, from: { node, peer, _ in !asked.contains(node) && !peer.hasSpoken(since: earliest) })
     {
-      // Unless the drainer has released the group to this node, which is asking its hook for that.
-      if peers.offerer(context) == nil { promotion.permits.drop(&outbox) }
-      return false
+      return .missingReport
     }
-    let able = candidacyEnds(context)
-    let begin = max(start + handoverTimeout(context), able, backup.contest.since)
-    if alarms.wait(for: .rankDelay, until: begin + delay * contenders.count, context) {
-      promotion.permits.stopAskingPeers(&outbox)
+    return isOutbid(context) ? .rivalClaim : nil
+  }
+
+  /// The nodes that must answer this node's claim before it takes over.
+  private func preVoters(of backup: Backup, _ context: Context) -> Set<Int> {
+    guard !backup.isOverdue(at: context.now) else { return [] }
+    // Clients wait for a new primary. Asking every node takes one round trip, which is shorter than waiting for reports.
+    if settings.followsPrimary { return Set(peers.indices.filter { context.peers[$0].isAlive }) }
+    // The last master passes over all ranks, so it has to ask all of them.
+    let members: [Int] = precedence(context) == nil ? [] : peers.liveMembers(of: settings, context)
+    return Set(backup.contest.contenders.map(\.node) + members)
+  }
+
+  /// Takes over, or else waits for the obstacle to pass. Docs/Design/Election.md#takeover
+  private mutating func decideTakeover(_ pass: inout Pass) -> RuleResult {
+    guard let backup = state.backup else { return .settled }
+    switch obstacleToTakeover(as: backup, pass.context) {
+    case nil: return takeOver(asking: preVoters(of: backup, pass.context), &pass)
+    case .lastMaster(let end)?:
+      pass.wait(for: .rankDelay, until: end)
+      fallthrough
+    case .drainer?:
+      // That node may have released the group to this one, whose hook is already running for it.
+      if peers.offerer(pass.context) == nil { promotion.permits.drop(&pass) }
+    case .turn(let time)?:
+      pass.wait(for: .rankDelay, until: time)
+      promotion.permits.stopAskingPeers(&pass)
       // A contender that is heard again may not outrank this node after all.
-      if peers.lacksReport(
-        context,
-        from: { node, peer, _ in peer.record == nil && contenders.contains { $0.node == node } }
-      ) {
-        peers.request.send(context, &alarms, &outbox)
+      let isRankUnknown: Bool = peers.lacksReport(pass.context) { node, peer, _ in
+        peer.record == nil && backup.contest.contenders.contains { $0.node == node }
       }
-      return false
+      if isRankUnknown { peers.request.send(&pass) }
+    case .missingReport?:
+      promotion.permits.stopAskingPeers(&pass)
+      peers.request.send(&pass)
+    case .rivalClaim?: promotion.permits.drop(&pass)
     }
-    // Clients wait for a new primary. Asking every node takes one round trip, and makes the waits for news unnecessary.
-    // A node that passes over all ranks has to ask anyway.
-    var awaited = Set(contenders.map(\.node))
-    if resumes, !isOverdue { awaited.formUnion(peers.liveMembers(of: settings, context)) }
-    if settings.followsPrimary, !isOverdue { awaited = Set(peers.indices.filter { context.peers[$0].isAlive }) }
-    return takeOver(asking: awaited, othersSince: able, isOverdue: isOverdue, context, &outbox)
+    return .settled
   }
 
-  /// Takes the group once the other nodes have reported, and none has a better claim. Whether the state changed.
-  private mutating func takeOver(
-    asking awaited: Set<Int>,
-    othersSince able: Instant,
-    isOverdue: Bool,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    if !isOverdue,
-      peers.lacksReport(context, from: { node, peer, _ in !awaited.contains(node) && !peer.hasSpoken(since: able) })
-    {
-      promotion.permits.stopAskingPeers(&outbox)
-      peers.request.send(context, &alarms, &outbox)
-      return false
-    }
-    if !isOverdue, isOutbid(context) {
-      promotion.permits.drop(&outbox)
-      return false
-    }
+  /// Takes a group without a master, once the pre-vote and `before-promote` allow it.
+  mutating func takeOver(asking preVoters: Set<Int>, _ pass: inout Pass) -> RuleResult {
     // With a quorum, the node waits for its slot when it asks for votes.
-    if !needsMajority, !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
+    if !needsMajority, !isClaiming, waitForSlot(of: .takeover, &pass) == .pending { return .settled }
     return promote(
       term: terms.next,
-      because: takeoverReason(context),
+      because: takeoverReason(pass.context),
       displacing: handovers.lastMaster,
-      after: [.preVote(of: awaited), .hook],
-      context,
-      &outbox
+      after: [.preVote(of: preVoters), .hook],
+      &pass
     )
   }
 
@@ -155,7 +192,7 @@ extension Group {
   /// When a node that has just become able to take over, or changed its rank, may take over: not before the others had
   /// the time to hear of that, and it of what they did when they had not; and after a link returned or a new
   /// configuration brought a node, not before a master that could not be heard until then had the time to be heard.
-  private func candidacyEnds(_ context: Context) -> Instant {
+  private func earliestTakeover(_ context: Context) -> Instant {
     let others = peers.members(of: settings, context)
     let unheard = others.filter { !context.peers[$0].isAlive }
     var end = since
@@ -198,12 +235,12 @@ extension Group {
 
   /// The higher-ranked nodes to wait for. A node that came up after the hook started is left out: it has heard this
   /// node's claim and lets it finish.
-  private func contenders(among better: [Contender], _ known: [Contender], isFirstLook: Bool) -> [Contender] {
-    guard promotion.permits.hook != nil, !isFirstLook else { return better }
+  private func contenders(among better: [Contender], _ known: [Contender], isNew: Bool) -> [Contender] {
+    guard promotion.permits.hook != nil, !isNew else { return better }
     return better.filter { one in known.contains { $0.node == one.node && $0.rank != nil } }
   }
 
-  func takeoverReason(_ context: Context) -> Reason {
+  private func takeoverReason(_ context: Context) -> Reason {
     guard let former = handovers.lastMaster else { return .noMaster }
     let name = context.names[former]
     guard context.peers[former].isAlive else {

@@ -5,19 +5,21 @@ import Settings
 
 extension Group {
   /// Handles another host's claim to one of the group's VIPs.
-  mutating func addressClaimed(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
-    guard settings.virtualAddresses.contains(where: { $0.address == claim.address }), !isEcho(context) else { return }
-    guard var holding = state.holding else {
-      return addresses.note(claim, prevents: yields(context) && publicState != .fault)
+  mutating func addressClaimed(_ claim: AddressConflict, _ pass: inout Pass) {
+    guard settings.virtualAddresses.contains(where: { $0.address == claim.address }), !isEcho(pass.context) else {
+      return
     }
-    let isNew: Bool = holding.conflicts.note(claim, settings.delivery.announcement, at: context.now)
+    guard var holding = state.holding else {
+      return addresses.note(claim, prevents: yields(pass.context) && publicState != .fault)
+    }
+    let isNew: Bool = holding.conflicts.note(claim, settings.delivery.announcement, at: pass.now)
     state.enter(.holding(holding))
     guard isNew else { return }
-    report(claim, context, &outbox)
-    guard yields(context) else { return }
+    report(claim, &pass)
+    guard yields(pass.context) else { return }
     handovers.current = nil
-    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, context)
-    release(next: .fault(.addressFailure(claim.description)), &outbox)
+    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, pass.context)
+    release(next: .fault(.addressFailure(claim.description)), &pass)
   }
 
   /// Whether what is heard now may be the old master's: said before the group moved, and read only now.
@@ -39,8 +41,8 @@ extension Group {
     if case .vrrp = election { false } else { settings.delivery.onConflict == .yield || context.reachSince == nil }
   }
 
-  private func report(_ claim: AddressConflict, _ context: Context, _ outbox: inout Outbox) {
-    outbox.journal(.addressClaimed(group: settings.name, claim, yields: yields(context)))
+  private func report(_ claim: AddressConflict, _ pass: inout Pass) {
+    pass.journal(.addressClaimed(group: settings.name, claim, yields: yields(pass.context)))
     guard settings.hooks[.conflict] != nil else { return }
     let reason = Reason.ineligible(.addressFailure(claim.description))
     let transition = Transition(
@@ -50,23 +52,22 @@ extension Group {
       reason: reason,
       hook: .conflict
     )
-    outbox.effects.append(.notifyHook(group: id, transition))
+    pass.emit(.notifyHook(group: id, transition))
   }
 
   /// Checks for duplicate addresses while this node listens or waits anyway. A node that would not yield checks once it
   /// holds the VIPs.
-  func askForOwners(_ context: Context, _ outbox: inout Outbox) {
-    if yields(context), settings.supports(.announce) {
-      outbox.effects.append(.askForOwners(group: id, settings.virtualAddresses))
+  func askForOwners(_ pass: inout Pass) {
+    if yields(pass.context), settings.supports(.announce) {
+      pass.emit(.askForOwners(group: id, settings.virtualAddresses))
     }
   }
 
-  /// Leaves the group alone when another host has answered for it while no node of the cluster holds it. Whether that
-  /// is so.
-  mutating func leaveToOwner(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let claim = addresses.takeEarlyConflict() else { return false }
-    report(claim, context, &outbox)
-    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, context)
-    return true
+  /// Leaves the group to a foreign host that has answered for a VIP while no node held it. Docs/Design/Election.md#address-conflicts
+  mutating func decideForeignOwner(_ pass: inout Pass) -> RuleResult {
+    guard let claim = addresses.takeEarlyConflict() else { return .settled }
+    report(claim, &pass)
+    addresses.yield(to: claim, rule: settings.delivery.onConflict, peers, pass.context)
+    return .changed
   }
 }

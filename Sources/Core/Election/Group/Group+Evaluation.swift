@@ -1,71 +1,71 @@
-// Derives a group's state from the facts. Each pass looks at all of them; a pass that changes the state is followed by
-// another.
+// Derives a group's state from the facts. Each round looks at all of them, and a round in which a rule fires is followed
+// by another.
 
 import Base
 
 extension Group {
   /// Applies the election's rules: it learns from the peers, decides, and then acts on the state that has settled.
-  mutating func evaluate(_ context: Context, _ outbox: inout Outbox) {
+  mutating func evaluate(_ pass: inout Pass) {
     // Terms, verdicts and roles come first, since eligibility and rank follow from them. A role follows from the verdicts.
-    learnTerms(context, &outbox)
-    probes.hear(peers, in: settings, context, &outbox)
-    reviewPrimary(context, &outbox)
+    reviewTerms(&pass)
+    probes.hear(peers, in: settings, &pass)
+    reviewRole(&pass)
     // Repeat until no rule fires. The bound only guards against a bug.
-    for _ in 0..<Self.longestChain {
-      // Each pass says anew what it waits for, so that no timer of an earlier state survives.
-      alarms = Alarms()
+    for _ in 0..<Self.mostRounds {
+      // Each round sets its own alarms, so that no timer of an earlier state survives.
+      pass.alarms = Alarms()
       peers.request.takesAnyReport = false
       // The last master decides which nodes are `handover-only`, and whether such a node is a candidate.
-      reviewHandoverOnly(context, &outbox)
-      reviewBGPSessions(context, &outbox)
-      noteCandidacy(context, &outbox)
+      reviewHandoverOnly(&pass)
+      reviewBGPSessions(&pass)
+      reviewCandidacy(&pass)
       // A drain that must end gives no more right to take the group back.
-      reviewDelivery(context, &outbox)
-      // Pings and votes depend on the candidacy, and a promotion in `conclude` needs their result.
-      reviewPing(context, &outbox)
-      castVote(context, &outbox)
-      // A request or handover that is over is cleared before `conclude` may begin another.
-      resolveRequest(context, &outbox)
-      if !(resolveHandover(context, &outbox) || conclude(context, &outbox)) { return settle(context, &outbox) }
+      reviewDelivery(&pass)
+      // Pings and votes depend on the candidacy, and a promotion needs their result.
+      reviewPing(&pass)
+      reviewVote(&pass)
+      // A request or handover that is over is cleared before the state's rules may begin another.
+      reviewRequest(&pass)
+      if decideHandover(&pass) == .settled, decideState(&pass) == .settled { return finish(&pass) }
     }
-    outbox.journal(.defect("\(settings.name) does not settle: \(publicState), \(reason)"))
-    cancelUnneededHooks(&outbox)
+    pass.journal(.defect("\(settings.name) does not settle: \(publicState), \(reason)"))
+    cancelUnneededHooks(&pass)
   }
 
-  private static let longestChain = 8
+  private static let mostRounds: Int = 8
 
-  /// Runs once, after the last pass, so that no route, ping, hook or event is made for a state that lasted no time.
-  private mutating func settle(_ context: Context, _ outbox: inout Outbox) {
-    promotion.settleSlot(context, &alarms)
-    probes.settle(of: id, isBackup: publicState == .backup, peers, context, &alarms, &outbox)
-    settleResumption(context, &outbox)
-    settleLasting(context, &outbox)
-    settleKeeping(context, &outbox)
-    settleDamping(context, &outbox)
-    settlePrimary(context, &outbox)
+  /// Runs once, after the last round, so that no route, ping, hook or event is made for a state that lasted no time.
+  private mutating func finish(_ pass: inout Pass) {
+    promotion.reviewSlot(&pass)
+    probes.review(of: id, isBackup: publicState == .backup, peers, &pass)
+    reviewResumption(&pass)
+    reviewLasting(&pass)
+    reviewKeeping(&pass)
+    reviewDamping(&pass)
+    reviewPrimaries(&pass)
     var served: DeliveryState.Served?
     if settings.delivery.bgp != nil, let holding = state.holding { served = (servable, holding.repairs.missing) }
-    delivery.reviewRoutes(to: served, of: id, term: terms.current, election, settings, context, &alarms, &outbox)
-    sendPing(context, &outbox)
+    delivery.reviewRoutes(to: served, of: id, term: terms.current, election, settings, &pass)
+    sendPing(&pass)
     // Effects run in order: clients wait for the routes and pings above, and not for hooks or the journal.
-    settleMasterHook(context, &outbox)
-    notifyPostponedHook(&outbox)
-    observeMaster(context, &outbox)
-    reviewPendingMove(context, &outbox)
-    cancelUnneededHooks(&outbox)
-    if let violation = violation(context) { outbox.journal(.defect("\(settings.name): \(violation)")) }
+    reviewMasterHook(&pass)
+    notifyPostponedHook(&pass)
+    reviewObservedMaster(&pass)
+    reviewPendingMove(&pass)
+    cancelUnneededHooks(&pass)
+    if let violation = violation(pass.alarms, pass.context) { pass.journal(.defect("\(settings.name): \(violation)")) }
   }
 
-  /// Puts off all conclusions for a moment.
-  mutating func waitForTurn(_ context: Context) {
-    alarms = Alarms()
-    alarms.set(.turn, at: context.now + .milliseconds(1))
+  /// Postpones the evaluation by a millisecond, since many other groups are evaluated in this turn.
+  func postpone(_ pass: inout Pass) {
+    pass.alarms = Alarms()
+    pass.wait(for: .turn, until: pass.now + .milliseconds(1))
   }
 
   /// The first invariant that does not hold once all conclusions are drawn; nil when all do. A violation is logged and
   /// fails the simulation. It is no trap: an agent that goes on still has its lease to keep it from answering beside
   /// another master.
-  func violation(_ context: Context) -> String? {
+  func violation(_ alarms: Alarms, _ context: Context) -> String? {
     if isMaster, isClaiming { return "a master asks for permits" }
     if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
     if handover?.phase == .release, isMaster { return "a master says that it has released the group" }
@@ -76,195 +76,205 @@ extension Group {
     return nil
   }
 
-  /// Concludes what belongs to the state. Whether anything changed that may lead to more.
-  private mutating func conclude(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    if !isMaster { election.updateVRRP { $0.keepListening(context) } }
-    return switch state {
-    case .initial(let until, let cleaning): concludeInitial(until, cleaning, context, &outbox)
+  /// Applies the rules of the present state. Docs/Design/Election.md#states
+  private mutating func decideState(_ pass: inout Pass) -> RuleResult {
+    if !isMaster { election.updateVRRP { $0.keepListening(pass.context) } }
+    switch state {
+    case .initial(let end, cleaning: nil): return decideListening(until: end, &pass)
+    case .initial(let end, cleaning: .some):
+      reviewCleaning(until: end, &pass)
+      return .settled
     case .backup:
       switch election {
-      case .native: concludeBackup(context, &outbox)
-      case .vrrp: concludeRouterBackup(context, &outbox)
-      case .anycast: concludeAnycastBackup(context, &outbox)
+      case .native: return decideBackup(&pass)
+      case .vrrp: return decideRouterBackup(&pass)
+      case .anycast: return decideAnycastBackup(&pass)
       }
-    case .master(let mastership): concludeMaster(mastership.phase, context, &outbox)
-    case .fault(let former): concludeFault(former, context, &outbox)
+    case .master(let mastership): return decideMaster(mastership.phase, &pass)
+    case .fault(let former): return decideFault(former, &pass)
     }
   }
 
-  private mutating func concludeInitial(
-    _ until: Instant,
-    _ cleaning: UInt64?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    guard cleaning == nil else {
-      if let refusal = addresses.pause.refusal, !alarms.wait(for: .cleaningRetry, until: refusal.until, context) {
-        addresses.pause.end()
-        clean(until: until, &outbox)
-      }
-      return false
-    }
+  /// Leaves `init` once all peers are heard or the time is up, and the probes have a verdict. Docs/Design/Election.md#states
+  private mutating func decideListening(until earliest: Instant, _ pass: inout Pass) -> RuleResult {
     if case .vrrp(var vrrp) = election {
       defer { election = .vrrp(vrrp) }
-      if vrrp.awaitsRouters(since: since, settings, peers, context, &alarms) { return false }
+      if vrrp.waitForRouters(since: since, settings, peers, &pass) == .pending { return .settled }
     }
-    let addressTimeout: Duration? = BGPSessionWatch.addressTimeout(after: reason, context)
-    let until: Instant = max(until, context.listeningEnds(since: since, addressTimeout: addressTimeout))
-    let others = peers.members(of: settings, context)
-    let allHeard = others.allSatisfy { context.peers[$0].isAlive && peers[$0].record != nil }
-    if !allHeard, alarms.wait(for: .listening, until: until, context) { return false }
-    // A peer that is being admitted, or was and has not spoken of the group, is about to: it is listened to as well,
-    // but not for ever, for it may be a recording, or know nothing of the group.
-    let isAboutToSpeak = others.contains { context.peers[$0].isAlive && peers[$0].record == nil }
-    let timeout = until + context.listeningTime * 2
-    let contact = isAboutToSpeak ? timeout : context.contactUntil.map { min($0, timeout) }
-    if !allHeard, let contact, alarms.wait(for: .contact, until: contact, context) { return false }
-    let ineligibility = ineligibility(context)
-    if case .probePending? = ineligibility { return false }
+    let hearsAll: Bool = peers.members(of: settings, pass.context).allSatisfy {
+      peers.report(of: $0, pass.context) != nil
+    }
+    if !hearsAll {
+      let addressTimeout: Duration? = BGPSessionWatch.addressTimeout(after: reason, pass.context)
+      let end: Instant = max(earliest, pass.context.listeningEnds(since: since, addressTimeout: addressTimeout))
+      guard pass.wait(for: .listening, until: end) == .over,
+        pass.wait(for: .contact, until: contactEnds(after: end, pass.context)) == .over
+      else { return .settled }
+    }
+    let ineligibility: Ineligibility? = ineligibility(pass.context)
+    if case .probePending? = ineligibility { return .settled }
     // This node becomes a candidate only now, and earlier candidates may be about to act.
-    promotion.stand(with: nil, at: context.now)
+    promotion.stand(with: nil, at: pass.now)
     if let ineligibility, ineligibility.isFault {
-      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
+      become(faulty: ineligibility, &pass)
     } else {
-      become(.backup(Backup()), because: allHeard ? .peersHeard : .listened, context, &outbox)
+      become(.backup(Backup()), because: hearsAll ? .peersHeard : .listened, &pass)
     }
-    return true
+    return .changed
   }
 
-  private mutating func concludeFault(
-    _ former: Ineligibility,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    if reviewPromotionHook(context, &outbox) { return true }
-    if !acceptsUnhealthy(context) { refuseOffers(context, &outbox) }
-    if addresses.pause.refusal != nil {
-      addresses.reviewPause(isAlone: isAlone(context), settings, peers, context, &alarms, &outbox)
+  /// The end of the further wait for a peer that is being admitted, or has not reported on the group yet. The wait is
+  /// limited, since the peer may be a replay, or may not have the group.
+  private func contactEnds(after listening: Instant, _ context: Context) -> Instant? {
+    let latest: Instant = listening + context.listeningTime * 2
+    let isReportDue: Bool = peers.liveMembers(of: settings, context).contains { peers[$0].record == nil }
+    return isReportDue ? latest : context.contactUntil.map { min($0, latest) }
+  }
+
+  /// Leaves `fault` when its cause is gone, or to keep a group for which no node is healthy. Docs/Design/Election.md#rank-and-eligibility
+  private mutating func decideFault(_ former: Ineligibility, _ pass: inout Pass) -> RuleResult {
+    if decidePromotionHook(&pass) == .changed { return .changed }
+    if !acceptsUnhealthy(pass.context) { refuseOffers(&pass) }
+    if addresses.pause.refusal != nil { addresses.reviewPause(isAlone: isAlone(pass.context), settings, peers, &pass) }
+    guard let current = ineligibility(pass.context), current.isFault else {
+      recover(from: former, &pass)
+      return .changed
     }
-    guard let current = ineligibility(context), current.isFault else {
-      switch former {
-      // Silence while the link was down is no evidence: the node listens as at startup. So does a node that has left
-      // the addresses to another host, to hear whether that still has them.
-      case .ownAddressLost, .unreachable, .linkDown, .vrrpUnavailable,
-        .addressFailure where yields(context):
-        let listening = State.initial(until: context.now + context.listeningTime, cleaning: nil)
-        become(listening, because: .recovered(from: former), context, &outbox)
-        askForOwners(context, &outbox)
-      default: become(.backup(Backup()), because: .recovered(from: former), context, &outbox)
+    let result: RuleResult =
+      if let release = releaseToReclaim(though: current, pass.context) {
+        decideReclaiming(release, &pass)
+      } else {
+        decideKeeping(&pass)
       }
-      return true
+    if result == .settled, current != former {
+      (state, reason) = (.fault(current), .ineligible(current))
+      pass.tellPeers()
     }
-    if reclaimWhileUnhealthy(current, context, &outbox) ?? considerKeeping(context, &outbox) { return true }
-    if current != former {
-      state = .fault(current)
-      reason = .ineligible(current)
-      outbox.isDirty = true
+    return result
+  }
+
+  private mutating func recover(from fault: Ineligibility, _ pass: inout Pass) {
+    guard listensAgain(after: fault, pass.context) else {
+      return become(.backup(Backup()), because: .recovered(from: fault), &pass)
     }
-    return false
+    let listening: State = .initial(until: pass.now + pass.context.listeningTime, cleaning: nil)
+    become(listening, because: .recovered(from: fault), &pass)
+    askForOwners(&pass)
+  }
+
+  /// Whether a node listens as at startup once a fault has ended. Silence is no evidence while a link is down, and
+  /// another host to which the node has left the VIPs may still have them.
+  private func listensAgain(after fault: Ineligibility, _ context: Context) -> Bool {
+    switch fault {
+    case .ownAddressLost, .unreachable, .linkDown, .vrrpUnavailable: true
+    case .addressFailure: yields(context)
+    default: false
+    }
+  }
+
+  // MARK: Changing the state
+
+  mutating func become(faulty cause: Ineligibility, _ pass: inout Pass) {
+    become(.fault(cause), because: .ineligible(cause), &pass)
   }
 
   /// Changes the state, says why, and has it sent at once.
-  mutating func become(
-    _ new: State,
-    because reason: Reason,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  mutating func become(_ new: State, because reason: Reason, _ pass: inout Pass) {
     let former = publicState
-    damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, context))
+    damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, pass.context))
     state = new
     self.reason = reason
-    since = context.now
-    outbox.isDirty = true
+    since = pass.now
+    pass.tellPeers()
     if former != publicState {
-      outbox.journal(
+      pass.journal(
         .transition(group: settings.name, from: former, to: publicState, term: terms.current, reason: reason)
       )
     }
-    if publicState != .backup { promotion.permits.drop(&outbox) }
+    if publicState != .backup { promotion.permits.drop(&pass) }
     addresses.enter(publicState)
     // A master notifies when the addresses are here, and a draining node when they are gone.
-    if publicState != .master, !delivery.keepsAddresses { notifyHook(of: publicState, &outbox) }
+    if publicState != .master, !delivery.keepsAddresses { notifyHook(of: publicState, &pass) }
   }
 
-  private mutating func reviewBGPSessions(_ context: Context, _ outbox: inout Outbox) {
+  // MARK: Reviews
+
+  private mutating func reviewBGPSessions(_ pass: inout Pass) {
     guard settings.delivery.bgp != nil, election.hasOneMaster else { return delivery.bgpSessions = BGPSessionWatch() }
-    delivery.bgpSessions.review(servable, isMaster: isMaster, peers, context, &outbox)
+    delivery.bgpSessions.review(servable, isMaster: isMaster, peers, &pass)
   }
 
-  private mutating func noteCandidacy(_ context: Context, _ outbox: inout Outbox) {
-    let rank = ineligibility(context) == nil ? ownRank(context) : nil
+  private mutating func reviewCandidacy(_ pass: inout Pass) {
+    let rank = ineligibility(pass.context) == nil ? ownRank(pass.context) : nil
     guard rank != promotion.candidacy?.rank else { return }
-    if rank?.lacking != promotion.candidacy?.rank.lacking || lacksPrograms(context) || !probes.stale.isEmpty {
-      outbox.isDirty = true
+    if rank?.lacking != promotion.candidacy?.rank.lacking || lacksPrograms(pass.context) || !probes.stale.isEmpty {
+      pass.tellPeers()
     }
     // In the init state, the node already asked when it began to listen.
-    if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(context, &outbox) }
+    if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(&pass) }
     // A peer that declined an optional handover may accept one that is now necessary.
     if rank == nil { peers.forgetRefusals() }
-    promotion.stand(with: rank, at: context.now)
+    promotion.stand(with: rank, at: pass.now)
   }
 
-  private mutating func reviewDelivery(_ context: Context, _ outbox: inout Outbox) {
-    if !delivery.isIdle { delivery.review(drainRules(context), &alarms, &operations, &outbox) }
+  private mutating func reviewDelivery(_ pass: inout Pass) {
+    if !delivery.isIdle { delivery.review(drainRules(pass.context), &pass) }
     delivery.rideThrough.review(
       isMaster: isMaster,
       keepsAddresses: delivery.keepsAddresses,
-      delivery.rideThrough.awaitsReturn ? obstacleToReturn(context) : nil,
+      delivery.rideThrough.awaitsReturn ? obstacleToReturn(pass.context) : nil,
       &handovers,
       settings,
       peers,
-      context,
-      &alarms,
-      &outbox
+      &pass
     )
   }
 
   /// Begins or ends the pings of the VIPs as the facts call for.
-  private mutating func reviewPing(_ context: Context, _ outbox: inout Outbox) {
-    guard case .native(var native) = election, context.pingsVIP || native.ping != nil else { return }
+  private mutating func reviewPing(_ pass: inout Pass) {
+    guard case .native(var native) = election, pass.context.pingsVIP || native.ping != nil else { return }
     let isCandidate: Bool = promotion.candidacy != nil || isDraining || keeping.isEntitled
-    if context.pingsVIP, !isMaster, !context.isLeaving || isDraining, handover?.phase != .release, settings.isPingable,
-      settings.priorities[context.here] != nil,
-      native.needsPing(after: isCandidate ? handovers.lastMaster : nil, settings, peers, context)
+    if pass.context.pingsVIP, !isMaster, !pass.context.isLeaving || isDraining, handover?.phase != .release,
+      settings.isPingable,
+      settings.priorities[pass.here] != nil,
+      native.needsPing(after: isCandidate ? handovers.lastMaster : nil, settings, peers, pass.context)
     {
-      native.keepPinging(id, isListening: publicState == .initial, settings, peers, context, &alarms, &outbox)
+      native.keepPinging(id, isListening: publicState == .initial, settings, peers, &pass)
     } else {
-      native.stopPinging(id, &outbox)
+      native.stopPinging(id, &pass)
     }
     election = .native(native)
   }
 
-  private mutating func sendPing(_ context: Context, _ outbox: inout Outbox) {
+  private mutating func sendPing(_ pass: inout Pass) {
     guard case .native(var native) = election, native.ping != nil else { return }
-    native.sendPing(id, to: servable, context, &alarms, &outbox)
+    native.sendPing(id, to: servable, &pass)
     election = .native(native)
   }
 
   /// Tells the journal who holds the group, if that has changed.
-  private mutating func observeMaster(_ context: Context, _ outbox: inout Outbox) {
+  private mutating func reviewObservedMaster(_ pass: inout Pass) {
     let isWatching: Bool = publicState != .initial && !isMaster
     switch election {
     case .native(var native):
-      native.observe(isWatching: isWatching, settings.name, peers, promotion, context, &alarms, &outbox)
+      native.reviewObserved(isWatching: isWatching, settings.name, peers, promotion, &pass)
       election = .native(native)
     case .vrrp(var vrrp):
-      vrrp.observe(isWatching: isWatching, settings.name, term: terms.current, context, &alarms, &outbox)
+      vrrp.reviewObserved(isWatching: isWatching, settings.name, term: terms.current, &pass)
       election = .vrrp(vrrp)
     case .anycast(var anycast):
-      anycast.observe(isWatching: isWatching, settings.name, peers, context, &alarms, &outbox)
+      anycast.reviewObserved(isWatching: isWatching, settings.name, peers, &pass)
       election = .anycast(anycast)
     }
   }
 
-  private mutating func learnTerms(_ context: Context, _ outbox: inout Outbox) {
-    for (node, peer) in peers.enumerated() where context.peers[node].isAlive {
+  private mutating func reviewTerms(_ pass: inout Pass) {
+    for (node, peer) in peers.enumerated() where pass.context.peers[node].isAlive {
       if let record = peer.record { terms.hear(record.term, ofMaster: record.state == .master) }
     }
-    if !isMaster, terms.catchUp() { keepTerm(&outbox) }
+    if !isMaster, terms.catchUp() { keepTerm(&pass) }
   }
 
   /// Has the term kept for the next incarnation.
-  func keepTerm(_ outbox: inout Outbox) { outbox.effects.append(.keepTerm(group: id, terms.current)) }
+  func keepTerm(_ pass: inout Pass) { pass.emit(.keepTerm(group: id, terms.current)) }
 }

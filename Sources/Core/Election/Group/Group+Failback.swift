@@ -14,28 +14,27 @@ extension Group {
     return max(delayed, dampedUntil(context) ?? delayed)
   }
 
-  mutating func considerPreemption(
-    of master: Int,
-    _ ineligibility: Ineligibility?,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, context) ? .hiccup : .preempted
-    var isDue = false
-    if ineligibility == nil, let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
-      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
-    {
-      // This node could not accept the offer until it may vote.
-      let ready = max(earliest, quorum(context)?.muteUntil ?? earliest)
-      isDue = !alarms.wait(for: .damping, until: ready, context)
+  /// Begins or ends this node's request for the group. Docs/Design/Election.md#preemption
+  mutating func reviewPreemption(of master: Int, _ ineligibility: Ineligibility?, _ pass: inout Pass) {
+    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, pass.context) ? .hiccup : .preempted
+    guard ineligibility == nil, let time = requestTime(to: master, for: cause, pass.context),
+      pass.wait(for: .damping, until: time) == .over
+    else {
+      if handover?.phase == .request { handovers.end(&pass) }
+      return
     }
     // The group may have moved since it was asked for: then the new master is asked.
-    let asksOther = handover.map { $0.phase == .request && ($0.peer != master || $0.cause != cause) } ?? false
-    if isDue, handover == nil || asksOther {
-      handovers.begin(Handover(.request, with: master, cause: cause, context), context, &alarms, &outbox)
-    } else if !isDue, handover?.phase == .request {
-      handovers.end(&outbox)
-    }
+    guard handover.map({ $0.phase == .request && ($0.peer != master || $0.cause != cause) }) ?? true else { return }
+    handovers.begin(Handover(.request, with: master, cause: cause, pass.context), &pass)
+  }
+
+  /// When this eligible node may ask the master for the group; nil if it may not.
+  private func requestTime(to master: Int, for cause: HandoverCause, _ context: Context) -> Instant? {
+    guard let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
+      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
+    else { return nil }
+    // This node could not accept the offer until it may vote.
+    return max(earliest, quorum(context)?.muteUntil ?? earliest)
   }
 
   /// When this node may ask a master of lower rank for the group; nil if it may not.
@@ -57,27 +56,27 @@ extension Group {
     handovers.isPreemptionHeld || !isMaster && peers.hasChosenMaster(context)
   }
 
-  mutating func setLasting(_ new: LastingHandover?, _ outbox: inout Outbox) {
+  mutating func setLasting(_ new: LastingHandover?, _ pass: inout Pass) {
     guard exchange(&handovers.lasting, with: new) != new else { return }
-    outbox.effects.append(.keepHandover(group: id, new))
-    outbox.isDirty = true
+    pass.emit(.keepHandover(group: id, new))
+    pass.tellPeers()
   }
 
   /// Takes note of a release that this node has just accepted. A master that had to go anyway gets its failback.
-  mutating func noteHandover(by release: GroupRecord, _ context: Context, _ outbox: inout Outbox) {
+  mutating func noteHandover(by release: GroupRecord, _ pass: inout Pass) {
     guard release.cause == .operator, release.state == .backup, release.reason != Reason.ineligible(.maintenance).code,
-      needsLasting(context)
+      needsLasting(pass.context)
     else { return }
-    setLasting(LastingHandover(term: terms.current, priorities: priorityDigest(context)), &outbox)
+    setLasting(LastingHandover(term: terms.current, priorities: priorityDigest(pass.context)), &pass)
   }
 
-  mutating func settleLasting(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewLasting(_ pass: inout Pass) {
     guard let lasting = handovers.lasting else { return }
     // A release that nobody accepts is no move.
-    let isUnaccepted: Bool = terms.current == terms.handedOver && peers.masters(context).isEmpty
-    let hasMoved: Bool = !isMaster && isSucceeded(context) && !isUnaccepted
-    if hasMoved || lasting.priorities != priorityDigest(context) || isMaster && !needsLasting(context) {
-      setLasting(nil, &outbox)
+    let isUnaccepted: Bool = terms.current == terms.handedOver && peers.masters(pass.context).isEmpty
+    let hasMoved: Bool = !isMaster && isSucceeded(pass.context) && !isUnaccepted
+    if hasMoved || lasting.priorities != priorityDigest(pass.context) || isMaster && !needsLasting(pass.context) {
+      setLasting(nil, &pass)
     }
   }
 
@@ -129,14 +128,14 @@ extension Group {
   }
 
   /// Counts a loss once another host has the group for good. A hiccup that is ridden through is none.
-  mutating func settleDamping(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewDamping(_ pass: inout Pass) {
     guard damping.isOpen, !delivery.rideThrough.awaitsReturn,
-      !peers.masters(context).isEmpty || election.router(at: context.now) != nil
+      !peers.masters(pass.context).isEmpty || election.router(at: pass.now) != nil
     else { return }
     damping.isOpen = false
-    damping.row.note(at: context.now)
+    damping.row.note(at: pass.now)
     guard damping.isActive, settings.preempt || !election.hasOneMaster else { return }
-    outbox.journal(.damped(group: settings.name, losses: damping.row.losses, for: damping.row.time))
+    pass.journal(.damped(group: settings.name, losses: damping.row.losses, for: damping.row.time))
   }
 
   /// Until when this node's failback is damped; nil if it is not. The wait begins anew when its rank changes.

@@ -17,13 +17,13 @@ extension Group {
 
   /// Brings the list up to date, and applies it to the reports of peers that cannot do so themselves.
   /// Docs/Design/Election.md#differing-lists
-  mutating func reviewHandoverOnly(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewHandoverOnly(_ pass: inout Pass) {
     guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasHandoverOnlyRecord else { return }
-    let new: HandoverOnlyRecord? = listInForce(context)
-    handovers.policy.adopt(new, in: id, &outbox)
-    handovers.moves.observeMaster(isHere: isMaster, terms, peers, context)
+    let new: HandoverOnlyRecord? = listInForce(pass.context)
+    handovers.policy.adopt(new, in: id, &pass)
+    handovers.moves.noteMaster(isHere: isMaster, terms, peers, pass.context)
     for node in peers.indices {
-      let isOverruled: Bool = new?.list.nodes.contains(context.ids[node]) == true && overrules(node, context)
+      let isOverruled: Bool = new?.list.nodes.contains(pass.context.ids[node]) == true && overrules(node, pass.context)
       peers[node].setOverruled(isOverruled)
     }
   }
@@ -60,12 +60,12 @@ extension Group {
     }
   }
 
-  mutating func reviewPendingMove(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewPendingMove(_ pass: inout Pass) {
     guard handovers.policy.isActive || handovers.moves.pending != nil else { return }
     var move: PendingMove?
     if handovers.policy.isActive, publicState != .initial {
-      move = PendingMove(records(context), isVacant: evidenceOfMaster(context) == nil, settings, context)
+      move = PendingMove(records(pass.context), isVacant: evidenceOfMaster(pass.context) == nil, settings, pass.context)
     }
-    handovers.moves.note(move, of: settings.name, context, &alarms, &outbox)
+    handovers.moves.note(move, of: settings.name, &pass)
   }
 }

@@ -9,13 +9,13 @@ import Base
 import Heartbeats
 
 extension Group {
-  mutating func notifyHook(of state: GroupState, _ outbox: inout Outbox) {
-    hooks.notify(of: state, term: terms.current, reason: reason, settings, &outbox)
+  mutating func notifyHook(of state: GroupState, _ pass: inout Pass) {
+    hooks.notify(of: state, term: terms.current, reason: reason, settings, &pass)
   }
 
   /// Notifies the hook that has waited for the end of a drain, since it may stop the service.
-  mutating func notifyPostponedHook(_ outbox: inout Outbox) {
-    if hooks.notified == .master, !isMaster, !delivery.keepsAddresses { notifyHook(of: publicState, &outbox) }
+  mutating func notifyPostponedHook(_ pass: inout Pass) {
+    if hooks.notified == .master, !isMaster, !delivery.keepsAddresses { notifyHook(of: publicState, &pass) }
   }
 
   /// What a hook is told of a state that has not changed.
@@ -24,9 +24,9 @@ extension Group {
   }
 
   /// Notifies a hook that a reload has outdated, once all addresses are here.
-  mutating func notifyOutdatedHook(_ outbox: inout Outbox) {
+  mutating func notifyOutdatedHook(_ pass: inout Pass) {
     guard hooks.isOutdated, state.holding?.repairs.missing.isEmpty ?? true else { return }
-    hooks.renotify(standingTransition, of: id, &outbox)
+    hooks.renotify(standingTransition, of: id, &pass)
   }
 
   // MARK: Hooks that are waited for
@@ -34,37 +34,35 @@ extension Group {
   /// The hook that a planned release waits for. It ends with the offer, or without one with the holding.
   var releaseHook: AwaitedHook? { handover?.hook ?? state.holding?.releaseHook }
 
-  /// Runs the hook before a planned release. Whether it has ended, or was waited for in vain.
-  mutating func prepareRelease(because reason: Reason, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let command = settings.hooks[.beforeRelease] else { return true }
-    if let hook = releaseHook {
-      return hook.hasEnded || !alarms.wait(for: .releaseHook, until: hook.until, context)
-    }
-    let hook = AwaitedHook(operation: operations.next(), until: context.now + command.timeout)
+  /// Runs the hook before a planned release. The wait is over when the hook has ended or timed out.
+  mutating func prepareRelease(because reason: Reason, _ pass: inout Pass) -> Wait {
+    guard let command = settings.hooks[.beforeRelease] else { return .over }
+    if let hook = releaseHook { return hook.hasEnded ? .over : pass.wait(for: .releaseHook, until: hook.until) }
+    let hook = AwaitedHook(operation: pass.nextOperation(), until: pass.now + command.timeout)
     switch election {
     case .native: handovers.current?.await(hook)
     case .vrrp, .anycast: state.updateHolding { $0.releaseHook = hook }
     }
     let transition = Transition(from: .master, to: .backup, term: terms.current, reason: reason)
-    hooks.run(.beforeRelease, hook.operation, transition, of: id, &outbox)
-    alarms.wait(for: .releaseHook, until: hook.until, context)
-    return false
+    hooks.run(.beforeRelease, hook.operation, transition, of: id, &pass)
+    pass.wait(for: .releaseHook, until: hook.until)
+    return .pending
   }
 
   /// Handles the end of a hook. The result is ignored if it is no longer awaited.
-  mutating func hookFinished(operation: UInt64, refusal: String?, _ context: Context, _ outbox: inout Outbox) {
+  mutating func hookFinished(operation: UInt64, refusal: String?, _ pass: inout Pass) {
     hooks.finish(operation)
     if releaseHook?.operation == operation {
       handovers.current?.hook?.hasEnded = true
       state.updateHolding { $0.releaseHook?.hasEnded = true }
     }
-    promotion.permits.hookFinished(operation, refusal: refusal, in: settings.name, at: context.now, &outbox)
+    promotion.permits.hookFinished(operation, refusal: refusal, in: settings.name, &pass)
   }
 
-  mutating func cancelUnneededHooks(_ outbox: inout Outbox) {
+  mutating func cancelUnneededHooks(_ pass: inout Pass) {
     guard hooks.isAwaiting else { return }
     let release: UInt64? = releaseHook.flatMap { $0.hasEnded ? nil : $0.operation }
-    hooks.cancel(allBut: [promotion.permits.awaitedHook, release], of: id, &outbox)
+    hooks.cancel(allBut: [promotion.permits.awaitedHook, release], of: id, &pass)
   }
 
   /// Ends a planned move. The `master` hook hears that the group stays, where another hook may have prepared for its
@@ -87,26 +85,26 @@ extension Group {
   }
 
   /// Runs the `master` hook again when that is due, and no other node is master or about to be.
-  mutating func settleMasterHook(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewMasterHook(_ pass: inout Pass) {
     guard isHolding, settings.hooks[.master] != nil else { return }
     // With VRRP, the old master is still one for a moment after each preemption.
-    if case .native = election, addresses.isContested || peers.hasMaster(besides: context.here, context) {
+    if case .native = election, addresses.isContested || peers.hasMaster(besides: pass.here, pass.context) {
       return repeatMasterHook()
     }
     // Two restarts of the service in a row could outlast the grace, so the service must be back from the first.
     guard !probes.reprieves.isActive else { return }
     guard let dueAt = state.mastership?.hookRun?.dueAt, handover?.phase != .offer, releaseHook == nil,
-      !alarms.wait(for: .masterHook, until: dueAt, context)
+      pass.wait(for: .masterHook, until: dueAt) == .over
     else { return }
-    state.updateMastership { $0.hookRun = MasterHookRun(at: context.now) }
-    outbox.effects.append(.notifyHook(group: id, standingTransition))
+    state.updateMastership { $0.hookRun = MasterHookRun(at: pass.now) }
+    pass.emit(.notifyHook(group: id, standingTransition))
   }
 
   /// Records that the program of `master` or `before-promote` has ended here.
-  mutating func hookEnded(_ context: Context, _ outbox: inout Outbox) {
-    hooks.endedAt = context.now
+  mutating func hookEnded(_ pass: inout Pass) {
+    hooks.endedAt = pass.now
     // The result of a hook that is still awaited is reported anyway.
-    if !isMaster, promotion.permits.hook == nil { outbox.isDirty = true }
+    if !isMaster, promotion.permits.hook == nil { pass.tellPeers() }
   }
 
   /// Takes when such a program last ended on another node.

@@ -8,23 +8,23 @@ import Heartbeats
 extension Group {
   // MARK: The host
 
-  mutating func setLink(_ interface: String, isUp: Bool, at now: Instant, _ outbox: inout Outbox) {
-    updateAvailability(&outbox) { $0.setLink(interface, isUp: isUp, at: now) }
+  mutating func setLink(_ interface: String, isUp: Bool, _ pass: inout Pass) {
+    updateAvailability(&pass) { [now = pass.now] in $0.setLink(interface, isUp: isUp, at: now) }
     guard isUp else { return }
-    if !isMaster { election.listen(at: now) }
+    if !isMaster { election.listen(at: pass.now) }
     if publicState == .fault { addresses.forgetKernelRefusal() }
     // Addresses that could not be removed answer again: the kernel is asked now.
     if case .releasing(let operation, let next, .some) = phase {
-      state.enter(.releasing(operation: operation, next: next, retryAt: now))
+      state.enter(.releasing(operation: operation, next: next, retryAt: pass.now))
     }
   }
 
-  /// Records the host's address faults. Returns whether this group's have changed.
+  /// Records the host's address faults.
   @discardableResult
-  mutating func setFaults(_ all: [VirtualAddress: AddressFault], _ outbox: inout Outbox) -> Bool {
-    guard addresses.availability.setFaults(all, of: settings, &outbox) else { return false }
-    updateAvailability(&outbox) { _ in }
-    return true
+  mutating func setFaults(_ all: [VirtualAddress: AddressFault], _ pass: inout Pass) -> RuleResult {
+    guard addresses.availability.setFaults(all, of: settings, &pass) == .changed else { return .settled }
+    updateAvailability(&pass) { _ in }
+    return .changed
   }
 
   /// Records why this host cannot speak VRRP, or that it can again.
@@ -34,21 +34,21 @@ extension Group {
   }
 
   /// Finds what this host can serve of a group that is new, or may have other addresses.
-  mutating func survey(_ host: HostFaults, _ outbox: inout Outbox) {
-    updateAvailability(&outbox) { $0.setLinks(down: host.downLinks) }
-    setFaults(host.addressFaults, &outbox)
+  mutating func survey(_ host: HostFaults, _ pass: inout Pass) {
+    updateAvailability(&pass) { $0.setLinks(down: host.downLinks) }
+    setFaults(host.addressFaults, &pass)
     election.updateVRRP { [id] in $0.fault = host.routerFaults[id] }
   }
 
-  /// Records which node serves the group's addresses under another name. Whether that has changed.
-  mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
+  /// Records which node serves the group's addresses under another name.
+  mutating func setRivals(holder: String?, isContested: Bool) -> RuleResult {
     if isContested { state.updateMastership { $0.hasRival = true } }
     return addresses.setRivals(holder: holder, isContested: isContested)
   }
 
   // MARK: The peers
 
-  /// Takes what another node says; whether that is news.
+  /// Stores another node's report.
   ///
   /// - Parameters:
   ///   - said: When it was said, as if the fastest heartbeat were on its way for no time.
@@ -62,9 +62,9 @@ extension Group {
     masterSince: Instant?,
     answering: Instant,
     under fingerprint: UInt64?
-  ) -> Bool {
+  ) -> RuleResult {
     let isNews = peers[node].note(record, said: said, answering: answering, under: fingerprint)
-    guard isNews || peers.request.takesAnyReport else { return false }
+    guard isNews || peers.request.takesAnyReport else { return .settled }
     let former = peers[node].record
     // It was master and has given way, or may have been out of hearing; neighbours may know its address.
     let isFirst = former == nil && record.state != .master
@@ -74,7 +74,7 @@ extension Group {
     if isFirst || yieldsNow || canServeMore { state.updateMastership { $0.hasRival = true } }
     if yieldsNow, case .native = election { repeatMasterHook() }
     peers[node].store(record, masterSince: masterSince)
-    return true
+    return .changed
   }
 
   /// Forgets what a peer said that is not alive any more.
@@ -98,13 +98,13 @@ extension Group {
     terms.hear(term - 1, ofMaster: false)
   }
 
-  mutating func hear(_ answer: VIPAnswer, _ context: Context, _ outbox: inout Outbox) {
+  mutating func hear(_ answer: VIPAnswer, _ pass: inout Pass) {
     guard case .native(var native) = election else { return }
-    native.hear(answer, settings, peers, context, &outbox)
+    native.hear(answer, settings, peers, &pass)
     election = .native(native)
   }
 
-  mutating func forwardingChanged(operation: UInt64?, failure: String?, _ context: Context, _ outbox: inout Outbox) {
-    delivery.forwardingChanged(operation: operation, failure: failure, drainRules(context), &operations, &outbox)
+  mutating func forwardingChanged(operation: UInt64?, failure: String?, _ pass: inout Pass) {
+    delivery.forwardingChanged(operation: operation, failure: failure, drainRules(pass.context), &pass)
   }
 }

@@ -1,5 +1,5 @@
 // With `when-all-fail: keep`, a group outlives its master while all nodes are unhealthy: a VIP often serves more than
-// what is probed. Docs/Design/Election.md, "All nodes unhealthy".
+// what is probed. Docs/Design/Election.md#all-nodes-unhealthy
 
 import Base
 import Health
@@ -32,13 +32,18 @@ extension Group {
   }
 
   /// Follows this node's right to the group, at the end of an evaluation.
-  mutating func settleKeeping(_ context: Context, _ outbox: inout Outbox) {
-    guard isUnhealthyMember(context), !peers.hasEligibleNode(context) else { return keeping.isEntitled = false }
+  mutating func reviewKeeping(_ pass: inout Pass) {
+    guard isUnhealthyMember(pass.context), !peers.hasEligibleNode(pass.context) else {
+      return keeping.isEntitled = false
+    }
     let failing: UInt8? = probes.fault.map { Reason.ineligible($0).code }
     let isKept: Bool =
       state.mastership?.keptThough != nil
-      || peers.masters(context).contains { context.peers[$0].isTwoWay && peers[$0].record?.reason == failing }
-    if isKept, !keeping.isEntitled { (keeping.isEntitled, outbox.isDirty) = (true, true) }
+      || peers.masters(pass.context).contains { pass.context.peers[$0].isTwoWay && peers[$0].record?.reason == failing }
+    if isKept, !keeping.isEntitled {
+      keeping.isEntitled = true
+      pass.tellPeers()
+    }
   }
 
   // MARK: The master
@@ -70,40 +75,33 @@ extension Group {
     return mayKeep(context) && !peers.hasEligibleNode(context)
   }
 
-  /// Takes the group from the state `fault` if that is due. Whether it did.
-  mutating func considerKeeping(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    if acceptsUnhealthy(context) {
+  /// Takes the group although this node is unhealthy, by a handover or because it has no master. Docs/Design/Election.md#all-nodes-unhealthy
+  mutating func decideKeeping(_ pass: inout Pass) -> RuleResult {
+    if acceptsUnhealthy(pass.context) {
       keeping.isEntitled = true
-      if acceptRelease(context, &outbox) { return true }
-      if !isClaiming { answerOffers(context, &outbox) }
-      return false
+      if decideAccepting(&pass) == .changed { return .changed }
+      if !isClaiming { answerOffers(&pass) }
+      return .settled
     }
-    let mayKeep: Bool = mayKeep(context)
-    let master: Int? = peers.incumbent(context)
+    let mayKeep: Bool = mayKeep(pass.context)
+    let master: Int? = peers.incumbent(pass.context)
     if mayKeep, let master { handovers.lastMaster = master }
-    if let master, mayKeep, delivery.rideThrough.isInvited(by: master, peers, context) {
-      considerPreemption(of: master, nil, context, &outbox)
+    if let master, mayKeep, delivery.rideThrough.isInvited(by: master, peers, pass.context) {
+      reviewPreemption(of: master, nil, &pass)
     } else if handover?.phase == .request {
-      handovers.end(&outbox)
+      handovers.end(&pass)
     }
-    guard master == nil, handover == nil, mayKeep && isNextToKeep(context) || resumesIneligible(context),
-      resumerEnds(context).map({ alarms.wait(for: .rankDelay, until: $0, context) }) != true,
-      election.ping?.isBlocked != true, election.ping?.holdsBack != true,
-      context.catchUpUntil.map({ alarms.wait(for: .catchUp, until: $0, context) }) != true
+    guard master == nil, handover == nil, mayKeep && isNextToKeep(pass.context) || resumesIneligible(pass.context),
+      pass.wait(for: .rankDelay, until: resumerEnds(pass.context)) == .over, election.ping?.holdsBack != true,
+      pass.wait(for: .catchUp, until: pass.context.catchUpUntil) == .over
     else {
-      promotion.permits.drop(&outbox)
-      return false
+      promotion.permits.drop(&pass)
+      return .settled
     }
-    if !needsMajority, !isClaiming, waitForSlot(of: .takeover, context, &outbox) { return false }
     // Every live node must have answered the claim, since any of them may have recovered.
-    let everybody: Permit = .preVote(of: Set(peers.liveMembers(of: settings, context)))
-    let reason: Reason = takeoverReason(context)
-    let (term, former): (UInt64, Int?) = (terms.next, handovers.lastMaster)
-    guard promote(term: term, because: reason, displacing: former, after: [everybody, .hook], context, &outbox) else {
-      return false
-    }
-    keeping.isEntitled = true
-    return true
+    let result: RuleResult = takeOver(asking: Set(peers.liveMembers(of: settings, pass.context)), &pass)
+    if result == .changed { keeping.isEntitled = true }
+    return result
   }
 
   /// The most recent master goes first, and then the highest rank. Without entitlement, as after a start of all nodes,

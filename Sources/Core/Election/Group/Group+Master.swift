@@ -5,45 +5,54 @@ import Base
 import Heartbeats
 
 extension Group {
-  mutating func concludeMaster(_ phase: Mastership.Phase, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    if followRouter(context, &outbox) { return true }
+  /// Applies a master's rules, by how far the kernel is with its addresses. Docs/Design/Election.md#states
+  mutating func decideMaster(_ phase: Mastership.Phase, _ pass: inout Pass) -> RuleResult {
+    if decideAdvertising(&pass) == .changed { return .changed }
     switch phase {
-    case .acquiring:
-      return considerYielding(context, &outbox) || considerSilentKernel(context, &outbox)
+    case .acquiring: return decideYielding(&pass) == .changed ? .changed : decideSilentKernel(&pass)
     case .releasing(_, let next, let retryAt):
-      if let retryAt, !alarms.wait(for: .removalRetry, until: retryAt, context) { release(next: next, &outbox) }
+      if let retryAt, pass.wait(for: .removalRetry, until: retryAt) == .over { release(next: next, &pass) }
       // In a handover the master serves until the addresses are gone, unless another node has come to serve meanwhile.
-      if case .handOver = next { return considerYielding(context, &outbox) }
-      return considerSilentKernel(context, &outbox)
-    case .holding(var holding):
-      announceIfDue(&holding, context, &outbox)
-      if let retryAt = holding.repairs.retryAt, !alarms.wait(for: .repair, until: retryAt, context) {
-        state.updateHolding { $0.repairs.retryAt = nil }
-        // A new configuration may not name them any more.
-        let absent = servable.filter(holding.repairs.missing.contains)
-        if !absent.isEmpty { add(absent, &outbox) }
-        return true
+      if case .handOver = next { return decideYielding(&pass) }
+      return decideSilentKernel(&pass)
+    case .holding(let holding):
+      reviewAnnouncements(holding, &pass)
+      if decideRepairing(holding.repairs, &pass) == .changed { return .changed }
+      switch election {
+      case .vrrp: return decideResigning(&pass)
+      case .anycast: return decideWithdrawing(&pass)
+      case .native:
+        if decideYielding(&pass) == .changed || decideAfterSplitBrain(&pass) == .changed { return .changed }
+        return decideLettingGo(&pass)
       }
-      if case .vrrp = election { return considerGivingUp(context, &outbox) }
-      if case .anycast = election { return considerWithdrawing(context, &outbox) }
-      return considerYielding(context, &outbox) || considerRivals(context, &outbox)
-        || considerLettingGo(context, &outbox)
     }
   }
 
-  private mutating func announceIfDue(_ holding: inout Mastership.Holding, _ context: Context, _ outbox: inout Outbox) {
-    let (isFirst, former): (Bool, Reminders) = (holding.announcements.isFirst, holding.reminders)
+  /// Adds the missing VIPs again once the pause is over. Docs/Design/Election.md#unavailable-addresses
+  private mutating func decideRepairing(_ repairs: Repairs, _ pass: inout Pass) -> RuleResult {
+    guard let retryAt = repairs.retryAt, pass.wait(for: .repair, until: retryAt) == .over else { return .settled }
+    state.updateHolding { $0.repairs.retryAt = nil }
+    // A new configuration may not name them any more.
+    let absent: [VirtualAddress] = servable.filter(repairs.missing.contains)
+    if !absent.isEmpty { add(absent, &pass) }
+    return .changed
+  }
+
+  /// Announces the VIPs when a scheduled round or a reminder is due. Docs/Design/Election.md#announcements
+  private mutating func reviewAnnouncements(_ former: Mastership.Holding, _ pass: inout Pass) {
+    var holding: Mastership.Holding = former
     let isAnnounced: Bool = settings.supports(.announce)
     let isDue: Bool =
-      holding.announcements.takeDue(at: context.now)
-      || isAnnounced && holding.reminders.isDue(settings, &peers, context, &alarms, &outbox)
+      holding.announcements.takeDue(at: pass.now)
+      || isAnnounced && holding.reminders.review(settings, &peers, &pass) == .over
     if isDue, isAnnounced {
-      outbox.effects.append(.announce(group: id, servable, isFirst: isFirst))
-      holding.reminders.noteAnnouncement(at: context.now)
-      _ = holding.reminders.isDue(settings, &peers, context, &alarms, &outbox)
+      pass.emit(.announce(group: id, servable, isFirst: former.announcements.isFirst))
+      holding.reminders.noteAnnouncement(at: pass.now)
+      // This sets the alarm for the next reminder.
+      _ = holding.reminders.review(settings, &peers, &pass)
     }
-    if isDue || holding.reminders != former { state.enter(.holding(holding)) }
-    alarms.wait(for: .announcement, until: holding.announcements.next, context)
+    if isDue || holding.reminders != former.reminders { state.enter(.holding(holding)) }
+    pass.wait(for: .announcement, until: holding.announcements.next)
   }
 
   mutating func announceAnew(_ context: Context) {
@@ -52,84 +61,87 @@ extension Group {
   }
 
   /// Lets go because the agent was late for longer than its lease: a backup may hold the group by now.
-  mutating func stepDown(because reason: Reason, at now: Instant, _ outbox: inout Outbox) {
-    if !delivery.suspendDrain(settings, &outbox) { endDrain(.aborted("the lease has ended"), at: now, &outbox) }
+  mutating func stepDown(because reason: Reason, _ pass: inout Pass) {
+    if delivery.canSuspendDrain(settings) {
+      delivery.suspendDrain(&pass)
+    } else {
+      endDrain(.aborted("the lease has ended"), &pass)
+    }
     guard isMaster else { return }
-    if needsLease { noteInterruption(at: now, &outbox) }
+    if needsLease { noteInterruption(&pass) }
     handovers.current = nil
-    release(next: .backup(reason, hasYielded: false), &outbox)
+    release(next: .backup(reason, hasYielded: false), &pass)
   }
 
   /// Lets go because the kernel refuses the lease, without which nothing can be answered for here.
-  mutating func leaseRefused(_ cause: String, _ context: Context, _ outbox: inout Outbox) {
-    endDrain(.aborted(cause), at: context.now, &outbox)
+  mutating func leaseRefused(_ cause: String, _ pass: inout Pass) {
+    endDrain(.aborted(cause), &pass)
     guard needsLease else { return }
     handovers.current = nil
-    addresses.pause.refuse(because: cause, at: context.now)
-    release(next: .fault(.addressFailure(cause)), &outbox)
+    addresses.pause.refuse(because: cause, at: pass.now)
+    release(next: .fault(.addressFailure(cause)), &pass)
   }
 
   // MARK: Reasons to let go
 
-  /// Own ineligibility, a better peer that asks, an operator that demands. Whether the state changed.
-  private mutating func considerLettingGo(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let ineligibility = ineligibility(context)
+  /// Lets go, hands over or stays, as this node's ineligibility calls for. Docs/Design/Election.md#rank-and-eligibility
+  private mutating func decideLettingGo(_ pass: inout Pass) -> RuleResult {
+    let ineligibility: Ineligibility? = ineligibility(pass.context)
     if let ineligibility, ineligibility.isImmediate || isDemoted {
-      if ineligibility.endsWithHiccup { noteInterruption(at: context.now, &outbox) }
+      if ineligibility.endsWithHiccup { noteInterruption(&pass) }
       handovers.current = nil
-      release(next: .fault(ineligibility), &outbox)
-      return true
+      release(next: .fault(ineligibility), &pass)
+      return .changed
     }
-    if handover != nil { return false }
-    for peer in peers { if let until = peer.refusedUntil { alarms.wait(for: .successorPause, until: until, context) } }
-    if case .master(let mastership) = state, let former = mastership.keptThough, ineligibility?.isOfProbe != true {
+    guard handover == nil else { return .settled }
+    for peer in peers { pass.wait(for: .successorPause, until: peer.refusedUntil) }
+    if let former = state.mastership?.keptThough, ineligibility?.isOfProbe != true {
       state.updateMastership { $0.keptThough = nil }
       reason = .recovered(from: former)
-      outbox.isDirty = true
+      pass.tellPeers()
     }
+    guard let ineligibility else { return decidePlannedMove(&pass) }
     switch ineligibility {
-    case .leaving?, .notParticipating?, .probePending?, .probeFailing?:
-      guard let ineligibility else { return false }
-      return considerLeaving(for: ineligibility, context, &outbox)
-    case .heldElsewhere(let node)?:
-      handovers.current = nil
-      release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)
-      return true
-    case .maintenance?:
-      // Better served from here than not at all: without a successor the addresses stay.
-      guard let successor = equalSuccessor(context) else { return false }
-      return offer(to: successor, cause: .maintenance, context, &outbox)
-    case .ownAddressLost?, .unreachable?, .linkDown?, .linkFading?, .addressFault?, .addressFailure?, .holdDown?,
-      .promotionRefused?,
-      .vrrpUnavailable?, .awaitsOperator?, .superseded?, nil:
-      return considerLaterPrimary(context, &outbox) || considerRequests(context, &outbox)
+    case .leaving, .notParticipating, .probePending, .probeFailing: return decideLeaving(for: ineligibility, &pass)
+    case .heldElsewhere:
+      release(next: .backup(.ineligible(ineligibility), hasYielded: true), &pass)
+      return .changed
+    case .maintenance:
+      // Without a successor the VIPs stay, since maintenance must not take them from the clients.
+      guard let successor = equalSuccessor(pass.context) else { return .settled }
+      return offer(to: successor, cause: .maintenance, &pass)
+    case .ownAddressLost, .unreachable, .linkDown, .linkFading, .addressFault, .addressFailure, .holdDown,
+      .promotionRefused, .vrrpUnavailable, .awaitsOperator, .superseded:
+      return decidePlannedMove(&pass)
     }
   }
 
-  /// Hands the group over, keeps it or releases it, since this node may not hold it. Whether the state changed.
-  private mutating func considerLeaving(for ineligibility: Ineligibility, _ context: Context, _ outbox: inout Outbox)
-    -> Bool
-  {
-    if let successor = urgentSuccessor(context) {
+  /// Hands the group over, keeps it or releases it, since this node may not hold it. Docs/Design/Election.md#moves-for-a-probe
+  private mutating func decideLeaving(for ineligibility: Ineligibility, _ pass: inout Pass) -> RuleResult {
+    if let successor = urgentSuccessor(pass.context) {
       // The failure is shared, so this node's service may be back by the time that the successor's is.
       if ineligibility.isOfProbe, peers.isRestarting(successor) { probes.recheck.hasWaited = true }
-      if case .probeFailing = ineligibility, needsRecheck(before: successor, context),
-        !probes.recheck.permitsMove(of: id, for: .failure, to: successor, health, peers, context, &alarms, &outbox)
+      if case .probeFailing = ineligibility, needsRecheck(before: successor, pass.context),
+        recheck(.failure, before: successor, &pass) == .pending
       {
-        return false
+        return .settled
       }
-      return offer(to: successor, cause: ineligibility.cause, context, &outbox)
+      return offer(to: successor, cause: ineligibility.cause, &pass)
     }
-    if let (keeper, cause) = unhealthySuccessor(for: ineligibility, context) {
-      return offer(to: keeper, cause: cause, context, &outbox)
+    if let (keeper, cause) = unhealthySuccessor(for: ineligibility, pass.context) {
+      return offer(to: keeper, cause: cause, &pass)
     }
-    if delivery.servesOutDrain(drainRulesIfConfigured(context), &alarms) { return false }
+    let drainEnds: Instant? = delivery.endOfDrainTakenBack(drainRulesIfConfigured(pass.context))
+    if pass.wait(for: .drain, until: drainEnds) == .pending { return .settled }
     probes.recheck.hasWaited = ineligibility.isOfProbe
-    if mayStay(though: ineligibility, context) { return stay(though: ineligibility, &outbox) }
+    if mayStay(though: ineligibility, pass.context) {
+      stay(though: ineligibility, &pass)
+      return .settled
+    }
     // Bypassing `fall` gains nothing where no other node could take over.
-    if ineligibility.isOfProbe, awaitsFall, !peers.hasEligibleNode(context) { return false }
-    release(next: .fault(ineligibility), &outbox)
-    return true
+    if ineligibility.isOfProbe, awaitsFall, !peers.hasEligibleNode(pass.context) { return .settled }
+    release(next: .fault(ineligibility), &pass)
+    return .changed
   }
 
   private var awaitsFall: Bool {
@@ -160,53 +172,75 @@ extension Group {
       }
   }
 
-  /// Goes on serving, and says why. Never a change of the state.
-  private mutating func stay(though ineligibility: Ineligibility, _ outbox: inout Outbox) -> Bool {
-    guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return false }
-    if mastership.keptThough == nil { outbox.journal(.kept(group: settings.name, though: ineligibility)) }
+  /// Goes on serving, and reports the ineligibility in spite of which it does.
+  private mutating func stay(though ineligibility: Ineligibility, _ pass: inout Pass) {
+    guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return }
+    if mastership.keptThough == nil { pass.journal(.kept(group: settings.name, though: ineligibility)) }
     state.updateMastership { $0.keptThough = ineligibility }
     reason = .keptThough(ineligibility)
-    outbox.isDirty = true
-    return false
+    pass.tellPeers()
   }
 
-  private mutating func considerRequests(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let own = ownRank(context)
+  /// Has both nodes probe afresh. The wait is over once the results confirm that the successor is healthier.
+  private mutating func recheck(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass) -> Wait {
+    probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
+  }
+
+  // MARK: Planned moves
+
+  private struct RequestedMove {
+    let successor: Int
+    let cause: HandoverCause
+    /// Whether the move rests on priorities, which a failing probe may have lowered.
+    var needsRecheck: Bool = false
+  }
+
+  /// Offers the group to a later primary, to a node that asks for it, or to one that serves clients better.
+  /// Docs/Design/Election.md#preemption
+  private mutating func decidePlannedMove(_ pass: inout Pass) -> RuleResult {
+    if decideLaterPrimary(&pass) == .changed { return .changed }
     // Of two that claim to be primary, the other one is likely a former primary that has come back.
-    let ignoresRanks: Bool =
-      delivery.bgpSessions.awaitsSession(context, &alarms) || settings.followsPrimary
-      || delivery.rideThrough.isProvisional
-    for node in peers.indices where context.peers[node].isAlive {
+    let followsRanks: Bool =
+      pass.wait(for: .session, until: delivery.bgpSessions.graceEnds) == .over && !settings.followsPrimary
+      && !delivery.rideThrough.isProvisional
+    for node in peers.indices {
+      guard let move = move(requestedBy: node, followsRanks: followsRanks, pass.context) else { continue }
+      if move.needsRecheck, recheck(.weight, before: move.successor, &pass) == .pending { continue }
+      return offer(to: move.successor, cause: move.cause, &pass)
+    }
+    guard followsRanks else { return .settled }
+    let successor: Int? = successorForStaleProbe(pass.context)
+    if probes.stale.review(hasSuccessor: successor != nil, masterSince: since, at: pass.now) == .over, let successor {
+      return offer(to: successor, cause: .degraded, &pass)
+    }
+    return decideBetterSuccessor(&pass)
+  }
+
+  /// The move that a node asks for, for itself or for its operator; nil if there is none, or it may not be made.
+  private func move(requestedBy node: Int, followsRanks: Bool, _ context: Context) -> RequestedMove? {
+    guard let phase = peers[node].record?.handover, phase == .request || phase == .demand,
       // A request from an earlier term is settled, even if its end was not heard.
-      guard let record = peers[node].record, record.term >= terms.current else { continue }
-      switch record.handover {
-      case .request where record.handoverPeer == context.ids[context.here] && record.cause == .hiccup:
-        guard delivery.rideThrough.standsIn(for: context.ids[node]),
-          peers.canSucceed(node, context), !isLessAble(node, context), isLossless(node, context)
-        else { continue }
-        return offer(to: node, cause: .hiccup, context, &outbox)
-      case .request where record.handoverPeer == context.ids[context.here]:
-        guard !ignoresRanks, handovers.lasting == nil, peers.canSucceed(node, context),
-          let rank = peers.eligibleRank(of: node, context),
-          rank.outranks(master: own), isLossless(node, context),
-          rank.lacking < own.lacking || isRechecked(node, context, &outbox)
-        else { continue }
-        return offer(to: node, cause: causeOfFailback(to: node, rank, context), context, &outbox)
-      case .demand:
-        guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
-          peers.canSucceed(successor, byOperator: true, context), !isLessAble(successor, context),
-          missingAddresses(on: successor, context) == nil
-        else { continue }
-        return offer(to: successor, cause: .operator, context, &outbox)
-      case .none, .request, .offer, .ready, .refuse, .release:
-        continue
-      }
+      let record = peers.report(of: node, context), record.term >= terms.current
+    else { return nil }
+    if phase == .demand {
+      guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
+        peers.canSucceed(successor, byOperator: true, context), !isLessAble(successor, context),
+        missingAddresses(on: successor, context) == nil
+      else { return nil }
+      return RequestedMove(successor: successor, cause: .operator)
     }
-    guard !ignoresRanks else { return false }
-    if let successor = successorForStaleProbe(context) {
-      return offer(to: successor, cause: .degraded, context, &outbox)
+    guard record.handoverPeer == context.ids[context.here], peers.canSucceed(node, context), isLossless(node, context)
+    else { return nil }
+    if record.cause == .hiccup {
+      guard delivery.rideThrough.standsIn(for: context.ids[node]), !isLessAble(node, context) else { return nil }
+      return RequestedMove(successor: node, cause: .hiccup)
     }
-    return considerBetterSuccessor(than: own, context, &outbox)
+    let own: Rank = ownRank(context)
+    guard followsRanks, handovers.lasting == nil, let rank = peers.eligibleRank(of: node, context),
+      rank.outranks(master: own)
+    else { return nil }
+    let cause: HandoverCause = causeOfFailback(to: node, rank, context)
+    return RequestedMove(successor: node, cause: cause, needsRecheck: rank.lacking >= own.lacking)
   }
 
   /// A backup asks for the group whenever it outranks the master, also if only a fault of the master brought that about.
@@ -220,40 +254,50 @@ extension Group {
     return Rank(priority: rank.priority, address: rank.address) > healthy ? .preempted : .degraded
   }
 
-  /// Whether fresh results confirm that a successor is healthier, where a weight has lowered this node's priority.
-  private mutating func isRechecked(_ successor: Int, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    probes.recheck.permitsMove(of: id, for: .weight, to: successor, health, peers, context, &alarms, &outbox)
-  }
-
   /// Whether a node has lost fewer points than this one. Otherwise a move there would only be a failback.
   private func isHealthier(_ node: Int, _ context: Context) -> Bool {
-    let own: Int = (settings.priorities[context.here] ?? 0) - effectivePriority(context)
-    return peers[node].record.map { Int($0.priority) - Int($0.effectivePriority) < own } ?? false
+    peers[node].record.map { $0.lostPoints < lostPoints(context) } ?? false
   }
 
   private func isBetterRouted(_ node: Int, _ context: Context) -> Bool {
     reachability(context).isBehind(reachability(of: node, context))
   }
 
-  /// Another node can serve more, or failing probes have cost points: it takes over, whether or not it preempts.
-  private mutating func considerBetterSuccessor(than own: Rank, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    let isLowered: Bool = own.priority < settings.priorities[context.here] ?? 0
-    guard own.lacking > 0 || own.missingBGPSessions > 0 || isLowered else { return false }
-    if let successor = equalSuccessor(context), let rank = peers.eligibleRank(of: successor, context), rank > own {
-      if rank.lacking < own.lacking || delivery.bgpSessions.givesWay(to: peers[successor].record, context, &alarms) {
-        return offer(to: successor, cause: isBetterRouted(successor, context) ? .unrouted : .coverage, context, &outbox)
+  /// Offers the group to a node that can serve more or is healthier, with or without `preempt`. Docs/Design/Election.md#unavailable-addresses
+  private mutating func decideBetterSuccessor(_ pass: inout Pass) -> RuleResult {
+    let own: Rank = ownRank(pass.context)
+    guard own.lacking > 0 || own.missingBGPSessions > 0 || lostPoints(pass.context) > 0 else { return .settled }
+    if let (node, rank) = equalSuccessor(above: own, pass.context) {
+      let graceEnds: Instant? = delivery.bgpSessions.graceEnds(behind: peers[node].record, pass.context)
+      if rank.lacking < own.lacking || graceEnds != nil && pass.wait(for: .session, until: graceEnds) == .over {
+        return offer(to: node, cause: isBetterRouted(node, pass.context) ? .unrouted : .coverage, &pass)
       }
-      return isLowered && rank.outranks(master: own) && isHealthier(successor, context)
-        && isRechecked(successor, context, &outbox)
-        && offer(to: successor, cause: .degraded, context, &outbox)
+    }
+    guard let node = healthierSuccessor(than: own, pass.context), recheck(.weight, before: node, &pass) == .over else {
+      return .settled
+    }
+    return offer(to: node, cause: .degraded, &pass)
+  }
+
+  /// The best successor that would lose nothing, if it ranks higher than this node.
+  private func equalSuccessor(above own: Rank, _ context: Context) -> (node: Int, rank: Rank)? {
+    guard let node = equalSuccessor(context), let rank = peers.eligibleRank(of: node, context), rank > own else {
+      return nil
+    }
+    return (node, rank)
+  }
+
+  /// The node that should have the group because failing probes have lowered this node's priority.
+  private func healthierSuccessor(than own: Rank, _ context: Context) -> Int? {
+    guard lostPoints(context) > 0 else { return nil }
+    if let (node, rank) = equalSuccessor(above: own, context) {
+      return rank.outranks(master: own) && isHealthier(node, context) ? node : nil
     }
     // Only a failing probe is worth the VIPs that a successor's configuration lacks, or its handicap.
-    guard isLowered, let successor = peers.bestSuccessor(context),
-      let rank = peers.eligibleRank(of: successor, context),
+    guard let node = peers.bestSuccessor(context), let rank = peers.eligibleRank(of: node, context),
       rank.lacking <= own.lacking, rank.missingBGPSessions <= own.missingBGPSessions,
-      (rank.priority, rank.address) > (own.priority, own.address), isHealthier(successor, context),
-      isRechecked(successor, context, &outbox)
-    else { return false }
-    return offer(to: successor, cause: .degraded, context, &outbox)
+      (rank.priority, rank.address) > (own.priority, own.address), isHealthier(node, context)
+    else { return nil }
+    return node
   }
 }

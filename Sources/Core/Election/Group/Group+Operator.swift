@@ -4,59 +4,53 @@ import Base
 
 extension Group {
   /// Begins a handover, or says why not. Without a target the best successor is taken; on a backup, this node.
-  mutating func operatorHandover(
-    id request: UInt64,
-    to target: Int?,
-    isForced: Bool = false,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    if let refusal = refusal(of: target, isForced: isForced, context) {
-      return outbox.effects.append(.answer(request: request, .refused(refusal)))
+  mutating func operatorHandover(id request: UInt64, to target: Int?, isForced: Bool = false, _ pass: inout Pass) {
+    if let refusal = refusal(of: target, isForced: isForced, pass.context) {
+      return pass.emit(.answer(request: request, .refused(refusal)))
     }
-    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
+    let deadline: Instant = pass.now + Handovers.requestTimeout + settings.hookTimeout
     switch election {
     case .native:
-      guard let target = target ?? (isMaster ? defaultSuccessor(context) : context.here) else { return }
+      guard let target = target ?? (isMaster ? defaultSuccessor(pass.context) : pass.here) else { return }
       handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline))
       peers[target].refusedUntil = nil
       if isMaster {
-        _ = offer(to: target, cause: .operator, context, &outbox)
+        _ = offer(to: target, cause: .operator, &pass)
       } else {
-        if target == context.here { handovers.isPreemptionHeld = false }
-        var demand = Handover(.demand, with: target, cause: .operator, context)
+        if target == pass.here { handovers.isPreemptionHeld = false }
+        var demand = Handover(.demand, with: target, cause: .operator, pass.context)
         demand.deadline = deadline
-        handovers.begin(demand, context, &alarms, &outbox)
+        handovers.begin(demand, &pass)
       }
     case .vrrp(let vrrp):
       let end: Instant = deadline + vrrp.router.settings.interval * 5
-      handovers.accept(OperatorRequest(id: request, target: context.here, deadline: end))
+      handovers.accept(OperatorRequest(id: request, target: pass.here, deadline: end))
       state.updateHolding { $0.isReleaseRequested = true }
     case .anycast: break
     }
-    evaluate(context, &outbox)
+    evaluate(&pass)
   }
 
   /// Declares a node's database the true primary, and moves the group there. Without a target that is this node.
   /// Where there is no primary to choose, it only overrules a handicap.
-  mutating func forcedHandover(id request: UInt64, to target: Int?, _ context: Context, _ outbox: inout Outbox) {
+  mutating func forcedHandover(id request: UInt64, to target: Int?, _ pass: inout Pass) {
     guard primary.isActive, primary.role != .writer, case .native = election else {
-      return operatorHandover(id: request, to: target, isForced: true, context, &outbox)
+      return operatorHandover(id: request, to: target, isForced: true, &pass)
     }
-    let target: Int = target ?? context.here
-    if let refusal = busyRefusal ?? refusalToForce(target, context) {
-      return outbox.effects.append(.answer(request: request, .refused(refusal)))
+    let target: Int = target ?? pass.here
+    if let refusal = busyRefusal ?? refusalToForce(target, pass.context) {
+      return pass.emit(.answer(request: request, .refused(refusal)))
     }
-    if target == context.here { forcePrimary(context, &outbox) }
-    let deadline: Instant = context.now + Handovers.requestTimeout + settings.hookTimeout
+    if target == pass.here { forcePrimary(&pass) }
+    let deadline: Instant = pass.now + Handovers.requestTimeout + settings.hookTimeout
     handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline, isForced: true))
     peers[target].refusedUntil = nil
-    outbox.isDirty = true
+    pass.tellPeers()
     // A master offers the group once it has heard of the new tenure.
     guard !isMaster else { return }
-    var demand = Handover(.demand, with: target, cause: .operator, context)
+    var demand = Handover(.demand, with: target, cause: .operator, pass.context)
     demand.deadline = deadline
-    handovers.begin(demand, context, &alarms, &outbox)
+    handovers.begin(demand, &pass)
   }
 
   /// The successor when the operator names none.
@@ -181,42 +175,42 @@ extension Group {
   }
 
   /// Answers the operator when the wanted master is there, or time is up.
-  mutating func resolveRequest(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewRequest(_ pass: inout Pass) {
     guard let request = handovers.request else { return }
     switch election {
     case .native:
-      let target: String = context.names[request.target]
+      let target: String = pass.context.names[request.target]
       let isDone: Bool =
-        request.target == context.here
-        ? isHolding : !isMaster && peers.report(of: request.target, context)?.state == .master
+        request.target == pass.here
+        ? isHolding : !isMaster && peers.report(of: request.target, pass.context)?.state == .master
       // A target that is master already has to hear of the request first.
       let isHeard: Bool =
-        !request.isForced || request.target == context.here
+        !request.isForced || request.target == pass.here
         || peers.hasReported(
           request.target,
           since: request.deadline - Handovers.requestTimeout - settings.hookTimeout,
-          context
+          pass.context
         )
       if isDone, isHeard {
-        handovers.answer(.done(master: target), &outbox)
-      } else if !alarms.wait(for: .request, until: request.deadline, context) {
+        handovers.answer(.done(master: target), &pass)
+      } else if pass.wait(for: .request, until: request.deadline) == .over {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
         // The master's addresses may have been heard only since the request.
-        let loss: String? = peers.incumbent(context).flatMap {
-          self.loss(on: request.target, inPlaceOf: $0, isForced: true, context)
+        let loss: String? = peers.incumbent(pass.context).flatMap {
+          self.loss(on: request.target, inPlaceOf: $0, isForced: true, pass.context)
         }
         let evidence: String? =
-          isHandoverOnly(request.target, context) && !isMaster && peers.incumbent(context) == nil
-          ? evidenceOfMaster(context) : nil
+          isHandoverOnly(request.target, pass.context) && !isMaster && peers.incumbent(pass.context) == nil
+          ? evidenceOfMaster(pass.context) : nil
         let timeout: String = "\(target) did not take \(settings.name) over within \(time)"
-        handovers.answer(.refused(loss ?? evidence.map { "\(timeout): \($0)" } ?? timeout), &outbox)
+        handovers.answer(.refused(loss ?? evidence.map { "\(timeout): \($0)" } ?? timeout), &pass)
       }
     case .vrrp(let vrrp):
       if state.holding?.isReleaseRequested == true { return }
-      if !isMaster, let master = vrrp.router.master(at: context.now) {
-        handovers.answer(.done(master: context.members.name(ofRouter: master)), &outbox)
-      } else if isHolding || !alarms.wait(for: .request, until: request.deadline, context) {
-        handovers.answer(.refused("no other router took \(settings.name) over; this node is master again"), &outbox)
+      if !isMaster, let master = vrrp.router.master(at: pass.now) {
+        handovers.answer(.done(master: pass.context.members.name(ofRouter: master)), &pass)
+      } else if isHolding || pass.wait(for: .request, until: request.deadline) == .over {
+        handovers.answer(.refused("no other router took \(settings.name) over; this node is master again"), &pass)
       }
     case .anycast: break
     }

@@ -7,60 +7,52 @@ import Heartbeats
 
 extension Group {
   /// Brings the role and the mark up to date, before anything is concluded from them.
-  mutating func reviewPrimary(_ context: Context, _ outbox: inout Outbox) {
-    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, context, &outbox)
+  mutating func reviewRole(_ pass: inout Pass) {
+    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, &pass)
     guard primary.isActive else { return }
-    let here: WireID = context.ids[context.here]
-    if peers.indices.contains(where: { peers.report(of: $0, context)?.role?.forces == here }) {
-      forcePrimary(context, &outbox)
+    let here: WireID = pass.context.ids[pass.here]
+    if peers.indices.contains(where: { peers.report(of: $0, pass.context)?.role?.forces == here }) {
+      forcePrimary(&pass)
     }
   }
 
   /// What follows once the state has settled: the alarm of two primaries, quick probes, and refusals while there is no
   /// master.
-  mutating func settlePrimary(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewPrimaries(_ pass: inout Pass) {
     guard primary.isActive else { return primary.conflict = PrimaryConflict() }
-    let roles: [RoleRecord.Role] = primary.roles(peers, context)
+    let roles: [RoleRecord.Role] = primary.roles(peers, pass.context)
     let asking: [GroupHealth.Probe] = health.probes.filter { primary.probes.contains($0.specification.name) }
     let records: [RoleRecord?] = peers.indices.map {
-      $0 == context.here ? primary.record(to: nil) : peers.report(of: $0, context)?.role
+      $0 == pass.here ? primary.record(to: nil) : peers.report(of: $0, pass.context)?.role
     }
     let interval: Duration = asking.first?.specification.interval ?? .zero
-    primary.conflict.review(roles, records: records, interval: interval, in: settings.name, context, &alarms, &outbox)
+    primary.conflict.review(roles, records: records, interval: interval, in: settings.name, &pass)
     let isFalling: Bool = asking.contains { $0.judgement.state == .passing && $0.judgement.streak > 0 }
     let isAnswering: Bool = primary.isAnswering == true
-    if primary.polling.isDue(roles, isAnswering: isAnswering, isFalling: isFalling, context, &alarms) {
-      outbox.effects.append(.probeAfresh(group: id, primary.probes))
+    if primary.polling.review(roles, isAnswering: isAnswering, isFalling: isFalling, &pass) == .over {
+      pass.emit(.probeAfresh(group: id, primary.probes))
     }
     let isHolder: Bool = isMaster
-    let hasMaster: Bool = !peers.masters(context).isEmpty || election.ping?.isBlocked == true
+    let hasMaster: Bool = !peers.masters(pass.context).isEmpty || election.ping?.isBlocked == true
     let (isUnhealthy, settings) = (probes.fault != nil, settings)
-    primary.refusal.review(
-      isMaster: isHolder,
-      isUnhealthy: isUnhealthy,
-      hasMaster: hasMaster,
-      settings,
-      context,
-      &alarms,
-      &outbox
-    )
+    primary.refusal.review(isMaster: isHolder, isUnhealthy: isUnhealthy, hasMaster: hasMaster, settings, &pass)
   }
 
   /// Whether this master's server has said that it is a replica, so that no handover is waited for.
   var isDemoted: Bool { primary.role == .replica && probes.fault != nil && settings.whenAllFail == .drop }
 
-  /// Offers the group to a primary that may take it from a serving one. Whether it did.
+  /// Offers the group to a primary that may take it from a serving one. Docs/Design/Primaries.md#promotions
   ///
   /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it
   /// demotes. A primary that has had the VIPs takes them too: this node got them only because it had not heard of it.
-  mutating func considerLaterPrimary(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard primary.supersededBy != nil else { return false }
-    for node in peers.indices where primary.yields(to: node, peers, context) {
-      let isForced: Bool = primary.proof(of: node, peers, context) == .forced
-      guard peers.canSucceed(node, byOperator: isForced, context) else { continue }
-      return offer(to: node, cause: isForced ? .operator : .superseded, context, &outbox)
+  mutating func decideLaterPrimary(_ pass: inout Pass) -> RuleResult {
+    guard primary.supersededBy != nil else { return .settled }
+    for node in peers.indices where primary.yields(to: node, peers, pass.context) {
+      let isForced: Bool = primary.proof(of: node, peers, pass.context) == .forced
+      guard peers.canSucceed(node, byOperator: isForced, pass.context) else { continue }
+      return offer(to: node, cause: isForced ? .operator : .superseded, &pass)
     }
-    return false
+    return .settled
   }
 
   // MARK: The operator
@@ -93,12 +85,13 @@ extension Group {
   }
 
   /// Declares this node's server the true primary, unless something else would keep the group from it.
-  mutating func forcePrimary(_ context: Context, _ outbox: inout Outbox) {
-    guard primary.role == .primary, primary.isContested(peers, context), obstacleBesidesMark(context) == nil else {
+  mutating func forcePrimary(_ pass: inout Pass) {
+    guard primary.role == .primary, primary.isContested(peers, pass.context), obstacleBesidesMark(pass.context) == nil
+    else {
       return
     }
-    primary.force(in: settings.name, peers, context, &outbox)
-    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, context, &outbox)
+    primary.force(in: settings.name, peers, &pass)
+    primary.review(id, in: settings.name, isHolding: isHolding, health, peers, &pass)
   }
 
   private func obstacleBesidesMark(_ context: Context) -> Ineligibility? {

@@ -20,7 +20,6 @@ extension Group {
   }
 
   /// Becomes master once all permits are there: the kernel gets the addresses, and the peers hear of it at once.
-  /// Whether it did.
   ///
   /// - Parameters:
   ///   - start: When the predecessors by handover became master; nil without a handover.
@@ -31,76 +30,75 @@ extension Group {
     masterSince start: Instant? = nil,
     displacing oldMaster: Int? = nil,
     after needed: [Permit] = [.hook],
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    for permit in [.majority(term)] + needed where !obtain(permit, for: reason, context, &outbox) { return false }
+    _ pass: inout Pass
+  ) -> RuleResult {
+    for permit in [.majority(term)] + needed where obtain(permit, for: reason, &pass) == .pending { return .settled }
     // A node in maintenance takes back what its successor dropped, in spite of an earlier refusal.
     promotion.permits.forgetRefusals()
-    delivery.takeBack(settings.name, context, &outbox)
+    delivery.takeBack(settings.name, &pass)
     if let missing = addresses.missing {
-      outbox.journal(.addressesDropped(group: settings.name, missing, node: context.names[context.here]))
+      pass.journal(.addressesDropped(group: settings.name, missing, node: pass.context.names[pass.here]))
     }
     terms.take(term)
     // A stand-in that has to leave passes its role on.
     let mayStandIn: Bool =
       if case .handedOverBy(_, let cause, _) = reason {
-        cause.isForced && delivery.rideThrough.hasSeenStandIn(at: context.now)
+        cause.isForced && delivery.rideThrough.hasSeenStandIn(at: pass.now)
       } else { true }
-    if mayStandIn { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, context, &outbox) }
+    if mayStandIn { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, &pass) }
     handovers.notePromotion()
-    let operation: UInt64 = acquire(&outbox)
-    delivery.rideThrough.notePromotion(because: reason, settings, context, &outbox)
-    keepTerm(&outbox)
-    var mastership = Mastership(since: start ?? context.now, phase: .acquiring(operation: operation))
+    let operation: UInt64 = acquire(&pass)
+    delivery.rideThrough.notePromotion(because: reason, settings, &pass)
+    keepTerm(&pass)
+    var mastership = Mastership(since: start ?? pass.now, phase: .acquiring(operation: operation))
     // After a drain the hooks here know of no change, but the successor's has run.
-    if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: context.now, dueAt: context.now) }
-    become(.master(mastership), because: reason, context, &outbox)
-    return true
+    if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: pass.now, dueAt: pass.now) }
+    become(.master(mastership), because: reason, &pass)
+    return .changed
   }
 
-  /// Asks for a permit if that has not been done. Whether it is there.
-  mutating func obtain(_ permit: Permit, for reason: Reason, _ context: Context, _ outbox: inout Outbox) -> Bool {
+  /// Asks for a permit if that has not been done. The wait is over once it is granted.
+  mutating func obtain(_ permit: Permit, for reason: Reason, _ pass: inout Pass) -> Wait {
     switch permit {
-    case .majority(let term): obtainMajority(in: term, context, &outbox)
-    case .preVote(let better): obtainPreVote(of: better, context, &outbox)
-    case .hook: obtainHook(for: reason, context, &outbox)
+    case .majority(let term): obtainMajority(in: term, &pass)
+    case .preVote(let better): obtainPreVote(of: better, &pass)
+    case .hook: obtainHook(for: reason, &pass)
     }
   }
 
   /// A node that answers a pre-vote and is not master then will not become one before the pre-vote is settled. Of a
   /// node that does not hear this one any report must do.
-  private mutating func obtainPreVote(of better: Set<Int>, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard !better.isEmpty else { return true }
-    let start: Instant = promotion.permits.askPeers(since: context.now, &outbox)
-    let isOpen: Bool = peers.lacksReport(context) { node, peer, status in
+  private mutating func obtainPreVote(of better: Set<Int>, _ pass: inout Pass) -> Wait {
+    guard !better.isEmpty else { return .over }
+    let start: Instant = promotion.permits.askPeers(since: pass.now, &pass)
+    let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
       better.contains(node) && !peer.hasAnswered(claimOf: start, status)
     }
-    if isOpen { peers.request.send(context, &alarms, &outbox) }
-    return !isOpen
+    if isOpen { peers.request.send(&pass) }
+    return isOpen ? .pending : .over
   }
 
-  private mutating func obtainHook(for reason: Reason, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let command = settings.hooks[.beforePromote] else { return true }
-    if let answer = promotion.permits.hook { return answer == .granted }
-    let (operation, until): (UInt64, Instant) = (operations.next(), context.now + command.timeout)
-    promotion.permits.awaitHook(operation, until: until, &outbox)
+  private mutating func obtainHook(for reason: Reason, _ pass: inout Pass) -> Wait {
+    guard let command = settings.hooks[.beforePromote] else { return .over }
+    if let answer = promotion.permits.hook { return answer == .granted ? .over : .pending }
+    let (operation, until): (UInt64, Instant) = (pass.nextOperation(), pass.now + command.timeout)
+    promotion.permits.awaitHook(operation, until: until, &pass)
     let transition = Transition(from: .backup, to: .master, term: terms.next, reason: reason)
-    hooks.run(.beforePromote, operation, transition, of: id, &outbox)
-    alarms.wait(for: .promotionHook, until: until, context)
-    return false
+    hooks.run(.beforePromote, operation, transition, of: id, &pass)
+    pass.wait(for: .promotionHook, until: until)
+    return .pending
   }
 
-  /// Follows the `before-promote` hook's timeout and pause. Whether anything changed.
-  mutating func reviewPromotionHook(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let isAlone: Bool = promotion.permits.pause.refusal != nil && isAlone(context)
-    return promotion.permits.reviewHook(isAlone: isAlone, settings, context, &alarms, &outbox)
+  /// Counts the timeout of `before-promote` as a refusal, and ends the pause after one. Docs/Design/Election.md#rank-and-eligibility
+  mutating func decidePromotionHook(_ pass: inout Pass) -> RuleResult {
+    let isAlone: Bool = promotion.permits.pause.refusal != nil && isAlone(pass.context)
+    return promotion.permits.expireHook(isAlone: isAlone, settings, &pass)
   }
 
-  /// Waits until the group may be asked for, taken or offered, if other groups go first. Whether they do.
-  mutating func waitForSlot(of move: Pacer.Move, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard needsMajority || context.pacing > .zero else { return false }
-    return promotion.waitForSlot(of: move, settings.safety, at: context.now, &outbox.pacer)
+  /// Waits until the group may be asked for, taken or offered, if other groups go first.
+  mutating func waitForSlot(of move: Pacer.Move, _ pass: inout Pass) -> Wait {
+    guard needsMajority || pass.context.pacing > .zero else { return .over }
+    return promotion.waitForSlot(of: move, settings.safety, &pass)
   }
 
   // MARK: The majority
@@ -119,65 +117,67 @@ extension Group {
     hearsMajority(context) && !(needsMajority && context.quorum?.lacksArbiter(context) ?? false)
   }
 
-  mutating func castVote(_ context: Context, _ outbox: inout Outbox) {
-    let role: Voting.Role = isMaster ? .master : isClaiming ? .candidate(isOutbid: isOutbid(context)) : .voter
-    voting.cast(as: role, settings.safety, &peers, context, &alarms, &outbox)
+  mutating func reviewVote(_ pass: inout Pass) {
+    let role: Voting.Role = isMaster ? .master : isClaiming ? .candidate(isOutbid: isOutbid(pass.context)) : .voter
+    voting.cast(as: role, settings.safety, &peers, &pass)
   }
 
   /// Asks for the arbiter's vote, and goes on asking.
-  mutating func askArbiter(in term: UInt64) {
-    let request: UInt64 = voting.arbiterVote?.claim ?? operations.next()
+  mutating func askArbiter(in term: UInt64, _ pass: inout Pass) {
+    let request: UInt64 = voting.arbiterVote?.claim ?? pass.nextOperation()
     voting.askArbiter(request, in: term)
   }
 
-  /// Whether a majority lets this node have the group.
-  private mutating func obtainMajority(in term: UInt64, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard let quorum = quorum(context), needsMajority else {
+  /// Asks the voters until a majority lets this node have the group. Docs/Design/Quorum.md#votes-and-the-quorum-lease
+  private mutating func obtainMajority(in term: UInt64, _ pass: inout Pass) -> Wait {
+    guard let quorum = quorum(pass.context), needsMajority else {
       // There are no votes to leave to others any more.
-      if promotion.permits.endWithdrawal() { outbox.isDirty = true }
-      return true
+      if promotion.permits.endWithdrawal() { pass.tellPeers() }
+      return .over
     }
-    guard hearsMajority(context) else {
-      promotion.permits.stopAskingPeers(&outbox)
-      return false
+    guard hearsMajority(pass.context) else {
+      promotion.permits.stopAskingPeers(&pass)
+      return .pending
     }
     let readySince: Instant? = handover?.phase == .ready ? handover?.since : nil
-    if readySince == nil, let end = promotion.permits.withdrawnUntil, alarms.wait(for: .vote, until: end, context) {
-      return false
+    if readySince == nil, pass.wait(for: .vote, until: promotion.permits.withdrawnUntil) == .pending {
+      return .pending
     }
     // A group that is handed over has waited for its slot on the old master.
-    if promotion.permits.askedAt == nil, peers.offerer(context) == nil, waitForSlot(of: .takeover, context, &outbox) {
-      return false
+    if promotion.permits.askedAt == nil, peers.offerer(pass.context) == nil,
+      waitForSlot(of: .takeover, &pass) == .pending
+    {
+      return .pending
     }
     promotion.permits.endWithdrawal()
-    let start: Instant = promotion.permits.askPeers(since: readySince ?? context.now, &outbox)
-    castVote(context, &outbox)
+    let start: Instant = promotion.permits.askPeers(since: readySince ?? pass.now, &pass)
+    reviewVote(&pass)
     // A distant voter's vote is old when it arrives. The answers that renew it must be on their way by then.
-    if quorum.voteTiming.isDistant { peers.request.send(context, &alarms, &outbox) }
+    if quorum.voteTiming.isDistant { peers.request.send(&pass) }
     // The node that has this one's vote may have given its own to this one. A node that has just started has none to
     // give yet.
-    if let holder = voting.promisedTo, holder != context.here {
-      withdraw(requestOf: start, context, &outbox)
-      return false
+    if let holder = voting.promisedTo, holder != pass.here {
+      withdraw(requestOf: start, &pass)
+      return .pending
     }
-    let count: Voting.Count = voting.count(since: start, peers, quorum, context)
-    if count.isMajority { return true }
-    if count.open > 0 { peers.request.send(context, &alarms, &outbox) }
-    if quorum.arbiterVotes > 0, count.isUnwinnable { askArbiter(in: term) }
+    let count: Voting.Count = voting.count(since: start, peers, quorum, pass.context)
+    if count.isMajority { return .over }
+    if count.open > 0 { peers.request.send(&pass) }
+    if quorum.arbiterVotes > 0, count.isUnwinnable { askArbiter(in: term, &pass) }
     promotion.permits.isRefused = count.isRefused
-    if count.isRefused, count.isUnwinnable { withdraw(requestOf: start, context, &outbox) }
-    return false
+    if count.isRefused, count.isUnwinnable { withdraw(requestOf: start, &pass) }
+    return .pending
   }
 
   /// Gives the votes back after a detection time without a majority, since they may be split. Each node withdraws for a
   /// time of its own length, and the first one to return gets them all.
-  private mutating func withdraw(requestOf start: Instant, _ context: Context, _ outbox: inout Outbox) {
-    let detection: Duration = context.timing.detectionTime()
-    if handover?.phase == .ready || alarms.wait(for: .vote, until: start + detection, context) { return }
-    let end: Instant = context.now + detection * (context.here + 1)
-    promotion.permits.withdraw(until: end, &outbox)
+  private mutating func withdraw(requestOf start: Instant, _ pass: inout Pass) {
+    let detection: Duration = pass.context.timing.detectionTime()
+    if handover?.phase == .ready || pass.wait(for: .vote, until: start + detection) == .pending { return }
+    let end: Instant = pass.now + detection * (pass.here + 1)
+    promotion.permits.withdraw(until: end, &pass)
     voting.releaseArbiter()
-    castVote(context, &outbox)
-    alarms.wait(for: .vote, until: end, context)
+    reviewVote(&pass)
+    pass.wait(for: .vote, until: end)
   }
 }

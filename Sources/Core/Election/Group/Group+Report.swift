@@ -16,7 +16,7 @@ extension Group {
       effectivePriority: UInt8(base == 0 ? 0 : effectivePriority(context)),
       isEligible: ineligibility == nil,
       isClaiming: isClaiming,
-      hasYielded: hasYielded,
+      hasYielded: state.backup?.hasYielded ?? false,
       masterSince: serviceBegan(towards: node, context),
       handover: handover?.phase ?? .none,
       handoverPeer: handover.map { $0.isWithdrawn ? .none : context.ids[$0.peer] } ?? .none,
@@ -71,11 +71,6 @@ extension Group {
   /// The report of each node by its position, this node's included; nil for a node that is silent.
   func records(_ context: Context) -> [GroupRecord?] {
     peers.indices.map { $0 == context.here ? record(context) : peers.report(of: $0, context) }
-  }
-
-  /// Whether this node became a backup by giving way to another master.
-  private var hasYielded: Bool {
-    if case .backup(let backup) = state { backup.hasYielded } else { false }
   }
 
   /// What is said of a group that this node has no more: it takes no part.

@@ -16,32 +16,33 @@ extension Group {
   }
 
   /// This master lets go through no decision of its own.
-  mutating func noteInterruption(at now: Instant, _ outbox: inout Outbox) {
-    resumption.isRelapse = resumption.resumedAt.map { now - $0 < Resumption.probation } ?? false
+  mutating func noteInterruption(_ pass: inout Pass) {
+    resumption.isRelapse = resumption.resumedAt.map { pass.now - $0 < Resumption.probation } ?? false
     (resumption.isInterrupted, resumption.wasKeeping) = (true, state.mastership?.keptThough != nil)
-    delivery.rideThrough.noteInterruption(settings, &outbox)
+    delivery.rideThrough.noteInterruption(settings, &pass)
   }
 
-  mutating func settleResumption(_ context: Context, _ outbox: inout Outbox) {
+  mutating func reviewResumption(_ pass: inout Pass) {
     if isMaster, keeping.lastTerm != terms.current, case .native = election {
       keeping.lastTerm = terms.current
-      outbox.effects.append(.keepMasterTerm(group: id, terms.current))
+      pass.emit(.keepMasterTerm(group: id, terms.current))
     }
     if needsLease { resumption.isChosen = false }
     if resumption.isUninvited,
-      needsLease || peers.masters(context).contains(where: { delivery.rideThrough.isInvited(by: $0, peers, context) })
+      needsLease
+        || peers.masters(pass.context).contains(where: { delivery.rideThrough.isInvited(by: $0, peers, pass.context) })
     {
       resumption.isUninvited = false
     }
     if resumption.isInterrupted, isAcquiring { resumption.resumedAt = since }
-    if resumption.isInterrupted, isHolding || !isMaster && isSucceeded(context) {
+    if resumption.isInterrupted, isHolding || !isMaster && isSucceeded(pass.context) {
       (resumption.isInterrupted, resumption.wasKeeping) = (false, false)
     }
     if exchange(&resumption.stored, with: incumbency) != incumbency {
-      outbox.effects.append(.keepIncumbency(group: id, incumbency))
+      pass.emit(.keepIncumbency(group: id, incumbency))
     }
-    let goesFirst: Bool = precedence(context) != nil
-    if exchange(&resumption.isTold, with: goesFirst) != goesFirst { outbox.isDirty = true }
+    let goesFirst: Bool = precedence(pass.context) != nil
+    if exchange(&resumption.isTold, with: goesFirst) != goesFirst { pass.tellPeers() }
   }
 
   private var incumbency: Incumbency? {

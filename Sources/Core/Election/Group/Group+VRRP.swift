@@ -25,26 +25,20 @@ extension Group {
   private static let lackingPriority = 2
 
   /// Takes what another router advertises.
-  mutating func hear(
-    _ advertisement: Advertisement,
-    from source: IPAddress,
-    to own: IPAddress,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    let (priority, preempts) = (routerPriority(context), mayPreempt(context))
+  mutating func hear(_ advertisement: Advertisement, from source: IPAddress, to own: IPAddress, _ pass: inout Pass) {
+    let (priority, preempts) = (routerPriority(pass.context), mayPreempt(pass.context))
     let meaning: VirtualRouter.Meaning?? = election.updateVRRP {
-      $0.router.hear(advertisement, from: source, to: own, priority: priority, preempts: preempts, at: context.now)
+      $0.router.hear(advertisement, from: source, to: own, priority: priority, preempts: preempts, at: pass.now)
     }
     // Advertisements that a lower-priority master sent before it heard this one may still arrive.
-    guard meaning == .rival, case .master(let mastership) = state, context.now - since >= Timing.echo else { return }
+    guard meaning == .rival, case .master(let mastership) = state, pass.now - since >= Timing.echo else { return }
     // The neighbours have heard from it as well.
-    announceAnew(context)
+    announceAnew(pass.context)
     // It has given way when it advertises no more.
-    repeatMasterHook(from: context.now + advertisement.interval * 2)
+    repeatMasterHook(from: pass.now + advertisement.interval * 2)
     guard !mastership.hasRival else { return }
     state.updateMastership { $0.hasRival = true }
-    outbox.journal(.rivalSeen(group: settings.name, node: context.members.name(ofRouter: source)))
+    pass.journal(.rivalSeen(group: settings.name, node: pass.context.members.name(ofRouter: source)))
   }
 
   /// Whether this host would take over from a lesser master.
@@ -61,98 +55,104 @@ extension Group {
 
   // MARK: Backup
 
-  /// Takes over when no better router has advertised for long enough.
-  mutating func concludeRouterBackup(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    let ineligibility = ineligibility(context)
+  /// Takes over when no better router has advertised for long enough. Docs/Design/Election.md#vrrp
+  mutating func decideRouterBackup(_ pass: inout Pass) -> RuleResult {
+    let ineligibility: Ineligibility? = ineligibility(pass.context)
     if let ineligibility, ineligibility.isFault {
-      become(.fault(ineligibility), because: .ineligible(ineligibility), context, &outbox)
-      return true
+      become(faulty: ineligibility, &pass)
+      return .changed
     }
-    if reviewPromotionHook(context, &outbox) { return true }
-    if let master = peers.incumbent(context) {
-      addresses.missing = peers.missingAddresses(on: context.here, of: master, settings)
+    if decidePromotionHook(&pass) == .changed { return .changed }
+    if let master = peers.incumbent(pass.context) {
+      addresses.missing = peers.missingAddresses(on: pass.here, of: master, settings)
     }
-    // Of a node that elects without VRRP.
-    refuseOffers(context, &outbox)
+    // An offer can only come from a node that elects without VRRP.
+    refuseOffers(&pass)
     guard ineligibility == nil || ineligibility == .maintenance, case .vrrp(let vrrp) = election,
-      let end = vrrp.router.masterDownAt(priority: routerPriority(context)),
-      !alarms.wait(for: .masterDown, until: end, context),
-      !(context.catchUpUntil.map { alarms.wait(for: .catchUp, until: $0, context) } ?? false),
-      let cause = vrrp.router.cause(at: context.now)
+      let end = vrrp.router.masterDownAt(priority: routerPriority(pass.context)),
+      pass.wait(for: .masterDown, until: end) == .over,
+      pass.wait(for: .catchUp, until: pass.context.catchUpUntil) == .over, let cause = vrrp.router.cause(at: pass.now)
     else {
-      promotion.permits.drop(&outbox)
-      return false
+      promotion.permits.drop(&pass)
+      return .settled
     }
     // A node that is master and does not advertise elects without VRRP: one of the two has another configuration.
-    if case .silence = cause, peers.incumbent(context) != nil {
-      election.listen(at: context.now)
-      return true
+    if case .silence = cause, peers.incumbent(pass.context) != nil {
+      election.listen(at: pass.now)
+      return .changed
     }
-    guard promote(term: terms.next, because: Reason(cause, context.members), after: [.hook], context, &outbox) else {
-      return false
+    guard promote(term: terms.next, because: Reason(cause, pass.context.members), &pass) == .changed else {
+      return .settled
     }
-    election.updateVRRP { $0.router.becomeMaster(at: context.now) }
+    election.updateVRRP { $0.router.becomeMaster(at: pass.now) }
     let handicap: Ineligibility? = ineligibility ?? addresses.availability.reasons(settings).first
     state.updateMastership { $0.keptThough = handicap }
-    return true
+    return .changed
   }
 
   // MARK: Master
 
-  /// Advertises, or lets go because a better router does. Whether it lets go.
-  mutating func followRouter(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .vrrp(var vrrp) = election, needsLease else { return false }
+  /// Advertises, or lets go because a better router does. Docs/Design/Election.md#vrrp
+  mutating func decideAdvertising(_ pass: inout Pass) -> RuleResult {
+    guard case .vrrp(var vrrp) = election, needsLease else { return .settled }
     guard vrrp.isMaster else {
-      let master: String = vrrp.router.master(at: context.now).map(context.members.name(ofRouter:)) ?? "another router"
-      release(next: .backup(.yielded(node: master), hasYielded: true), &outbox)
-      return true
+      let master: String =
+        vrrp.router.master(at: pass.now).map(pass.context.members.name(ofRouter:)) ?? "another router"
+      release(next: .backup(.yielded(node: master), hasYielded: true), &pass)
+      return .changed
     }
-    vrrp.advertiseIfDue(routerPriority(context), settings, context, &alarms, &outbox)
+    vrrp.advertiseIfDue(routerPriority(pass.context), settings, &pass)
     election = .vrrp(vrrp)
-    return false
+    return .settled
   }
 
-  /// Lets go of the group when something forbids to hold it, or an operator asks. Whether it does.
-  mutating func considerGivingUp(_ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard case .master(let mastership) = state, case .holding(let holding) = mastership.phase else { return false }
-    if let rival = betterNode(context) {
-      election.listen(at: context.now)
-      release(next: .backup(.yielded(node: context.names[rival]), hasYielded: true), &outbox)
-      return true
+  /// Lets go of the group beside a better master, or when this node may not hold it. Docs/Design/Election.md#vrrp
+  mutating func decideResigning(_ pass: inout Pass) -> RuleResult {
+    if let rival = betterNode(pass.context) {
+      election.listen(at: pass.now)
+      release(next: .backup(.yielded(node: pass.context.names[rival]), hasYielded: true), &pass)
+      return .changed
+    }
+    switch ineligibility(pass.context) {
+    case .heldElsewhere(let node)?:
+      release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &pass)
+    case let fault? where fault.isFault:
+      guard fault.isImmediate || prepareRelease(because: .givenUp(fault.cause), &pass) == .over else { return .settled }
+      if let successor = peers.bestSuccessor(pass.context) { warnOfLoss(to: successor, &pass) }
+      release(next: .fault(fault), &pass)
+    case let ineligibility: return decidePlannedResigning(ineligibility, &pass)
+    }
+    return .changed
+  }
+
+  /// Resigns for maintenance, the operator, missing VIPs or a stale probe, so that VRRP elects another router. If none
+  /// takes the group, it comes back, and `keptThough` prevents a second attempt. Docs/Design/Election.md#vrrp
+  private mutating func decidePlannedResigning(_ ineligibility: Ineligibility?, _ pass: inout Pass) -> RuleResult {
+    guard case .master(let mastership) = state, case .holding(let holding) = mastership.phase else { return .settled }
+    if ineligibility == .maintenance, mastership.keptThough != .maintenance, !wouldLoseAddresses(pass.context) {
+      return resign(for: .maintenance, &pass)
     }
     let gap: Ineligibility? = addresses.availability.reasons(settings).first
-    switch ineligibility(context) {
-    case .heldElsewhere(let node)?:
-      release(next: .backup(.ineligible(.heldElsewhere(node: node)), hasYielded: true), &outbox)
-      return true
-    case let fault? where fault.isFault:
-      guard fault.isImmediate || prepareRelease(because: .givenUp(fault.cause), context, &outbox) else { return false }
-      if let successor = peers.bestSuccessor(context) { warnOfLoss(to: successor, context, &outbox) }
-      release(next: .fault(fault), &outbox)
-      return true
-    // The group stays if no other router took it.
-    case .maintenance? where mastership.keptThough != .maintenance && !wouldLoseAddresses(context):
-      return giveUp(for: .maintenance, context, &outbox)
-    case nil where mastership.keptThough != nil && mastership.keptThough != gap:
-      state.updateMastership { $0.keptThough = gap }
-    default: break
-    }
-    if holding.isReleaseRequested { return giveUp(for: .operator, context, &outbox) }
+    if ineligibility == nil, mastership.keptThough != nil { state.updateMastership { $0.keptThough = gap } }
+    if holding.isReleaseRequested { return resign(for: .operator, &pass) }
     if gap != nil, addresses.availability.gaps.isEmpty {
       // All VIPs are still served, so resigning is worth its outage only if a node without a fault is sure to win.
-      if hasFaultlessSuccessor(context) { return giveUp(for: .coverage, context, &outbox) }
+      if hasFaultlessSuccessor(pass.context) { return resign(for: .coverage, &pass) }
       state.updateMastership { $0.keptThough = $0.keptThough ?? gap }
-    } else if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(context) {
-      return giveUp(for: .coverage, context, &outbox)
+    } else if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(pass.context) {
+      return resign(for: .coverage, &pass)
     }
-    if let successor = successorForStaleProbe(context), successor == peers.bestSuccessor(context) {
-      return giveUp(for: .degraded, context, &outbox)
+    let successor: Int? = successorForStaleProbe(pass.context)
+    if probes.stale.review(hasSuccessor: successor != nil, masterSince: since, at: pass.now) == .over,
+      successor == peers.bestSuccessor(pass.context)
+    {
+      return resign(for: .degraded, &pass)
     }
     if holding.releaseHook != nil {
       repeatMasterHook()
       state.forgetPlannedRelease()
     }
-    return false
+    return .settled
   }
 
   /// Whether another node can serve all VIPs, and advertises a higher priority than a host that cannot.
@@ -168,12 +168,12 @@ extension Group {
     peers.bestSuccessor(context).map { !isLossless($0, context) } ?? false
   }
 
-  /// Lets go and becomes a backup once `before-release` has run. Whether it lets go now.
-  private mutating func giveUp(for cause: HandoverCause, _ context: Context, _ outbox: inout Outbox) -> Bool {
-    guard prepareRelease(because: .givenUp(cause), context, &outbox) else { return false }
-    release(next: .backup(.givenUp(cause), hasYielded: false), &outbox)
+  /// Lets go and becomes a backup once `before-release` has run.
+  private mutating func resign(for cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
+    guard prepareRelease(because: .givenUp(cause), &pass) == .over else { return .settled }
+    release(next: .backup(.givenUp(cause), hasYielded: false), &pass)
     if cause == .operator { handovers.isPreemptionHeld = true }
-    return true
+    return .changed
   }
 
   /// A node that is master as well, and the better one. It may elect without VRRP.

@@ -4,7 +4,7 @@
 // looks at all of them and draws the conclusions, again and again until none is left. So it does not matter in which
 // order facts arrive, a timer that fires early or twice concludes nothing, and each rule stands in one place.
 // The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which
-// concern several. Docs/Design/Election.md describes the rules.
+// concern several. Docs/Design/Election.md describes the rules, and Pass.swift how their functions are named.
 
 import Base
 import Health
@@ -33,8 +33,9 @@ package struct Group: Hashable, Codable, Sendable {
   var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
-  package internal(set) var alarms = Alarms()
-  var operations = Operations()
+  /// `withPass` lends these two to a `Pass`, and takes them back.
+  package private(set) var alarms = Alarms()
+  private var operations = Operations()
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {
     id = WireID(name: settings.name)
@@ -58,6 +59,18 @@ package struct Group: Hashable, Codable, Sendable {
     guard memory.wasKilled else { return }
     delivery.rideThrough.noteRestart(settings)
     resumption.noteKill(ofLastMaster: wasLastMaster)
+  }
+
+  /// Runs one pass over the group. Its effects are appended to the outbox.
+  mutating func withPass<Result>(
+    _ context: Context,
+    _ outbox: inout Outbox,
+    _ body: (inout Group, inout Pass) -> Result
+  ) -> Result {
+    // The effects are moved rather than copied, since thousands of groups may append to them in one turn.
+    var pass = Pass(context: context, outbox: exchange(&outbox, with: Outbox()), alarms: alarms, operations: operations)
+    defer { (outbox, alarms, operations) = (pass.outbox, pass.alarms, pass.operations) }
+    return body(&self, &pass)
   }
 
   // MARK: Questions
@@ -152,7 +165,7 @@ package struct Group: Hashable, Codable, Sendable {
     if let fault = election.fault { return .vrrpUnavailable(fault) }
     if let refusal = addresses.pause.refusal { return .addressFailure(refusal.cause) }
     if !ignoringProbes, let fault = probes.fault { return fault }
-    // A superseded master goes on serving: only `considerLaterPrimary` and a rival take the group from it.
+    // A superseded master goes on serving: only `decideLaterPrimary` and a rival take the group from it.
     if !isMaster, !ignoringMark, let node = primary.supersededBy { return .superseded(by: node) }
     if let holder = addresses.holder { return .heldElsewhere(node: holder) }
     if !isMaster, let interface = addresses.availability.fadingLink(settings, context) {
@@ -212,6 +225,9 @@ package struct Group: Hashable, Codable, Sendable {
     let priority: Int = probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0)
     return ranksLast(context) ? 1 : priority
   }
+
+  /// How much the weights of failing probes have taken from this node's priority.
+  func lostPoints(_ context: Context) -> Int { (settings.priorities[context.here] ?? 0) - effectivePriority(context) }
 
   func ranksLast(_ context: Context) -> Bool {
     guard !isMaster else { return false }

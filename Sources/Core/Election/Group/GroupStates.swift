@@ -21,6 +21,9 @@ package struct Backup: Hashable, Codable, Sendable {
   init(successor: String? = nil, hasYielded: Bool = false) {
     (self.successor, self.hasYielded) = (successor, hasYielded)
   }
+
+  /// Whether the other nodes have had their time, and are no longer waited for.
+  func isOverdue(at now: Instant) -> Bool { timeoutEnds.map { $0 <= now } ?? false }
 }
 
 package struct Mastership: Hashable, Codable, Sendable {
@@ -81,6 +84,7 @@ extension Group {
 }
 
 extension Group.State {
+  var backup: Backup? { if case .backup(let backup) = self { backup } else { nil } }
   var mastership: Mastership? { if case .master(let mastership) = self { mastership } else { nil } }
   var holding: Mastership.Holding? { if case .holding(let holding)? = mastership?.phase { holding } else { nil } }
 

@@ -58,7 +58,7 @@ package struct GroupStatus: Sendable {
   /// What each node says of the group, by its position; nil for one that is silent or says nothing of it.
   package let records: [GroupRecord?]
 
-  /// The positions of the nodes that could hold the group, in the order of `Group.considerTakeover`: the newest drain
+  /// The positions of the nodes that could hold the group, in the order of a takeover: the newest drain
   /// first, then by `Rank`. Nodes that wait for the operator come last.
   package func ranking(of nodes: [NodeSettings]) -> [Int] {
     records.indices.compactMap { node -> (node: Int, order: (UInt64, Int, Rank))? in

@@ -17,9 +17,11 @@ extension Node {
   }
 
   /// Has the groups conclude anew when a dispute begins or ends.
-  mutating func settleDispute(_ turn: inout Turn) {
+  mutating func reviewDispute(_ turn: inout Turn) {
     let isConfigured: Bool = settings.arbiter != nil
-    if quorumState.arbiter.settleDispute(isConfigured: isConfigured, sessions, settingsIndex.members, &turn.outbox) {
+    if quorumState.arbiter.reviewDispute(isConfigured: isConfigured, sessions, settingsIndex.members, &turn.outbox)
+      == .changed
+    {
       updateAll(&turn)
     }
   }
@@ -35,9 +37,9 @@ extension Node {
       quorumState.arbiter.lease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
       update(groups.indices.filter { wasAway || groups[$0].voting.arbiterVote != nil }, &turn)
     case .manualList(let name, let text):
-      update(WireID(name: name), &turn) { group, _, _ in group.hear(listOfArbiter: text) }
+      update(WireID(name: name), &turn) { group, _ in group.hear(listOfArbiter: text) }
     case .granted(let name, _, _, _), .withheld(let name, _, _):
-      update(WireID(name: name), &turn) { group, _, _ in group.hear(news) }
+      update(WireID(name: name), &turn) { group, _ in group.hear(news) }
       if let index = index(of: WireID(name: name)), groups[index].voting.arbiterVote?.holder != nil {
         yieldToArbiter(index, &turn)
       }
@@ -51,7 +53,7 @@ extension Node {
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true
     else { return }
     let reason = noMajority(at: turn.now, groups[index].support(of: settings.here))
-    update([index], &turn) { $0.stepDown(because: reason, at: $1.now, &$2) }
+    update([index], &turn) { $0.stepDown(because: reason, &$1) }
   }
 
   /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.
@@ -68,7 +70,8 @@ extension Node {
   mutating func claimArbiter(for index: Int, _ turn: inout Turn) {
     let term = groups[index].terms.current
     guard groups[index].voting.arbiterVote?.term != term else { return }
-    groups[index].askArbiter(in: term)
+    let context: Context = context(at: turn.now)
+    groups[index].withPass(context, &turn.outbox) { $0.askArbiter(in: term, &$1) }
     recount(index, &turn)
   }
 
@@ -82,7 +85,7 @@ extension Node {
   }
 
   /// Has the arbiter know which votes are wanted, when that has changed.
-  mutating func settleClaims(_ turn: inout Turn) {
+  mutating func reviewClaims(_ turn: inout Turn) {
     guard turn.hasRecounted, settings.arbiter != nil || !quorumState.arbiter.claims.isEmpty else { return }
     let new = groups.indices.compactMap { claim(of: groups[$0]) }
     guard new != quorumState.arbiter.claims else { return }

@@ -90,7 +90,7 @@ extension Node {
   /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have
   /// their addresses again.
   mutating func forgetAssignment(of session: PeerSession, _ turn: inout Turn) {
-    if reconciliation.peers.removeValue(forKey: session.id) != nil { review(&turn) }
+    if reconciliation.peers.removeValue(forKey: session.id) != nil { reviewAssignment(&turn) }
   }
 
   /// Takes for granted that a peer which read the same configuration until now still does, as long as it has not said
@@ -114,7 +114,7 @@ extension Node {
   // MARK: The groups in force
 
   /// Brings the groups into the form that all configurations allow, if that has changed.
-  mutating func review(_ turn: inout Turn) {
+  mutating func reviewAssignment(_ turn: inout Turn) {
     reconciliation.reviewAt = nil
     let result = assignment(at: turn.now)
     if result.groups != settings.groups {
@@ -122,7 +122,7 @@ extension Node {
       adopt(result.groups, under: settingsIndex.fingerprint, &turn)
       reconfigureGroups(from: former, Array(settings.nodes.indices), &turn)
       turn.changed.removeAll()
-      updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
+      updateAll(&turn) { $1.tellPeers() }
     }
     note(result, &turn)
   }
@@ -140,7 +140,7 @@ extension Node {
       guard session.report?.fingerprint == settingsIndex.fingerprint else { return nil }
       return (node, assumedAssignment(of: session, at: now))
     }
-    return Assignment.resolveDisputed(
+    return Assignment.result(
       reconciliation.file,
       former: settings,
       isHeld: { groups[$0].isMaster },
@@ -179,7 +179,7 @@ extension Node {
     let changed: [Int] = groups.indices.filter { index in
       let id: WireID = groups[index].id
       let holder: String? = result.holders[id].map { settingsIndex.members.names[$0] }
-      return groups[index].setRivals(holder: holder, isContested: result.contested.contains(id))
+      return groups[index].setRivals(holder: holder, isContested: result.contested.contains(id)) == .changed
     }
     update(changed, &turn)
   }

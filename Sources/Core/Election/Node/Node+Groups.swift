@@ -51,29 +51,23 @@ extension Node {
     )
   }
 
-  /// Changes one group's facts and lets it conclude; a group that is not configured any more is ignored.
-  mutating func update(
-    _ id: WireID,
-    _ turn: inout Turn,
-    _ change: (inout Group, Context, inout Outbox) -> Void
-  ) {
+  /// Changes one group's facts and evaluates it. A group that is not configured any more is ignored.
+  mutating func update(_ id: WireID, _ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void) {
     if let index = index(of: id) { update([index], &turn, change) }
   }
 
-  /// Changes the facts of several groups and lets each conclude. Of thousands most do so in later turns, so that
+  /// Changes the facts of several groups and evaluates each. Of thousands, most are evaluated in later turns, so that
   /// heartbeats are sent and read in between.
   mutating func update(
     _ indices: some Sequence<Int>,
     _ turn: inout Turn,
-    _ change: (inout Group, Context, inout Outbox) -> Void = { _, _, _ in }
+    _ change: (inout Group, inout Pass) -> Void = { _, _ in }
   ) {
-    let context = context(at: turn.now)
+    let context: Context = context(at: turn.now)
     for (count, index) in indices.enumerated() {
-      change(&groups[index], context, &turn.outbox)
-      if count < Pacer.mostAtOnce {
-        groups[index].evaluate(context, &turn.outbox)
-      } else {
-        groups[index].waitForTurn(context)
+      groups[index].withPass(context, &turn.outbox) { group, pass in
+        change(&group, &pass)
+        if count < Pacer.mostAtOnce { group.evaluate(&pass) } else { group.postpone(&pass) }
       }
       recount(index, &turn)
       if groups[index].probes.reprieves.awaitsHooks { hooks.waiting.insert(groups[index].id) }
@@ -85,10 +79,7 @@ extension Node {
     }
   }
 
-  mutating func updateAll(
-    _ turn: inout Turn,
-    _ change: (inout Group, Context, inout Outbox) -> Void = { _, _, _ in }
-  ) {
+  mutating func updateAll(_ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void = { _, _ in }) {
     update(groups.indices, &turn, change)
   }
 

@@ -35,8 +35,8 @@ extension Node {
     // A group being acquired may have been taken back, if the agent hung before it told the peers.
     let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
     if groups.contains(where: isLost) { health.leaseLosses.note(at: turn.now) }
-    updateAll(&turn) { group, context, outbox in
-      if isLost(group) { group.stepDown(because: .late(lateness), at: context.now, &outbox) }
+    updateAll(&turn) { group, pass in
+      if isLost(group) { group.stepDown(because: .late(lateness), &pass) }
     }
   }
 
@@ -79,11 +79,11 @@ extension Node {
     health.standstill?.hasCostLease = true
     holdDown(at: turn.now)
     health.leaseLosses.note(at: turn.now)
-    updateAll(&turn) { $0.stepDown(because: .stoodStill, at: $1.now, &$2) }
+    updateAll(&turn) { $0.stepDown(because: .stoodStill, &$1) }
   }
 
   /// Reports a pause once a fresh heartbeat has had the time to arrive.
-  mutating func settleStandstill(_ turn: inout Turn) {
+  mutating func reviewStandstill(_ turn: inout Turn) {
     guard let pause = health.standstill, turn.now >= pause.end + timing.detectionTime() else { return }
     health.standstill = nil
     let lead: Duration = sessions.first { $0.bootID == pause.bootID }?.lead ?? pause.lead

@@ -6,7 +6,7 @@ import Settings
 
 extension Node {
   /// Begins or ends the lease as groups have come or gone.
-  mutating func settleLease(_ turn: inout Turn) {
+  mutating func reviewLease(_ turn: inout Turn) {
     let isNeeded = counters.contains(.needsLease)
     guard isNeeded != lease.isRunning else { return }
     if isNeeded {
@@ -73,9 +73,9 @@ extension Node {
       // It may have been noticed already.
       if !health.isNoted { holdDown(at: turn.now) }
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
-      updateAll(&turn) { $0.stepDown(because: .leaseExpired, at: $1.now, &$2) }
+      updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):
-      updateAll(&turn) { $0.leaseRefused(cause, $1, &$2) }
+      updateAll(&turn) { $0.leaseRefused(cause, &$1) }
     }
   }
 

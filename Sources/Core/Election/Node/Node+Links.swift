@@ -13,7 +13,7 @@ extension Node {
     let delay: Duration = concerned.isEmpty ? .zero : settings.carrierDelay
     if links.setCarrier(of: interface, isUp: isUp, delay: delay, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
     {
-      update(concerned, &turn) { $0.setLink(interface, isUp: isUp, at: $1.now, &$2) }
+      update(concerned, &turn) { $0.setLink(interface, isUp: isUp, &$1) }
     } else {
       update(concerned, &turn)
     }
@@ -26,11 +26,21 @@ extension Node {
     updateAll(&turn)
   }
 
+  /// Records which VIPs this host cannot have.
+  mutating func setAddressFaults(_ faults: [VirtualAddress: AddressFault], _ turn: inout Turn) {
+    links.faults.addressFaults = faults
+    let context: Context = context(at: turn.now)
+    let changed: [Int] = groups.indices.filter { index in
+      groups[index].withPass(context, &turn.outbox) { $0.setFaults(faults, &$1) } == .changed
+    }
+    update(changed, &turn)
+  }
+
   /// Records for which groups this host cannot speak VRRP.
   mutating func setRouterFaults(_ faults: [WireID: String], _ turn: inout Turn) {
     links.faults.routerFaults = faults
     let changed: [Int] = groups.indices.filter { groups[$0].election.fault != faults[groups[$0].id] }
-    update(changed, &turn) { group, context, _ in group.setRouterFault(faults[group.id], at: context.now) }
+    update(changed, &turn) { group, pass in group.setRouterFault(faults[group.id], at: pass.now) }
   }
 
   /// Records this host's BGP sessions.
@@ -46,16 +56,14 @@ extension Node {
     (links.routedFamilies, links.silentFamilies, links.bgpSessionCount) = (families, silent, count)
     // Groups that have not started would conclude too early.
     guard schedule.next != nil else { return }
-    update(groups.indices.filter { settings.groups[$0].delivery.isRouted }, &turn) { _, _, outbox in
-      outbox.isDirty = true
-    }
+    update(groups.indices.filter { settings.groups[$0].delivery.isRouted }, &turn) { $1.tellPeers() }
   }
 
   /// Marks links as down whose carrier has not returned in time.
   mutating func dropFadedLinks(_ turn: inout Turn) {
-    if links.settleReach(at: turn.now) { updateAll(&turn) }
+    if links.expireAddressGrace(at: turn.now) == .changed { updateAll(&turn) }
     while let interface = links.takeLostLink(at: turn.now) {
-      update(groups(on: interface), &turn) { $0.setLink(interface, isUp: false, at: $1.now, &$2) }
+      update(groups(on: interface), &turn) { $0.setLink(interface, isUp: false, &$1) }
     }
   }
 

@@ -30,7 +30,7 @@ extension Node {
 
   /// Keeps the voters for the next incarnation once all agree on them.
   mutating func agreeOnVoters(_ turn: inout Turn) {
-    guard quorumState.agree(sessions, settingsIndex) else { return }
+    guard quorumState.agree(sessions, settingsIndex) == .changed else { return }
     turn.outbox.effects.append(.keepVoters(settingsIndex.members.names.sorted()))
     updateAll(&turn)
   }
@@ -38,8 +38,8 @@ extension Node {
   // MARK: The quorum lease
 
   /// Begins, renews or ends the quorum lease, by what has been answered.
-  mutating func settleQuorumLease(_ turn: inout Turn) {
-    settleActivations(&turn)
+  mutating func reviewQuorumLease(_ turn: inout Turn) {
+    reviewActivations(&turn)
     guard counters.contains(.needsQuorumLease) else { return lease.end(.quorum) }
     let isNew = lease.quorumEnds == nil
     // Until all voters know that they are asked, it lasts as long as the node lease.
@@ -111,7 +111,7 @@ extension Node {
   }
 
   /// Notes which groups' voters know by now that they are asked.
-  private mutating func settleActivations(_ turn: inout Turn) {
+  private mutating func reviewActivations(_ turn: inout Turn) {
     guard counters.contains(.isUnsettled) else { return }
     let hearers = hearers
     for index in groups.indices where groups[index].settings.safety == .quorum {
@@ -122,7 +122,7 @@ extension Node {
         if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
         continue
       }
-      update([index], &turn) { group, _, _ in group.voting.activation = new }
+      update([index], &turn) { group, _ in group.voting.activation = new }
     }
   }
 
@@ -134,11 +134,11 @@ extension Node {
 
   mutating func stepDownWithoutMajority(_ turn: inout Turn) {
     let reason = noMajority(at: turn.now)
-    updateAll(&turn) { group, context, outbox in
+    updateAll(&turn) { group, pass in
       // An announcement of any group may have been left out with the effects that needed the lease.
       group.delivery.outdateRoutes()
       if group.needsLease, group.settings.safety == .quorum {
-        group.stepDown(because: reason, at: context.now, &outbox)
+        group.stepDown(because: reason, &pass)
       }
     }
   }
@@ -153,7 +153,7 @@ extension Node {
     for index in groups.indices {
       guard let support = counters.tally[index].support, ending.contains(support) else { continue }
       let reason = noMajority(at: end, support)
-      update([index], &turn) { $0.stepDown(because: reason, at: $1.now, &$2) }
+      update([index], &turn) { $0.stepDown(because: reason, &$1) }
     }
   }
 

@@ -17,15 +17,15 @@ extension Node {
       turn.outbox.effects.append(.answer(request: request, .refused(refusal)))
       return
     }
-    if isForced { return update(id, &turn) { $0.forcedHandover(id: request, to: node, $1, &$2) } }
-    update(id, &turn) { $0.operatorHandover(id: request, to: node, $1, &$2) }
+    if isForced { return update(id, &turn) { $0.forcedHandover(id: request, to: node, &$1) } }
+    update(id, &turn) { $0.operatorHandover(id: request, to: node, &$1) }
   }
 
   mutating func setMaintenance(_ on: Bool, until: Instant?, _ turn: inout Turn) {
     if maintenance.isOn != on { turn.outbox.journal(.maintenance(on: on)) }
     maintenance = Maintenance(isOn: on, until: until)
     turn.outbox.effects.append(.keepMaintenance(on: on, until: maintenance.until))
-    updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
+    updateAll(&turn) { $1.tellPeers() }
   }
 
   // MARK: Leaving
@@ -41,15 +41,16 @@ extension Node {
   }
 
   /// Ends when nothing is held here any more and every successor has what it was promised.
-  mutating func concludeShutdown(_ turn: inout Turn) {
+  mutating func reviewShutdown(_ turn: inout Turn) {
     guard let deadline = stopDeadline else { return }
     guard !counters.contains(.isOwed) || turn.now >= deadline else { return }
     shutdown = .done
     // Retry removing the VIPs that are still held, before the shutdown notice goes out.
+    let context: Context = context(at: turn.now)
     for index in groups.indices where groups[index].isMaster {
-      groups[index].withdraw(groups[index].settings.virtualAddresses, &turn.outbox)
+      groups[index].withPass(context, &turn.outbox) { _ = $0.withdraw($0.settings.virtualAddresses, &$1) }
     }
-    for index in groups.indices { groups[index].endDrain(.deadline, at: turn.now, &turn.outbox) }
+    for index in groups.indices { groups[index].withPass(context, &turn.outbox) { $0.endDrain(.deadline, &$1) } }
     // Sent three times: it cannot be repeated later.
     for _ in 0..<3 {
       for index in sessions.indices { sendAll(to: index, flags: .leaving, &turn) }

@@ -5,7 +5,7 @@ import Health
 import Heartbeats
 
 extension Node {
-  mutating func record(
+  mutating func note(
     _ result: ProbeResult,
     ofProbe name: String,
     in id: WireID,
@@ -15,7 +15,7 @@ extension Node {
     guard let index = index(of: id) else { return }
     let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
     let group: String = settings.groups[index].name
-    let isNews: Bool = groups[index].probes.record(
+    let change: RuleResult = groups[index].probes.note(
       result,
       ofProbe: name,
       on: node,
@@ -26,8 +26,8 @@ extension Node {
       &turn.outbox
     )
     if node == nil, groups[index].primary.probes.first == name, !groups[index].probes.isDebouncing(name) {
-      update([index], &turn) { $0.primary.observe(result, in: group, $0.peers, $1, &$2) }
-    } else if isNews {
+      update([index], &turn) { $0.primary.note(result, in: group, $0.peers, &$1) }
+    } else if change == .changed {
       update([index], &turn)
     }
   }

@@ -102,7 +102,7 @@ extension Node {
     let answering = Instant(nanoseconds: heartbeat.echo)
     hearAssignment(heartbeat, from: session, at: turn.now)
     if reconciliation.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) {
-      review(&turn)
+      reviewAssignment(&turn)
     }
     var changed: [Int] = []
     for var record in heartbeat.groups {
@@ -115,7 +115,7 @@ extension Node {
         let local: Instant = said - (Instant(nanoseconds: heartbeat.sentAt) - end)
         groups[group].hear(hookEndedAt: end, local: local, on: session.node)
       }
-      let isNews = groups[group].hear(
+      let change: RuleResult = groups[group].hear(
         record,
         from: session.node,
         said: said,
@@ -123,7 +123,7 @@ extension Node {
         answering: answering,
         under: session.report?.fingerprint
       )
-      if isNews {
+      if change == .changed {
         changed.append(group)
       } else if record.handover == .release, record.handoverPeer == settingsIndex.members.ids[settings.here] {
         // The old master has not seen the answer yet.
@@ -146,9 +146,9 @@ extension Node {
     if status.fingerprint != before.fingerprint,
       status.fingerprint != settingsIndex.fingerprint || !reconciliation.isComplete
     {
-      review(&turn)
+      reviewAssignment(&turn)
     }
-    updateAll(&turn) { group, _, _ in
+    updateAll(&turn) { group, _ in
       if !status.isAlive { group.forget(node, after: status.death) }
     }
   }

@@ -28,7 +28,7 @@ extension Node {
     turn.changed.removeAll()
     turn.outbox.journal(.reconfigured)
     note(result, &turn)
-    updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
+    updateAll(&turn) { $1.tellPeers() }
   }
 
   /// Has the groups follow the settings in force.
@@ -50,28 +50,28 @@ extension Node {
     for (index, origin) in origins.enumerated() {
       let new = settings.groups[index]
       guard let origin else {
-        groups[index].survey(links.faults, &turn.outbox)
-        groups[index].start(context, &turn.outbox)
+        groups[index].withPass(context, &turn.outbox) { [faults = links.faults] group, pass in
+          group.survey(faults, &pass)
+          group.start(&pass)
+        }
         continue
       }
       if hasSameNodes, former[origin] == new { continue }
       if former[origin].name != new.name {
         let id = WireID(name: new.name)
         removed.keepTerm(of: groups[index])
-        groups[index].rename(to: new, isCopy: continued[origin] != id, term: removed.term(of: id), &turn.outbox)
+        let term: UInt64 = removed.term(of: id)
+        groups[index].withPass(context, &turn.outbox) {
+          $0.rename(to: new, isCopy: continued[origin] != id, term: term, &$1)
+        }
       }
-      groups[index].reconfigure(
-        new,
-        formerPositions,
-        settings.peers(in: new),
-        staying,
-        links.faults,
-        context,
-        &turn.outbox
-      )
+      let (names, faults): ([String], HostFaults) = (settings.peers(in: new), links.faults)
+      groups[index].withPass(context, &turn.outbox) {
+        $0.reconfigure(new, formerPositions: formerPositions, peers: names, sparing: staying, faults, &$1)
+      }
     }
     for var group in gone {
-      let removal: UInt64 = group.dissolve(sparing: staying, context, &turn.outbox)
+      let removal: UInt64 = group.withPass(context, &turn.outbox) { $0.dissolve(sparing: staying, &$1) }
       removed.add(group, removal: removal, context)
     }
     removed.forget { [present = settingsIndex.groups] in present[$0] != nil }

@@ -8,10 +8,10 @@ extension Node {
     health.isNoted = false
     if let until = maintenance.until, turn.now >= until { setMaintenance(false, until: nil, &turn) }
     for index in sessions.indices { judge(index, &turn, using: &generator) }
-    if let review = reconciliation.reviewAt, turn.now >= review { self.review(&turn) }
+    if let review = reconciliation.reviewAt, turn.now >= review { reviewAssignment(&turn) }
     if let end = health.holdDownUntil, turn.now >= end {
       health.holdDownUntil = nil
-      updateAll(&turn) { _, _, outbox in outbox.isDirty = true }
+      updateAll(&turn) { $1.tellPeers() }
     }
     dropFadedLinks(&turn)
     let due = counters.deadlines.due(by: turn.now)

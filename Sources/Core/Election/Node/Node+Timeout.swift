@@ -48,7 +48,7 @@ extension Node {
 
   func sendsAsOften(_ session: PeerSession) -> Bool { session.report?.fingerprint == settingsIndex.fingerprint }
 
-  mutating func settleTimeout(_ turn: inout Turn) {
+  mutating func reviewTimeout(_ turn: inout Turn) {
     schedule.intervals.adaptive.expire(at: turn.now)
     let (former, target): (OwnInterval, Duration) = (schedule.intervals.own, targetInterval)
     guard former.leased != target || former.announced != target else { return }

@@ -156,16 +156,16 @@ package struct Node: Hashable, Codable, Sendable {
     speakOnceClean(at: now)
     speakWhileReading(&turn, using: &generator)
     if !lease.isRunning { lengthenLease(&turn, using: &generator) }
-    settleDispute(&turn)
+    reviewDispute(&turn)
     reportChanges(&turn)
-    settleLease(&turn)
+    reviewLease(&turn)
     openGatesEarly(&turn)
     agreeOnVoters(&turn)
-    settleQuorumLease(&turn)
-    settleClaims(&turn)
-    concludeShutdown(&turn)
-    settleStandstill(&turn)
-    if !hasLeft { settleTimeout(&turn) }
+    reviewQuorumLease(&turn)
+    reviewClaims(&turn)
+    reviewShutdown(&turn)
+    reviewStandstill(&turn)
+    if !hasLeft { reviewTimeout(&turn) }
     keepInterval(&turn)
     seal(&turn)
     if let violation { turn.outbox.journal(.defect(violation)) }
@@ -193,34 +193,32 @@ package struct Node: Hashable, Codable, Sendable {
     case .timer: passTime(&turn, using: &generator)
     case .heartbeat(let heartbeat): receive(heartbeat, &turn, using: &generator)
     case .advertisement(let id, let advertisement, let source, let own):
-      update(id, &turn) { $0.hear(advertisement, from: source, to: own, $1, &$2) }
+      update(id, &turn) { $0.hear(advertisement, from: source, to: own, &$1) }
     case .routerFaults(let faults): setRouterFaults(faults, &turn)
-    case .probe(let id, let name, let node, let result): record(result, ofProbe: name, in: id, on: node, &turn)
+    case .probe(let id, let name, let node, let result): note(result, ofProbe: name, in: id, on: node, &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
     case .addressFaults(let addressFaults):
-      links.faults.addressFaults = addressFaults
-      let changed = groups.indices.filter { groups[$0].setFaults(addressFaults, &turn.outbox) }
-      update(changed, &turn)
+      setAddressFaults(addressFaults, &turn)
     case .addressesChanged(let id, let operation, let failure):
       // The gate that opens now must stay open.
       if failure == nil { lengthenLease(&turn, using: &generator) }
-      update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, $1, &$2) }
+      update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, &$1) }
       if removed.noteRemoval(of: id, operation: operation) { repeatSoon(at: turn.now) }
     case .hookFinished(let id, let operation, let refusal):
-      update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, $1, &$2) }
-    case .hookEnded(let id): update(id, &turn) { $0.hookEnded($1, &$2) }
+      update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, &$1) }
+    case .hookEnded(let id): update(id, &turn) { $0.hookEnded(&$1) }
     case .hookProgress(let id, let progress): note(progress, ofHookOf: id, &turn)
     case .leaseLost(let loss): leaseLost(loss, &turn)
-    case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, $1, &$2) }
-    case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, $1, &$2) }
-    case .vipAnswered(let id, let answer): update(id, &turn) { $0.hear(answer, $1, &$2) }
-    case .neighboursOutdated(let id): update(id, &turn) { group, context, _ in group.announceAnew(context) }
+    case .addressesLost(let id, let addresses): update(id, &turn) { $0.repair(addresses, &$1) }
+    case .addressClaimed(let id, let claim): update(id, &turn) { $0.addressClaimed(claim, &$1) }
+    case .vipAnswered(let id, let answer): update(id, &turn) { $0.hear(answer, &$1) }
+    case .neighboursOutdated(let id): update(id, &turn) { group, pass in group.announceAnew(pass.context) }
     case .arbiter(let news): for item in news { arbiterAnswered(item, &turn) }
     case .sendEmpty(let node): sendEmpty(to: node, &turn)
     case .handover(let request, let id, let target, let isForced):
       hand(id, over: target, request, isForced: isForced, &turn)
-    case .endManualHandover(let id): update(id, &turn) { group, _, outbox in group.setLasting(nil, &outbox) }
+    case .endManualHandover(let id): update(id, &turn) { $0.setLasting(nil, &$1) }
     case .drill(let end): health.noteDrill(until: end, at: turn.now)
     case .framesCounted(let count): for index in sessions.indices { sessions[index].traffic.counted(count) }
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
@@ -228,7 +226,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .host(let news):
       guard host.take(news), !schedule.isMute else { break }
       repeatSoon(at: turn.now)
-      if let id = news.group, schedule.next != nil { update(id, &turn) { _, _, outbox in outbox.isDirty = true } }
+      if let id = news.group, schedule.next != nil { update(id, &turn) { $1.tellPeers() } }
     case .serversProbed(let probed):
       let new: Set<WireID> = probed.subtracting(exchange(&probedGroups, with: probed))
       update(new.compactMap(index).sorted(), &turn)
@@ -237,11 +235,11 @@ package struct Node: Hashable, Codable, Sendable {
     case .hardwareAddresses(let all): links.hardwareAddresses = all
     case .bgpSessions(let families, let silent, let count): setBGPSessions(families, silent: silent, count, &turn)
     case .forwardingChanged(let id, let operation, let failure):
-      update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, $1, &$2) }
+      update(id, &turn) { $0.forwardingChanged(operation: operation, failure: failure, &$1) }
     case .forwardingLost(let id, let cause):
-      update(id, &turn) { $0.forwardingChanged(operation: nil, failure: cause, $1, &$2) }
+      update(id, &turn) { $0.forwardingChanged(operation: nil, failure: cause, &$1) }
     case .connectionsCounted(let id, let operation, let count):
-      update(id, &turn) { group, context, _ in group.delivery.counted(count, operation: operation, at: context.now) }
+      update(id, &turn) { group, pass in group.delivery.counted(count, operation: operation, at: pass.now) }
     }
   }
 
@@ -251,7 +249,7 @@ package struct Node: Hashable, Codable, Sendable {
     quorumState.muteUntil = turn.now + listeningTime
     quorumState.reviewVoters(settingsIndex.members)
     schedule.start(listeningFor: listeningTime, at: turn.now)
-    updateAll(&turn) { $0.start($1, &$2) }
+    updateAll(&turn) { $0.start(&$1) }
   }
 
   /// Speaks as soon as nothing of an earlier incarnation is left: until then that one is dying silently, and the peers

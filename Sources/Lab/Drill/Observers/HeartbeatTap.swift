@@ -3,7 +3,6 @@
 // agent and little about luck.
 
 import Base
-import Election
 import Glibc
 import Heartbeats
 import Settings

@@ -21,20 +21,20 @@ struct AddressAvailability: Hashable, Codable, Sendable {
 
   mutating func setLinks(down: Set<String>) { self.down = down }
 
-  /// Takes the host's faults that concern the group's addresses. Whether any has changed.
-  mutating func setFaults(_ all: [VirtualAddress: AddressFault], of settings: GroupSettings, _ outbox: inout Outbox)
-    -> Bool
+  /// Takes the host's faults that concern the group's addresses.
+  mutating func setFaults(_ all: [VirtualAddress: AddressFault], of settings: GroupSettings, _ pass: inout Pass)
+    -> RuleResult
   {
-    if all.isEmpty, addressFaults.isEmpty { return false }
+    if all.isEmpty, addressFaults.isEmpty { return .settled }
     let own: [VirtualAddress] = settings.virtualAddresses.filter { all[$0] != nil || addressFaults[$0] != nil }
     var new: [VirtualAddress: AddressFault] = [:]
     for address in own { new[address] = all[address] }
-    guard new != addressFaults else { return false }
+    guard new != addressFaults else { return .settled }
     for address in own where new[address] != addressFaults[address] {
-      outbox.journal(.addressFault(group: settings.name, address, new[address]))
+      pass.journal(.addressFault(group: settings.name, address, new[address]))
     }
     addressFaults = new
-    return true
+    return .changed
   }
 
   /// Finds the gaps anew, after anything has changed.

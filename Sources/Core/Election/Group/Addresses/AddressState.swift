@@ -22,10 +22,10 @@ struct AddressState: Hashable, Codable, Sendable {
   /// What a backup's configuration lacks of the last master's VIPs. It outlasts that master's reports.
   var missing: MissingAddresses?
 
-  /// Records which node serves the addresses under another name. Whether that has changed.
-  mutating func setRivals(holder: String?, isContested: Bool) -> Bool {
+  /// Records which node serves the addresses under another name.
+  mutating func setRivals(holder: String?, isContested: Bool) -> RuleResult {
     defer { (self.holder, self.isContested) = (holder, isContested) }
-    return (self.holder, self.isContested) != (holder, isContested)
+    return (self.holder, self.isContested) == (holder, isContested) ? .settled : .changed
   }
 
   // MARK: Conflicts
@@ -60,17 +60,10 @@ struct AddressState: Hashable, Codable, Sendable {
   /// Ends the pause when its time is up or its cause is gone.
   ///
   /// - Parameter isAlone: Whether no other host could hold the group.
-  mutating func reviewPause(
-    isAlone: Bool,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
+  mutating func reviewPause(isAlone: Bool, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard let refusal = pause.refusal else { return }
-    if alarms.wait(for: .addressPause, until: refusal.end(isAlone: isAlone), context),
-      foreignOwner?.isGone(settings, peers, context, &alarms, &outbox) != true
+    if pass.wait(for: .addressPause, until: refusal.end(isAlone: isAlone)) == .pending,
+      foreignOwner?.review(settings, peers, &pass) != .over
     {
       return
     }

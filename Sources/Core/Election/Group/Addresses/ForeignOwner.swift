@@ -28,22 +28,16 @@ struct ForeignOwner: Hashable, Codable, Sendable {
 
   mutating func noteAnswer() { unanswered = 0 }
 
-  /// Asks for the owner when that is due. Whether the reason for leaving the group to it is gone.
-  mutating func isGone(
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    if let master = peers.incumbent(context), unheard.contains(context.names[master]) { return true }
-    if rule == .yield, settings.delivery.onConflict == .keep { return true }
-    if alarms.wait(for: .foreignOwner, until: askAt, context) { return false }
-    guard unanswered < Self.mostUnanswered else { return true }
-    askAt = context.now + Self.spacing
+  /// Asks for the owner when that is due. The wait is over once there is no more reason to leave it the group.
+  mutating func review(_ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) -> Wait {
+    if let master = peers.incumbent(pass.context), unheard.contains(pass.context.names[master]) { return .over }
+    if rule == .yield, settings.delivery.onConflict == .keep { return .over }
+    if pass.wait(for: .foreignOwner, until: askAt) == .pending { return .pending }
+    guard unanswered < Self.mostUnanswered else { return .over }
+    askAt = pass.now + Self.spacing
     unanswered += 1
-    outbox.effects.append(.askForOwners(group: WireID(name: settings.name), settings.virtualAddresses))
-    alarms.wait(for: .foreignOwner, until: askAt, context)
-    return false
+    pass.emit(.askForOwners(group: WireID(name: settings.name), settings.virtualAddresses))
+    pass.wait(for: .foreignOwner, until: askAt)
+    return .pending
   }
 }

@@ -1,5 +1,5 @@
 // A master that has lost contact with a peer may be the one that is cut off, and that peer may draw the neighbours to
-// itself and then die. So it announces more often for a while. Docs/Design/Election.md, "Announcements".
+// itself and then die. So it announces more often for a while. Docs/Design/Election.md#announcements
 
 import Base
 import Settings
@@ -13,24 +13,23 @@ struct Reminders: Hashable, Codable, Sendable {
 
   mutating func noteAnnouncement(at now: Instant) { (announcedAt, askedAt) = (now, nil) }
 
-  /// Whether one is due now. The pauses grow with the silence, from a second on.
-  mutating func isDue(
-    _ settings: GroupSettings,
-    _ peers: inout PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    guard let silence = peers.latestSilence(in: settings, context), let last = announcedAt,
-      last - silence < Self.duration, !peers.knowsOtherMaster(of: settings, context)
+  /// Waits for the next reminder. The pauses grow with the silence, from a second on.
+  mutating func review(_ settings: GroupSettings, _ peers: inout PeerTable, _ pass: inout Pass) -> Wait {
+    guard let silence = peers.latestSilence(in: settings, pass.context), let last = announcedAt,
+      last - silence < Self.duration, !peers.knowsOtherMaster(of: settings, pass.context)
     else {
       askedAt = nil
-      return false
+      return .pending
     }
-    if alarms.wait(for: .announcement, until: last + max((last - silence) / 10, .seconds(1)), context) { return false }
+    if pass.wait(for: .announcement, until: last + max((last - silence) / 10, .seconds(1))) == .pending {
+      return .pending
+    }
     // If the network has just healed, a live master answers before this node draws its clients away.
-    let asked: Instant = askedAt ?? context.now
-    if askedAt == nil { (askedAt, peers.request.isDue, outbox.isDirty) = (asked, true, true) }
-    return !alarms.wait(for: .announcement, until: asked + Timing.catchUp + context.roundTrip * 3, context)
+    let asked: Instant = askedAt ?? pass.now
+    if askedAt == nil {
+      (askedAt, peers.request.isDue) = (asked, true)
+      pass.tellPeers()
+    }
+    return pass.wait(for: .announcement, until: asked + Timing.catchUp + pass.context.roundTrip * 3)
   }
 }

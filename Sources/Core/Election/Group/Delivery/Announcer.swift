@@ -23,38 +23,36 @@ struct Announcer: Hashable, Codable, Sendable {
     term: UInt64?,
     of group: WireID,
     _ settings: GroupSettings,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     let isChanged: Bool = wanted != addresses || term != self.term
     // With a new term or VIP, the routers may still have another node's route.
     if isChanged, term != self.term || !Set(wanted).isSubset(of: addresses) {
-      path = term == nil ? nil : PathSchedule(since: context.now)
+      path = term == nil ? nil : PathSchedule(since: pass.now)
     }
-    let prepends: Bool = path?.review(context, &alarms) ?? false
+    let prepends: Bool = path?.review(&pass) == .over
     guard isChanged || prepends != isPrepended || isOutdated else { return }
     // A VIP that has left the group was withdrawn by the reload, or belongs to another group.
     let unwanted = Set<VirtualAddress>(addresses).subtracting(wanted)
-    withdraw(settings.virtualAddresses.filter(unwanted.contains), settings, &outbox)
+    withdraw(settings.virtualAddresses.filter(unwanted.contains), settings, &pass)
     if !wanted.isEmpty {
-      outbox.effects.append(.announceRoutes(group: group, wanted, term: term, isPrepended: prepends))
+      pass.emit(.announceRoutes(group: group, wanted, term: term, isPrepended: prepends))
     }
     (addresses, self.term, isPrepended, isOutdated) = (wanted, term, prepends, false)
   }
 
   /// Prepends ahead of time, so that all routers have the successor's route before this one is withdrawn.
-  mutating func yieldToSuccessor(in group: WireID, _ outbox: inout Outbox) {
+  mutating func yieldToSuccessor(in group: WireID, _ pass: inout Pass) {
     guard awaitsPrepending else { return }
     isPrepended = true
-    outbox.effects.append(.announceRoutes(group: group, addresses, term: term, isPrepended: true))
+    pass.emit(.announceRoutes(group: group, addresses, term: term, isPrepended: true))
   }
 
   /// Withdraws routes, also those that another group has announced and left to this one.
-  mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ outbox: inout Outbox) {
+  mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ pass: inout Pass) {
     guard !some.isEmpty, settings.delivery.bgp != nil || !addresses.isEmpty else { return }
     addresses.removeAll(where: Set(some).contains)
-    outbox.effects.append(.withdrawRoutes(some))
+    pass.emit(.withdrawRoutes(some))
   }
 
   /// Has the routes announced once more, since the speaker may have others.

@@ -32,9 +32,6 @@ enum BGPSessionGrace: Hashable, Codable, Sendable {
     }
   }
 
-  /// Waits for its end. Whether that lies ahead.
-  func wait(_ context: Context, _ alarms: inout Alarms) -> Bool {
-    guard case .until(let end) = self else { return false }
-    return alarms.wait(for: .session, until: end, context)
-  }
+  /// Nil unless another node is better off.
+  var end: Instant? { if case .until(let end) = self { end } else { nil } }
 }

@@ -1,4 +1,4 @@
-// The part that BGP sessions play in the election of a routed group. Docs/Design/Election.md, "Sessions".
+// The part that BGP sessions play in the election of a routed group. Docs/Design/Election.md#sessions
 //
 // Ranks follow the sessions at once, so that a takeover goes to the best node. Only moves away from a working master
 // are delayed.
@@ -9,7 +9,11 @@ import Settings
 
 struct BGPSessionWatch: Hashable, Codable, Sendable {
   /// The outcome of a split brain, as far as the sessions decide it.
-  enum Verdict { case stays, yields }
+  enum Verdict {
+    case stays, yields
+    /// The rival's report may still change until then.
+    case undecided(until: Instant)
+  }
 
   /// Sessions return just when a partition heals. If two masters compared their current ones with the other's last
   /// report, both could yield, so they compare those that they had when they met.
@@ -66,42 +70,31 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
     return context.addresses[context.here].family == .v6 ? .seconds(3) : .zero
   }
 
-  mutating func review(
-    _ servable: [VirtualAddress],
-    isMaster: Bool,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
-    let records: [GroupRecord] = peers.indices.compactMap { peers.report(of: $0, context) }
+  mutating func review(_ servable: [VirtualAddress], isMaster: Bool, _ peers: PeerTable, _ pass: inout Pass) {
+    let records: [GroupRecord] = peers.indices.compactMap { peers.report(of: $0, pass.context) }
     isRanked = records.allSatisfy { $0.bgpSessions != nil }
-    reviewPin(rivals: isMaster && isRanked ? records.filter { $0.state == .master } : [], servable, context, &outbox)
-    let own: Reachability = reachability(of: servable, isSuccessor: !isMaster, context)
-    if own != last { outbox.isDirty = true }
-    if own.order < last.order { recoveredAt = context.now }
+    reviewPin(rivals: isMaster && isRanked ? records.filter { $0.state == .master } : [], servable, &pass)
+    let own: Reachability = reachability(of: servable, isSuccessor: !isMaster, pass.context)
+    if own != last { pass.tellPeers() }
+    if own.order < last.order { recoveredAt = pass.now }
     last = own
-    grace.review(unrouted: own.unrouted, peers, context)
+    grace.review(unrouted: own.unrouted, peers, pass.context)
     let isBehind: Bool = records.contains { $0.isEligible && own.bgpSessions?.isBehind($0.bgpSessions) == true }
-    behindSince = isBehind ? behindSince ?? context.now : nil
+    behindSince = isBehind ? behindSince ?? pass.now : nil
   }
 
   // MARK: Two masters
 
-  private mutating func reviewPin(
-    rivals: [GroupRecord],
-    _ servable: [VirtualAddress],
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  private mutating func reviewPin(rivals: [GroupRecord], _ servable: [VirtualAddress], _ pass: inout Pass) {
     guard !rivals.isEmpty else { return pin = nil }
     if pin == nil {
-      var own: Reachability = reachability(of: servable, isSuccessor: true, context)
+      var own: Reachability = reachability(of: servable, isSuccessor: true, pass.context)
       own.bgpSessions?.isPinned = true
-      pin = Pin(reachability: own, since: context.now)
+      pin = Pin(reachability: own, since: pass.now)
     }
     // A rival may be waiting for the verdict on seniority, which is withheld until then.
-    let isMutual: Bool = !rivals.contains { awaitsPin(of: $0, context) }
-    if isMutual != pin?.isMutual { outbox.isDirty = true }
+    let isMutual: Bool = !rivals.contains { awaitsPin(of: $0, pass.context) }
+    if isMutual != pin?.isMutual { pass.tellPeers() }
     pin?.isMutual = isMutual
   }
 
@@ -115,28 +108,24 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
   }
 
   /// Nil if the other rules decide.
-  func verdict(against rival: GroupRecord?, _ context: Context, _ alarms: inout Alarms) -> Verdict? {
+  func verdict(against rival: GroupRecord?, _ context: Context) -> Verdict? {
     guard let own = pin?.reachability, let other = rival?.reachability, other.bgpSessions?.isRanked == true else {
       return nil
     }
-    if awaitsPin(of: rival, context), let end = pinDeadline(context) {
-      alarms.set(.session, at: end)
-      return .stays
-    }
+    if awaitsPin(of: rival, context), let end = pinDeadline(context) { return .undecided(until: end) }
     if own.order == other.order { return nil }
     return own.order < other.order ? .stays : .yields
   }
 
   // MARK: Planned moves
 
-  /// Whether a master without a session keeps the group a little longer.
-  func awaitsSession(_ context: Context, _ alarms: inout Alarms) -> Bool { grace.wait(context, &alarms) }
+  /// Until when a master without a session keeps the group from a node that has one.
+  var graceEnds: Instant? { grace.end }
 
-  /// Whether this master has had fewer sessions than a peer for so long that it hands over.
-  func givesWay(to peer: GroupRecord?, _ context: Context, _ alarms: inout Alarms) -> Bool {
-    guard let behindSince, last.bgpSessions?.isBehind(peer?.bgpSessions) == true else { return false }
-    let time: Duration = context.bgpSessionCount.isRenewing ? Self.renewalGrace : Self.partialGrace
-    return !alarms.wait(for: .session, until: behindSince + time, context)
+  /// When this master hands over to a peer that has more of its sessions; nil if the peer has not.
+  func graceEnds(behind peer: GroupRecord?, _ context: Context) -> Instant? {
+    guard let behindSince, last.bgpSessions?.isBehind(peer?.bgpSessions) == true else { return nil }
+    return behindSince + (context.bgpSessionCount.isRenewing ? Self.renewalGrace : Self.partialGrace)
   }
 
   /// When the sessions have been back for long enough to preempt; nil if none has ever been missing.

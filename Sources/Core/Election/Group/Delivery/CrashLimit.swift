@@ -30,27 +30,21 @@ package struct CrashLimit: Hashable, Codable, Sendable {
   /// Counts a death, or lifts the bar after its time or when this node is not master any more.
   ///
   /// - Returns: The node that has just been barred.
-  mutating func review(
-    isMaster: Bool,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Int? {
-    if !isMaster || context.isDrilled { suspect = nil }
+  mutating func review(isMaster: Bool, _ peers: PeerTable, _ pass: inout Pass) -> Int? {
+    if !isMaster || pass.context.isDrilled { suspect = nil }
     var culprit: Int?
-    if let id = suspect, let node = context.ids.firstIndex(of: id), peers[node].hasRestarted {
+    if let id = suspect, let node = pass.context.ids.firstIndex(of: id), peers[node].hasRestarted {
       suspect = nil
-      deaths = deaths.filter { context.now - $0.time < Self.window } + [Death(node: id, time: context.now)]
+      deaths = deaths.filter { pass.now - $0.time < Self.window } + [Death(node: id, time: pass.now)]
       if deaths.count(where: { $0.node == id }) >= Self.deaths { (barred, barEnds, culprit) = (id, nil, node) }
     }
     guard let barred else { return nil }
-    if isMaster, let node = context.ids.firstIndex(of: barred) {
-      barEnds = context.peers[node].isAlive ? barEnds ?? context.now + Self.window : nil
-      guard let barEnds, !alarms.wait(for: .damping, until: barEnds, context) else { return culprit }
+    if isMaster, let node = pass.context.ids.firstIndex(of: barred) {
+      barEnds = pass.context.peers[node].isAlive ? barEnds ?? pass.now + Self.window : nil
+      guard let barEnds, pass.wait(for: .damping, until: barEnds) == .over else { return culprit }
     }
     (self.barred, barEnds) = (nil, nil)
-    outbox.isDirty = true
+    pass.tellPeers()
     return nil
   }
 }

@@ -55,22 +55,20 @@ struct DeliveryState: Hashable, Codable, Sendable {
     term: UInt64,
     _ election: ElectionProtocol,
     _ settings: GroupSettings,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     guard settings.delivery.bgp != nil else { return announcer = Announcer() }
     if election.isWithdrawing {
-      announcer.withdraw(announced, settings, &outbox)
+      announcer.withdraw(announced, settings, &pass)
     } else if let (addresses, repairing) = served {
       let new: Set<VirtualAddress> = repairing.subtracting(announced)
       let wanted: [VirtualAddress] = new.isEmpty ? addresses : addresses.filter { !new.contains($0) }
-      announcer.announce(wanted, term: election.hasOneMaster ? term : nil, of: id, settings, context, &alarms, &outbox)
+      announcer.announce(wanted, term: election.hasOneMaster ? term : nil, of: id, settings, &pass)
     } else if !announced.isEmpty, let end = runningDrain?.routesEnd {
-      if alarms.wait(for: .routes, until: end, context) {
-        announcer.yieldToSuccessor(in: id, &outbox)
+      if pass.wait(for: .routes, until: end) == .pending {
+        announcer.yieldToSuccessor(in: id, &pass)
       } else {
-        announcer.withdraw(announced, settings, &outbox)
+        announcer.withdraw(announced, settings, &pass)
       }
     }
   }
@@ -78,37 +76,32 @@ struct DeliveryState: Hashable, Codable, Sendable {
   /// Has the routes announced once more, since the speaker may have others.
   mutating func outdateRoutes() { announcer.outdate() }
 
-  mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ outbox: inout Outbox) {
-    announcer.withdraw(some, settings, &outbox)
+  mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ pass: inout Pass) {
+    announcer.withdraw(some, settings, &pass)
   }
 
   // MARK: The old master
 
   /// Has the kernel keep the VIPs for their open connections. The number of that operation; nil if they are to be removed.
-  mutating func beginDrain(
-    to successor: Int,
-    cause: HandoverCause,
-    _ rules: DrainRules?,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) -> UInt64? {
+  mutating func beginDrain(to successor: Int, cause: HandoverCause, _ rules: DrainRules?, _ pass: inout Pass) -> UInt64?
+  {
     drainLoss = nil
     guard let rules else { return nil }
     let planned: Drain? = rules.plan(for: cause, notAfter: servesUntil)
     guard let planned, rules.isReached(beside: successor) else {
       if cause != .probe, cause != .unrouted {
         let why: String = planned == nil ? rules.whyNoneIsPlanned : rules.whyNothingIsForwarded(by: successor)
-        outbox.journal(.drainSkipped(group: rules.settings.name, cause: why))
-        drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: rules.context.now)
+        pass.journal(.drainSkipped(group: rules.settings.name, cause: why))
+        drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: pass.now)
       }
       return nil
     }
     drain = planned
-    forwarder.review(beside: drain, rules, &operations, &outbox)
-    let operation: UInt64 = operations.next()
+    forwarder.review(beside: drain, rules, &pass)
+    let operation: UInt64 = pass.nextOperation()
     // Until the routers have followed, new clients still arrive here.
-    if !rules.isOverlap { outbox.effects.append(.drainGate(planned.addresses, until: rules.context.leaseEnds)) }
-    outbox.effects.append(.drainAddresses(group: rules.id, operation: operation, planned.kept))
+    if !rules.isOverlap { pass.emit(.drainGate(planned.addresses, until: pass.context.leaseEnds)) }
+    pass.emit(.drainAddresses(group: rules.id, operation: operation, planned.kept))
     return operation
   }
 
@@ -116,112 +109,101 @@ struct DeliveryState: Hashable, Codable, Sendable {
   mutating func cancelDrain() { drain = nil }
 
   /// The kernel has let go for a handover: the drain runs, or the gate closes.
-  mutating func handedOver(to successor: String, _ settings: GroupSettings, _ outbox: inout Outbox) {
+  mutating func handedOver(to successor: String, _ settings: GroupSettings, _ pass: inout Pass) {
     drain?.stage = .running
-    guard let status = drain?.status else { return outbox.effects.append(.closeGate(settings.virtualAddresses)) }
-    outbox.journal(.drainBegan(group: settings.name, to: successor, limit: status.deadline - status.since))
+    guard let status = drain?.status else { return pass.emit(.closeGate(settings.virtualAddresses)) }
+    pass.journal(.drainBegan(group: settings.name, to: successor, limit: status.deadline - status.since))
   }
 
   /// Follows the drain and the forwarding, and ends them when their time has come.
-  mutating func review(
-    _ rules: DrainRules,
-    _ alarms: inout Alarms,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) {
-    let context: Context = rules.context
-    if isDraining, let end = reasonToEndDrain(rules, &alarms) {
-      endDrain(end, of: rules.id, rules.settings, at: context.now, &operations, &outbox)
+  mutating func review(_ rules: DrainRules, _ pass: inout Pass) {
+    if isDraining, let end = reviewDrain(rules, &pass) {
+      endDrain(end, of: rules.id, rules.settings, &pass)
     }
-    forwarder.reviewAbsences(rules, &alarms)
-    forwarder.review(beside: drain, rules, &operations, &outbox)
+    forwarder.reviewAbsences(rules, &pass)
+    forwarder.review(beside: drain, rules, &pass)
     guard let current = drain else { return }
     switch current.stage {
-    case .running where current.lapse == .suspended: resumeDrain(rules, &operations, &outbox)
-    case .running where current.isCountDue(context, &alarms):
-      drain?.count(operations.next(), of: rules.id, at: context.now, &outbox)
-    case .removing(_, let retryAt?) where !alarms.wait(for: .removalRetry, until: retryAt, context):
-      removeDrained(of: rules.id, rules.settings, &operations, &outbox)
+    case .running where current.lapse == .suspended: resumeDrain(rules, &pass)
+    case .running
+    where current.countDueAt != nil && pass.wait(for: .connectionCount, until: current.countDueAt) == .over:
+      drain?.count(pass.nextOperation(), of: rules.id, &pass)
+    case .removing(_, let retryAt?) where pass.wait(for: .removalRetry, until: retryAt) == .over:
+      removeDrained(of: rules.id, rules.settings, &pass)
     case .switching, .running, .removing: break
     }
   }
 
-  private mutating func reasonToEndDrain(_ rules: DrainRules, _ alarms: inout Alarms) -> DrainEnd? {
-    let (peers, context) = (rules.peers, rules.context)
+  /// Follows a running drain, and returns why it has to end; nil while it goes on.
+  private mutating func reviewDrain(_ rules: DrainRules, _ pass: inout Pass) -> DrainEnd? {
+    let peers: PeerTable = rules.peers
     if let obstacle = rules.obstacle { return .aborted(obstacle) }
     if let time = rules.time { drain?.limit(to: time) }
     guard let current = drain else { return nil }
-    guard alarms.wait(for: .drain, until: current.deadline, context) else { return .deadline }
-    if rules.handover?.phase == .release || peers.offerer(context) != nil { return nil }
-    guard let master = peers.newest(of: peers.masters(context)) else {
-      return peers.incumbent(context) == nil ? rules.obstacleToTakingBack.map(DrainEnd.aborted) : nil
+    guard pass.wait(for: .drain, until: current.deadline) == .pending else { return .deadline }
+    if rules.handover?.phase == .release || peers.offerer(pass.context) != nil { return nil }
+    guard let master = peers.newest(of: peers.masters(pass.context)) else {
+      return peers.incumbent(pass.context) == nil ? rules.obstacleToTakingBack.map(DrainEnd.aborted) : nil
     }
     guard rules.isReached(beside: master) else {
-      return .aborted("\(context.names[master]) does not forward to this host any more")
+      return .aborted("\(pass.context.names[master]) does not forward to this host any more")
     }
     // This node's routes stay until the master can announce its own.
-    if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: context.now) }
+    if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: pass.now) }
     // That no connection is open does not show that the routers have followed.
     return !rules.isOverlap && current.isEmpty && !forwardsForOlderDrain(rules) ? .finished : nil
   }
 
-  /// Closes the gate after a lapse, and keeps the connections: the master goes on forwarding for a ride-through's time.
-  /// Whether there is such a drain.
-  mutating func suspendDrain(_ settings: GroupSettings, _ outbox: inout Outbox) -> Bool {
-    guard let current = runningDrain, settings.rideThrough > .zero, !settings.delivery.isRouted else { return false }
+  /// Whether a running drain can outlive a lapse of the lease: the master goes on forwarding for a ride-through's time.
+  func canSuspendDrain(_ settings: GroupSettings) -> Bool {
+    isDraining && settings.rideThrough > .zero && !settings.delivery.isRouted
+  }
+
+  /// Closes the gate after a lapse, and keeps the connections.
+  mutating func suspendDrain(_ pass: inout Pass) {
+    guard let current = runningDrain else { return }
     drain?.lapse = .suspended
-    outbox.effects.append(.closeGate(current.addresses))
-    return true
+    pass.emit(.closeGate(current.addresses))
   }
 
   /// By the end of the hold-down, what the master has said meanwhile has been read.
-  private mutating func resumeDrain(_ rules: DrainRules, _ operations: inout Operations, _ outbox: inout Outbox) {
-    guard !rules.context.isHeldDown, let kept = drain?.kept.filter(rules.servable.contains),
-      rules.peers.masters(rules.context).contains(where: rules.isReached)
+  private mutating func resumeDrain(_ rules: DrainRules, _ pass: inout Pass) {
+    guard !pass.context.isHeldDown, let kept = drain?.kept.filter(rules.servable.contains),
+      rules.peers.masters(pass.context).contains(where: rules.isReached)
     else { return }
-    let operation: UInt64 = operations.next()
+    let operation: UInt64 = pass.nextOperation()
     drain?.lapse = .resuming(operation: operation)
     // The guardian may have removed them.
-    outbox.effects += [.refreshAddresses(kept), .drainAddresses(group: rules.id, operation: operation, kept)]
+    pass.emit(.refreshAddresses(kept))
+    pass.emit(.drainAddresses(group: rules.id, operation: operation, kept))
   }
 
   /// Ends a running drain, and resets its remaining connections.
-  mutating func endDrain(
-    _ end: DrainEnd,
-    of id: WireID,
-    _ settings: GroupSettings,
-    at now: Instant,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) {
+  mutating func endDrain(_ end: DrainEnd, of id: WireID, _ settings: GroupSettings, _ pass: inout Pass) {
     guard let current = runningDrain else { return }
-    outbox.journal(current.event(of: end, in: settings.name, at: now))
-    drainLoss = current.loss(by: end, at: now)
-    removeDrained(of: id, settings, &operations, &outbox)
-    outbox.isDirty = true
+    pass.journal(current.event(of: end, in: settings.name, at: pass.now))
+    drainLoss = current.loss(by: end, at: pass.now)
+    removeDrained(of: id, settings, &pass)
+    pass.tellPeers()
   }
 
-  private mutating func removeDrained(
-    of id: WireID,
-    _ settings: GroupSettings,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) {
+  private mutating func removeDrained(of id: WireID, _ settings: GroupSettings, _ pass: inout Pass) {
     guard let addresses = drain?.addresses else { return }
-    let operation: UInt64 = operations.next()
-    withdraw(addresses, settings, &outbox)
-    outbox.effects += [.closeGate(addresses), .removeAddresses(group: id, operation: operation, addresses)]
+    let operation: UInt64 = pass.nextOperation()
+    withdraw(addresses, settings, &pass)
+    pass.emit(.closeGate(addresses))
+    pass.emit(.removeAddresses(group: id, operation: operation, addresses))
     drain?.stage = .removing(operation: operation, retryAt: nil)
   }
 
-  mutating func addressesChanged(operation: UInt64, failure: String?, _ context: Context, _ outbox: inout Outbox) {
+  mutating func addressesChanged(operation: UInt64, failure: String?, _ pass: inout Pass) {
     if let current = runningDrain, current.lapse == .resuming(operation: operation) {
       drain?.lapse = nil
-      if failure == nil { outbox.effects.append(.drainGate(current.addresses, until: context.leaseEnds)) }
+      if failure == nil { pass.emit(.drainGate(current.addresses, until: pass.context.leaseEnds)) }
     }
     guard case .removing(operation, _)? = drain?.stage else { return }
     guard failure != nil else { return drain = nil }
-    drain?.stage = .removing(operation: operation, retryAt: context.now + Timing.removalRetry)
+    drain?.stage = .removing(operation: operation, retryAt: pass.now + Timing.removalRetry)
   }
 
   mutating func counted(_ connections: Int?, operation: UInt64, at now: Instant) {
@@ -229,16 +211,16 @@ struct DeliveryState: Hashable, Codable, Sendable {
   }
 
   /// Ends the drain for a promotion. The addresses stay, and so do their connections.
-  mutating func takeBack(_ group: String, _ context: Context, _ outbox: inout Outbox) {
+  mutating func takeBack(_ group: String, _ pass: inout Pass) {
     guard let former = drain.take(), former.stage == .running else { return }
-    outbox.journal(former.event(of: .takenBack, in: group, at: context.now))
-    if context.isLeaving { servesUntil = former.deadline }
+    pass.journal(former.event(of: .takenBack, in: group, at: pass.now))
+    if pass.context.isLeaving { servesUntil = former.deadline }
   }
 
-  /// Whether a stopping master without a successor goes on serving, since it has taken the group back during a drain.
-  func servesOutDrain(_ rules: DrainRules?, _ alarms: inout Alarms) -> Bool {
-    guard let end = servesUntil, let rules, rules.obstacle == nil else { return false }
-    return alarms.wait(for: .drain, until: end, rules.context)
+  /// Until when a stopping master without a successor goes on serving, if it has taken the group back during a drain.
+  func endOfDrainTakenBack(_ rules: DrainRules?) -> Instant? {
+    guard let servesUntil, let rules, rules.obstacle == nil else { return nil }
+    return servesUntil
   }
 
   // MARK: The successor
@@ -252,39 +234,27 @@ struct DeliveryState: Hashable, Codable, Sendable {
   /// follows it, and SYNs that the old master would have taken arrive here.
   func opensGateEarly(_ delivery: Delivery) -> Bool { !forwarder.chain.isEmpty && delivery.virtualMAC != nil }
 
-  /// Has the kernel forward to the nodes that drain or want to. Whether that has succeeded or failed by now.
-  mutating func prepare(
-    for offerer: Int,
-    _ rules: DrainRules,
-    _ alarms: inout Alarms,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    guard let end = forwarder.prepare(for: offerer, rules, &operations, &outbox) else { return true }
-    if alarms.wait(for: .forwarding, until: end, rules.context) { return false }
+  /// Has the kernel forward to the nodes that drain or want to. The wait is over once that has succeeded or failed.
+  mutating func prepare(for offerer: Int, _ rules: DrainRules, _ pass: inout Pass) -> Wait {
+    guard let end = forwarder.prepare(for: offerer, rules, &pass) else { return .over }
+    if pass.wait(for: .forwarding, until: end) == .pending { return .pending }
     let failure = "the kernel has not answered within \(Forwarder.timeout.readable)"
-    forwardingChanged(operation: nil, failure: failure, rules, &operations, &outbox)
-    return true
+    forwardingChanged(operation: nil, failure: failure, rules, &pass)
+    return .over
   }
 
   /// - Parameter operation: The operation that the kernel has answered; nil for a failure of the present chain.
-  mutating func forwardingChanged(
-    operation: UInt64?,
-    failure: String?,
-    _ rules: DrainRules,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) {
+  mutating func forwardingChanged(operation: UInt64?, failure: String?, _ rules: DrainRules, _ pass: inout Pass) {
     if let operation, !forwarder.hear(operation: operation) { return }
     guard let failure, !forwarder.chain.isEmpty else { return }
-    outbox.journal(.forwardingFailed(group: rules.settings.name, cause: failure))
+    pass.journal(.forwardingFailed(group: rules.settings.name, cause: failure))
     forwarder.noteFault(failure)
     // This host would reset the connections of older drains. Once it has left the chain, the master reaches those itself.
-    if forwardsForOlderDrain(rules), rules.peers.offerer(rules.context) == nil {
+    if forwardsForOlderDrain(rules), rules.peers.offerer(pass.context) == nil {
       let end: DrainEnd = .aborted("forwarding to an earlier master failed")
-      endDrain(end, of: rules.id, rules.settings, at: rules.context.now, &operations, &outbox)
+      endDrain(end, of: rules.id, rules.settings, &pass)
     }
-    forwarder.stop(rules.id, &outbox)
+    forwarder.stop(rules.id, &pass)
   }
 
   private func forwardsForOlderDrain(_ rules: DrainRules) -> Bool {
@@ -295,24 +265,19 @@ struct DeliveryState: Hashable, Codable, Sendable {
 
   private static let reloaded: DrainEnd = .aborted("the group was changed by a reload")
 
-  /// Follows new settings. Whether the neighbours need a new burst of announcements.
-  mutating func reconfigure(
-    _ id: WireID,
-    from old: GroupSettings,
-    to new: GroupSettings,
-    at now: Instant,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    let changesKind: Bool = old.delivery.isRouted != new.delivery.isRouted
-    if changesKind { endDrain(Self.reloaded, of: id, new, at: now, &operations, &outbox) }
+  mutating func reconfigure(_ id: WireID, from old: GroupSettings, to new: GroupSettings, _ pass: inout Pass) {
+    if old.delivery.isRouted != new.delivery.isRouted { endDrain(Self.reloaded, of: id, new, &pass) }
     if old != new { announcer.outdate() }
-    return changesKind || old.delivery.announcement != new.delivery.announcement
+  }
+
+  /// Whether the neighbours need a new burst of announcements after a reload.
+  static func needsAnnouncing(from old: Delivery, to new: Delivery) -> Bool {
+    old.isRouted != new.isRouted || old.announcement != new.announcement
   }
 
   /// - Parameter isCopy: Whether the group also goes on under its old name, and keeps its connections there.
-  mutating func rename(from id: WireID, isCopy: Bool, _ outbox: inout Outbox) {
-    guard isCopy else { return forwarder.stop(id, &outbox) }
+  mutating func rename(from id: WireID, isCopy: Bool, _ pass: inout Pass) {
+    guard isCopy else { return forwarder.stop(id, &pass) }
     (drain, forwarder, rideThrough) = (nil, Forwarder(), RideThrough())
   }
 
@@ -321,16 +286,14 @@ struct DeliveryState: Hashable, Codable, Sendable {
     of id: WireID,
     _ settings: GroupSettings,
     sparing staying: Set<VirtualAddress>,
-    at now: Instant,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
-    forwarder.stop(id, &outbox)
+    forwarder.stop(id, &pass)
     drain?.addresses.removeAll(where: staying.contains)
     switch drain?.stage {
-    case .running?: endDrain(Self.reloaded, of: id, settings, at: now, &operations, &outbox)
+    case .running?: endDrain(Self.reloaded, of: id, settings, &pass)
     // The kernel's answer may be on its way to the old name.
-    case .removing?: removeDrained(of: id, settings, &operations, &outbox)
+    case .removing?: removeDrained(of: id, settings, &pass)
     case .switching?, nil: drain = nil
     }
   }

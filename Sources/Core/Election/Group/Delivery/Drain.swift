@@ -1,5 +1,5 @@
 // After a planned move the old master keeps the VIPs for its open connections, under its lease, and answers for nothing
-// else. Docs/Design/Election.md, "Drain".
+// else. Docs/Design/Election.md#drain
 
 import Base
 import Heartbeats
@@ -73,14 +73,12 @@ struct Drain: Hashable, Codable, Sendable {
   /// Whether no connection is left, and none can follow.
   var isEmpty: Bool { settledAt.map(census.isEmpty) ?? false }
 
-  /// Whether the connections are to be counted now; if not, it waits for that.
-  func isCountDue(_ context: Context, _ alarms: inout Alarms) -> Bool {
-    census.dueAt.map { !alarms.wait(for: .connectionCount, until: $0, context) } ?? false
-  }
+  /// When the connections are counted next; nil while a count is under way.
+  var countDueAt: Instant? { census.dueAt }
 
-  mutating func count(_ operation: UInt64, of group: WireID, at now: Instant, _ outbox: inout Outbox) {
-    census.ask(operation, at: now)
-    outbox.effects.append(.countConnections(group: group, operation: operation, kept))
+  mutating func count(_ operation: UInt64, of group: WireID, _ pass: inout Pass) {
+    census.ask(operation, at: pass.now)
+    pass.emit(.countConnections(group: group, operation: operation, kept))
   }
 
   mutating func counted(_ count: Int?, operation: UInt64, at now: Instant) {

@@ -1,4 +1,4 @@
-// When a group may drain on a link, or overlap with its successor under BGP. Docs/Design/Election.md, "Drain".
+// When a group may drain on a link, or overlap with its successor under BGP. Docs/Design/Election.md#drain
 
 import Base
 import Heartbeats

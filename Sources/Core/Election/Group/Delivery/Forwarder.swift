@@ -54,18 +54,16 @@ struct Forwarder: Hashable, Codable, Sendable {
   }
 
   /// Asks the kernel once for each offer. Until when its answer is waited for; nil if it is not.
-  mutating func prepare(for offerer: Int, _ rules: DrainRules, _ operations: inout Operations, _ outbox: inout Outbox)
-    -> Instant?
-  {
-    let name: String = rules.context.names[offerer]
+  mutating func prepare(for offerer: Int, _ rules: DrainRules, _ pass: inout Pass) -> Instant? {
+    let name: String = pass.context.names[offerer]
     guard !hasBegun(for: name) else { return preparation?.until }
     guard rules.allowsTwoHosts, !rules.isOverlap, rules.peers[offerer].record?.handover == .offer else { return nil }
-    let hops: [Forwarding.Hop] = Self.hops(to: rules.servable, offerer: offerer, rules.peers, rules.context)
+    let hops: [Forwarding.Hop] = Self.hops(to: rules.servable, offerer: offerer, rules.peers, pass.context)
     guard !hops.isEmpty else { return nil }
-    (chain, addresses, firstOperation) = (hops, rules.servable, operations.next())
-    preparation = Preparation(offerer: name, until: rules.context.now + Self.timeout)
+    (chain, addresses, firstOperation) = (hops, rules.servable, pass.nextOperation())
+    preparation = Preparation(offerer: name, until: pass.now + Self.timeout)
     let forwarding = Forwarding(addresses: addresses, chain: chain, isFresh: true)
-    outbox.effects.append(.forward(group: rules.id, operation: firstOperation, forwarding))
+    pass.emit(.forward(group: rules.id, operation: firstOperation, forwarding))
     return preparation?.until
   }
 
@@ -102,65 +100,61 @@ struct Forwarder: Hashable, Codable, Sendable {
   }
 
   /// A draining node has a ride-through's time to return from a hiccup. If it was cut off, it returns as a stand-in.
-  mutating func reviewAbsences(_ rules: DrainRules, _ alarms: inout Alarms) {
-    let (former, context): ([String: Report], Context) = (exchange(&reported, with: [:]), rules.context)
-    for node in context.names.indices where forwards(to: context.names[node]) {
-      let (name, record): (String, GroupRecord?) = (context.names[node], rules.peers.report(of: node, context))
+  mutating func reviewAbsences(_ rules: DrainRules, _ pass: inout Pass) {
+    let former: [String: Report] = exchange(&reported, with: [:])
+    for node in pass.context.names.indices where forwards(to: pass.context.names[node]) {
+      let (name, record): (String, GroupRecord?) = (
+        pass.context.names[node], rules.peers.report(of: node, pass.context)
+      )
       if let record, record.state != .master {
         reported[name] = record.drain.map { Report(term: $0.term) }
-      } else if let last = former[name], context.peers[node].knowsIncumbency,
-        context.peers[node].death != .shutdownNotice,
-        record == nil || record?.displaced?.node == context.ids[context.here]
+      } else if let last = former[name], pass.context.peers[node].knowsIncumbency,
+        pass.context.peers[node].death != .shutdownNotice,
+        record == nil || record?.displaced?.node == pass.context.ids[pass.here]
       {
-        let since: Instant = last.absentSince ?? context.now
-        guard alarms.wait(for: .forwarding, until: since + rules.settings.rideThrough, context) else { continue }
+        let since: Instant = last.absentSince ?? pass.now
+        guard pass.wait(for: .forwarding, until: since + rules.settings.rideThrough) == .pending else { continue }
         reported[name] = Report(term: last.term, absentSince: since)
       }
     }
   }
 
   /// Shortens the chain as drains end, and stops when this node has no more part in them.
-  mutating func review(
-    beside drain: Drain?,
-    _ rules: DrainRules,
-    _ operations: inout Operations,
-    _ outbox: inout Outbox
-  ) {
+  mutating func review(beside drain: Drain?, _ rules: DrainRules, _ pass: inout Pass) {
     guard !isIdle else { return }
-    let (peers, context, handover, isDraining) = (rules.peers, rules.context, rules.handover, drain?.stage == .running)
+    let (peers, handover, isDraining) = (rules.peers, rules.handover, drain?.stage == .running)
     // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
     let isOffered: Bool =
-      (rules.state == .backup || rules.state == .master) && peers.offerer(context) != nil
+      (rules.state == .backup || rules.state == .master) && peers.offerer(pass.context) != nil
       && (handover?.phase != .refuse || isDraining)
     if !isOffered { preparation = nil }
     // Also a master that is letting go: a node that drains would give up just before it can take the group back.
     guard rules.allowsTwoHosts, isOffered || rules.state == .master || rules.mayResume || isDraining else {
-      return stop(rules.id, &outbox)
+      return stop(rules.id, &pass)
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
     if let drain, !isOffered {
       let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
-      (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(context)))
+      (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(pass.context)))
     }
-    let needed: [Forwarding.Hop] = neededChain(before: term, head: head, peers, context)
-    if needed != chain { change(to: needed, operations.next(), of: rules.id, &outbox) }
+    let needed: [Forwarding.Hop] = neededChain(before: term, head: head, peers, pass.context)
+    if needed != chain { change(to: needed, pass.nextOperation(), of: rules.id, &pass) }
   }
 
-  private mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ outbox: inout Outbox)
-  {
-    guard !new.isEmpty else { return stop(group, &outbox) }
+  private mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ pass: inout Pass) {
+    guard !new.isEmpty else { return stop(group, &pass) }
     chain = new
     let forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false)
-    outbox.effects.append(.forward(group: group, operation: operation, forwarding))
-    outbox.isDirty = true
+    pass.emit(.forward(group: group, operation: operation, forwarding))
+    pass.tellPeers()
   }
 
   /// Stops, and does not begin again for the same offer.
-  mutating func stop(_ group: WireID, _ outbox: inout Outbox) {
+  mutating func stop(_ group: WireID, _ pass: inout Pass) {
     preparation?.until = nil
     guard !chain.isEmpty else { return }
     (chain, addresses, reported) = ([], [], [:])
-    outbox.effects.append(.stopForwarding(group: group))
-    outbox.isDirty = true
+    pass.emit(.stopForwarding(group: group))
+    pass.tellPeers()
   }
 }

@@ -1,4 +1,4 @@
-// When a master prepends its AS path. Docs/Design/BGP.md, "Outbidding a dead master".
+// When a master prepends its AS path. Docs/Design/BGP.md#outbidding-a-dead-master
 
 import Base
 
@@ -10,10 +10,9 @@ struct PathSchedule: Hashable, Codable, Sendable {
 
   init(since: Instant) { self.since = since }
 
-  /// Follows the configuration. Whether the path is to be prepended now; if not, it waits for that.
-  mutating func review(_ context: Context, _ alarms: inout Alarms) -> Bool {
-    plainUntil = context.prependDelay.map { plainUntil ?? since + $0 }
-    guard let plainUntil else { return false }
-    return !alarms.wait(for: .plainPath, until: plainUntil, context)
+  /// Follows the configuration, and waits until the path is to be prepended.
+  mutating func review(_ pass: inout Pass) -> Wait {
+    plainUntil = pass.context.prependDelay.map { plainUntil ?? since + $0 }
+    return plainUntil == nil ? .pending : pass.wait(for: .plainPath, until: plainUntil)
   }
 }

@@ -1,5 +1,4 @@
-// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md,
-// "Ride-through".
+// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md#ride-through
 //
 //     old master                          successor
 //     stalls, or is cut off               holds the clients, takes over
@@ -27,14 +26,14 @@ struct RideThrough: Hashable, Codable, Sendable {
 
   /// This master lets go through no decision of its own. A provisional one has no claim: the older connections are
   /// elsewhere.
-  mutating func noteInterruption(_ settings: GroupSettings, _ outbox: inout Outbox) {
+  mutating func noteInterruption(_ settings: GroupSettings, _ pass: inout Pass) {
     guard settings.rideThrough > .zero, !standIn.isProvisional else { return }
-    setAwaiting(true, settings, &outbox)
+    setAwaiting(true, settings, &pass)
   }
 
   /// Whether a master stands in for this node, which wants the group back.
   func isInvited(by master: Int, _ peers: PeerTable, _ context: Context) -> Bool {
-    awaitsReturn && peers[master].record?.displaced == Displacement(node: context.ids[context.here], isBarred: false)
+    awaitsReturn && peers.standsInForThisNode(master, context)
   }
 
   /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in
@@ -43,20 +42,19 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ ineligibility: Ineligibility?,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
-    let master: Int? = peers.newest(of: peers.servingMasters(context))
-    let isFinal: Bool = master.map { !isInvited(by: $0, peers, context) } ?? false
+    let master: Int? = peers.newest(of: peers.servingMasters(pass.context))
+    let isFinal: Bool = master.map { !isInvited(by: $0, peers, pass.context) } ?? false
     guard isFinal || settings.rideThrough == .zero || ineligibility?.endsWithHiccup == false else { return }
-    setAwaiting(false, settings, &outbox)
+    setAwaiting(false, settings, &pass)
   }
 
-  private mutating func setAwaiting(_ isOn: Bool, _ settings: GroupSettings, _ outbox: inout Outbox) {
+  private mutating func setAwaiting(_ isOn: Bool, _ settings: GroupSettings, _ pass: inout Pass) {
     guard awaitsReturn != isOn else { return }
     awaitsReturn = isOn
-    outbox.effects.append(.keepSockets(group: settings.name, isOn))
-    outbox.isDirty = true
+    pass.emit(.keepSockets(group: settings.name, isOn))
+    pass.tellPeers()
   }
 
   // MARK: As the successor
@@ -66,29 +64,25 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ handovers: Handovers,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     // A node that waits for the group itself has the older connections.
     guard !awaitsReturn else { return }
     // A move that needed the operator is final.
-    guard !handovers.policy.lists(context.here, settings, context) else { return }
-    standIn.begin(after: oldMaster, handovers, settings, peers, context, &outbox)
+    guard !handovers.policy.lists(pass.here, settings, pass.context) else { return }
+    standIn.begin(after: oldMaster, handovers, settings, peers, &pass)
   }
 
   func hasSeenStandIn(at now: Instant) -> Bool { standIn.hasClaim(at: now) }
 
   func standsIn(for node: WireID) -> Bool { displaced == Displacement(node: node, isBarred: false) }
 
-  /// Whether the failback was held before this node stood in, and is to be held again.
-  mutating func handedOver(
-    to node: Int,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    standIn.handedOver(to: node, settings, peers, context, &outbox)
+  /// Whether a manual handover had suspended this node's failback before it stood in for that node. That holds again
+  /// after the node's return.
+  func wasPreemptionHeld(beforeStandingInFor node: WireID) -> Bool { standsIn(for: node) && standIn.wasPreemptionHeld }
+
+  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+    standIn.handedOver(to: node, settings, peers, &pass)
   }
 
   // MARK: In either role
@@ -103,42 +97,35 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ handovers: inout Handovers,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     if isMaster {
       let successor: Int? = handovers.current?.phase == .offer ? handovers.current?.peer : nil
-      standIn.review(offeredTo: successor, settings, peers, context, &alarms, &outbox)
+      standIn.review(offeredTo: successor, settings, peers, &pass)
     } else {
       if standIn.wasPreemptionHeld { handovers.isPreemptionHeld = true }
-      standIn.end(.moved, settings, &outbox)
-      if let master = peers.incumbent(context) {
-        standIn.observe(peers[master].record?.displaced, settings, at: context.now)
+      standIn.end(.moved, settings, &pass)
+      if let master = peers.incumbent(pass.context) {
+        standIn.note(peers[master].record?.displaced, settings, at: pass.now)
       }
-      if awaitsReturn { reviewReturn(ineligibility, settings, peers, context, &outbox) }
+      if awaitsReturn { reviewReturn(ineligibility, settings, peers, &pass) }
     }
-    standIn.reviewBar(isMaster: isMaster, settings, peers, context, &alarms, &outbox)
-    if !keepsAddresses { standIn.stopHolding(settings, &outbox) }
+    standIn.reviewBar(isMaster: isMaster, settings, peers, &pass)
+    if !keepsAddresses { standIn.stopHolding(settings, &pass) }
   }
 
   /// This node is master, and the kernel has been asked for the addresses.
-  mutating func notePromotion(
-    because reason: Reason,
-    _ settings: GroupSettings,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  mutating func notePromotion(because reason: Reason, _ settings: GroupSettings, _ pass: inout Pass) {
     if case .handedOverBy(_, .hiccup, _) = reason {
-      outbox.journal(.rideThrough(group: settings.name, node: context.names[context.here], .returned(after: nil)))
+      pass.journal(.rideThrough(group: settings.name, node: pass.context.names[pass.here], .returned(after: nil)))
     }
-    setAwaiting(false, settings, &outbox)
+    setAwaiting(false, settings, &pass)
   }
 
   /// Ends everything, since the group has other addresses or another name now, or is gone.
-  mutating func abandon(_ former: GroupSettings, _ outbox: inout Outbox) {
-    standIn.end(.reloaded, former, &outbox)
-    standIn.stopHolding(former, &outbox)
-    setAwaiting(false, former, &outbox)
+  mutating func abandon(_ former: GroupSettings, _ pass: inout Pass) {
+    standIn.end(.reloaded, former, &pass)
+    standIn.stopHolding(former, &pass)
+    setAwaiting(false, former, &pass)
   }
 }

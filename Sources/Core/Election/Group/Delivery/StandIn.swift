@@ -1,6 +1,5 @@
 // The successor's half of a ride-through. After a takeover it serves new connections at once, but leaves the old
-// master's clients alone until that node has the group back or the move is final. Docs/Design/Election.md,
-// "Ride-through".
+// master's clients alone until that node has the group back or the move is final. Docs/Design/Election.md#ride-through
 
 import Base
 import Heartbeats
@@ -51,38 +50,37 @@ struct StandIn: Hashable, Codable, Sendable {
     _ handovers: Handovers,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
-    limit.noteTakeover(from: oldMaster, peers, context)
-    guard settings.rideThrough > .zero, context.isGated else { return }
-    let waiting: [Int] = context.ids.indices.filter { peers.report(of: $0, context)?.awaitsReturn == true }
-    let former: Int? = claim.take().flatMap { context.now < $0.deadline ? context.ids.firstIndex(of: $0.node) : nil }
+    limit.noteTakeover(from: oldMaster, peers, pass.context)
+    guard settings.rideThrough > .zero, pass.context.isGated else { return }
+    let waiting: [Int] = pass.context.ids.indices.filter { peers.report(of: $0, pass.context)?.awaitsReturn == true }
+    let former: Int? = claim.take().flatMap { pass.now < $0.deadline ? pass.context.ids.firstIndex(of: $0.node) : nil }
     // Every killed agent awaits a return. A `handover-only` node gets back only what it is known to have had.
     let claimants: [Int] = (waiting + [former, oldMaster].compactMap(\.self)).filter { node in
-      node == former || !handovers.policy.lists(node, settings, context)
-        || handovers.moves.wasMaster(context.ids[node], since: handovers.policy.term)
+      node == former || !handovers.policy.lists(node, settings, pass.context)
+        || handovers.moves.wasMaster(pass.context.ids[node], since: handovers.policy.term)
     }
-    guard let node = claimants.first(where: { Self.mayReturn($0, peers, context) }) else { return }
-    let name: String = context.names[node]
+    guard let node = claimants.first(where: { Self.mayReturn($0, peers, pass.context) }) else { return }
+    let name: String = pass.context.names[node]
     tenure = Tenure(
-      oldMaster: context.ids[node],
+      oldMaster: pass.context.ids[node],
       name: name,
-      since: context.now,
-      deadline: context.now + settings.rideThrough,
+      since: pass.now,
+      deadline: pass.now + settings.rideThrough,
       wasPreemptionHeld: handovers.isPreemptionHeld
     )
     isHolding = true
     let handover: Duration = Timing.phaseDeadline * 2 + Forwarder.timeout + settings.hookTimeout
-    let longest: Duration = settings.rideThrough + Self.grace(context) + Self.muteness(settings) + handover
-    outbox.effects.append(.holdClients(settings.virtualAddresses, for: longest))
-    outbox.journal(.rideThrough(group: settings.name, node: name, .began(settings.rideThrough)))
+    let longest: Duration = settings.rideThrough + Self.grace(pass.context) + Self.muteness(settings) + handover
+    pass.emit(.holdClients(settings.virtualAddresses, for: longest))
+    pass.journal(.rideThrough(group: settings.name, node: name, .began(settings.rideThrough)))
   }
 
   func hasClaim(at now: Instant) -> Bool { claim.map { now < $0.deadline } ?? false }
 
   /// Takes note of whom another master stands in for.
-  mutating func observe(_ displaced: Displacement?, _ settings: GroupSettings, at now: Instant) {
+  mutating func note(_ displaced: Displacement?, _ settings: GroupSettings, at now: Instant) {
     guard let displaced, !displaced.isBarred else { return claim = nil }
     if claim?.node != displaced.node { claim = Claim(node: displaced.node, deadline: now + settings.rideThrough) }
   }
@@ -104,74 +102,54 @@ struct StandIn: Hashable, Codable, Sendable {
   /// Ends the tenure of a master when the move has become final.
   ///
   /// - Parameter offeredTo: The node to which the group is being handed over.
-  mutating func review(
-    offeredTo: Int?,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
+  mutating func review(offeredTo: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard var current = tenure else { return }
-    guard settings.rideThrough > .zero, let node = context.ids.firstIndex(of: current.oldMaster) else {
-      return end(.reloaded, settings, &outbox)
+    guard settings.rideThrough > .zero, let node = pass.context.ids.firstIndex(of: current.oldMaster) else {
+      return end(.reloaded, settings, &pass)
     }
     guard offeredTo != node else { return }
-    guard Self.mayReturn(node, peers, context) else { return end(.declined, settings, &outbox) }
-    guard !context.isInMaintenance else { return end(.moved, settings, &outbox) }
-    if !current.isHeard, context.now < current.deadline, context.peers[node].isAlive {
-      let wait: Duration = Self.grace(context) + (peers[node].hasRestarted ? Self.muteness(settings) : .zero)
-      (current.isHeard, current.deadline) = (true, max(current.deadline, context.now + wait))
+    guard Self.mayReturn(node, peers, pass.context) else { return end(.declined, settings, &pass) }
+    guard !pass.context.isInMaintenance else { return end(.moved, settings, &pass) }
+    if !current.isHeard, pass.now < current.deadline, pass.context.peers[node].isAlive {
+      let wait: Duration = Self.grace(pass.context) + (peers[node].hasRestarted ? Self.muteness(settings) : .zero)
+      (current.isHeard, current.deadline) = (true, max(current.deadline, pass.now + wait))
       tenure = current
     }
-    if !alarms.wait(for: .rideThrough, until: current.deadline, context) { end(.timeout, settings, &outbox) }
+    if pass.wait(for: .rideThrough, until: current.deadline) == .over { end(.timeout, settings, &pass) }
   }
 
   /// Makes the move final.
-  mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ outbox: inout Outbox) {
+  mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ pass: inout Pass) {
     guard let former = tenure.take() else { return }
     claim = cause == .moved ? Claim(node: former.oldMaster, deadline: former.deadline) : nil
-    outbox.journal(.rideThrough(group: settings.name, node: former.name, .final(cause)))
-    outbox.isDirty = true
+    pass.journal(.rideThrough(group: settings.name, node: former.name, .final(cause)))
+    pass.tellPeers()
   }
 
-  /// Takes note that this node leaves the group to another. Whether that is the old master, and this node's preemption
-  /// is suspended as before.
-  mutating func handedOver(
-    to node: Int,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    guard let former = tenure, former.oldMaster == context.ids[node] else { return false }
+  /// Ends the tenure if the node that gets the group is the old master.
+  mutating func handedOver(to node: Int, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+    guard let former = tenure, former.oldMaster == pass.context.ids[node] else { return }
     tenure = nil
-    let wasCutOff: Bool = peers[node].record?.servesOn?.hadTraffic == true && context.peers[node].hadTraffic == false
-    let span: Duration = context.now - former.since
-    outbox.journal(
+    let wasCutOff: Bool =
+      peers[node].record?.servesOn?.hadTraffic == true && pass.context.peers[node].hadTraffic == false
+    let span: Duration = pass.now - former.since
+    pass.journal(
       .rideThrough(group: settings.name, node: former.name, wasCutOff ? .cutOff(for: span) : .returned(after: span))
     )
-    return former.wasPreemptionHeld
+
   }
 
   /// Lets the kernel reset unknown connections again, unless a takeover is provisional.
-  mutating func stopHolding(_ settings: GroupSettings, _ outbox: inout Outbox) {
+  mutating func stopHolding(_ settings: GroupSettings, _ pass: inout Pass) {
     guard isHolding, tenure == nil else { return }
     isHolding = false
-    outbox.effects.append(.holdClients(settings.virtualAddresses, for: nil))
+    pass.emit(.holdClients(settings.virtualAddresses, for: nil))
   }
 
-  mutating func reviewBar(
-    isMaster: Bool,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    guard let node = limit.review(isMaster: isMaster, peers, context, &alarms, &outbox) else { return }
-    if tenure?.oldMaster == context.ids[node] { tenure = nil }
-    outbox.journal(.rideThrough(group: settings.name, node: context.names[node], .final(.barred)))
-    outbox.isDirty = true
+  mutating func reviewBar(isMaster: Bool, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+    guard let node = limit.review(isMaster: isMaster, peers, &pass) else { return }
+    if tenure?.oldMaster == pass.context.ids[node] { tenure = nil }
+    pass.journal(.rideThrough(group: settings.name, node: pass.context.names[node], .final(.barred)))
+    pass.tellPeers()
   }
 }

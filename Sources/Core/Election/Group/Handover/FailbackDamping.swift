@@ -1,5 +1,5 @@
 // A node that keeps losing a group serves badly, and each failback to it costs the clients two more moves. So it must be
-// well for longer each time before it asks for the group. Docs/Design/Election.md, "Damping".
+// well for longer each time before it asks for the group. Docs/Design/Election.md#damping
 
 import Base
 

@@ -1,5 +1,5 @@
 // A planned move: the successor has said that it is ready before the master lets go, and the master's kernel has
-// confirmed that the addresses are gone before the successor adds them. Docs/Design/Election.md, "Handover".
+// confirmed that the addresses are gone before the successor adds them. Docs/Design/Election.md#handover
 //
 //     master                    successor
 //     offer      ────────────►  checks itself

@@ -1,5 +1,5 @@
 // Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer,
-// of whatever version, waits for it or offers it the group. Docs/Design/Election.md, "Manual moves".
+// of whatever version, waits for it or offers it the group. Docs/Design/Election.md#manual-moves
 
 import Base
 import Settings
@@ -18,7 +18,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
 
   // MARK: Eligibility
 
-  mutating func observeMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
+  mutating func noteMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
     if isHere { return last = Tenure(node: context.ids[context.here], term: terms.current) }
     guard let master = peers.newest(of: peers.masters(context)), let term = peers[master].record?.term else { return }
     // A witness may hold an earlier master for alive for longer than a later one.
@@ -63,17 +63,11 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
   // MARK: Telling the operator
 
   /// Records the pending move. A short-lived one, as while agents start, is not journaled.
-  mutating func note(
-    _ move: PendingMove?,
-    of group: String,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    pendingSince = move == nil ? nil : pendingSince ?? context.now
-    if let pendingSince, alarms.wait(for: .pendingMove, until: pendingSince + Timing.vacancy, context) { return }
+  mutating func note(_ move: PendingMove?, of group: String, _ pass: inout Pass) {
+    pendingSince = move == nil ? nil : pendingSince ?? pass.now
+    if let pendingSince, pass.wait(for: .pendingMove, until: pendingSince + Timing.vacancy) == .pending { return }
     guard move != pending else { return }
     pending = move
-    outbox.journal(.movePending(group: group, move))
+    pass.journal(.movePending(group: group, move))
   }
 }

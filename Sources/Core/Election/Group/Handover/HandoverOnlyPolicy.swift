@@ -1,6 +1,6 @@
 // Decides which `handover-only` list is in force while the nodes' files differ. Every node passes the latest master's
 // list on and stores it. A vote or an offer arrives in the same record as the list, so a node with an outdated file is
-// ineligible before it can use either. Docs/Design/Election.md, "Manual moves".
+// ineligible before it can use either. Docs/Design/Election.md#manual-moves
 
 import Base
 import Heartbeats
@@ -93,9 +93,9 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
   }
 
   /// Puts a list in force, stores it, and tells the peers if it names other nodes.
-  mutating func adopt(_ new: HandoverOnlyRecord?, in group: WireID, _ outbox: inout Outbox) {
-    if new != memory || keptFor != group { outbox.effects.append(.keepHandoverOnly(group: group, new)) }
-    if new?.list.nodes != memory?.list.nodes { outbox.isDirty = true }
+  mutating func adopt(_ new: HandoverOnlyRecord?, in group: WireID, _ pass: inout Pass) {
+    if new != memory || keptFor != group { pass.emit(.keepHandoverOnly(group: group, new)) }
+    if new?.list.nodes != memory?.list.nodes { pass.tellPeers() }
     (memory, keptFor) = (new, group)
   }
 

@@ -41,25 +41,25 @@ struct Handovers: Hashable, Codable, Sendable {
   static let requestTimeout: Duration = .seconds(2)
 
   /// Goes to a phase, and has it sent at once and again.
-  mutating func begin(_ new: Handover, _ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+  mutating func begin(_ new: Handover, _ pass: inout Pass) {
     current = new
-    if new.phase != .request { alarms.wait(for: .phaseRepeat, until: min(new.repeatAt, new.deadline), context) }
-    outbox.isDirty = true
+    if new.phase != .request { pass.wait(for: .phaseRepeat, until: min(new.repeatAt, new.deadline)) }
+    pass.tellPeers()
   }
 
   /// Ends what this node sends of a handover, and tells the peers.
-  mutating func end(_ outbox: inout Outbox) {
+  mutating func end(_ pass: inout Pass) {
     current = nil
-    outbox.isDirty = true
+    pass.tellPeers()
   }
 
   /// Has the phase sent again when that is due.
-  mutating func repeatPhase(_ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
-    guard var handover = current, !alarms.wait(for: .phaseRepeat, until: handover.repeatAt, context) else { return }
-    handover.noteSent(context)
+  mutating func repeatPhase(_ pass: inout Pass) {
+    guard var handover = current, pass.wait(for: .phaseRepeat, until: handover.repeatAt) == .over else { return }
+    handover.noteSent(pass.context)
     current = handover
-    outbox.isDirty = true
-    alarms.wait(for: .phaseRepeat, until: handover.repeatAt, context)
+    pass.tellPeers()
+    pass.wait(for: .phaseRepeat, until: handover.repeatAt)
   }
 
   mutating func notePromotion() { (current, lastMaster, isPreemptionHeld) = (nil, nil, false) }
@@ -73,22 +73,22 @@ struct Handovers: Hashable, Codable, Sendable {
   mutating func accept(_ new: OperatorRequest) { request = new }
 
   /// Answers the operator, if one waits.
-  mutating func answer(_ answer: HandoverAnswer, _ outbox: inout Outbox) {
+  mutating func answer(_ answer: HandoverAnswer, _ pass: inout Pass) {
     guard let request = request.take() else { return }
-    outbox.effects.append(.answer(request: request.id, answer))
-    if request.isForced { outbox.isDirty = true }
+    pass.emit(.answer(request: request.id, answer))
+    if request.isForced { pass.tellPeers() }
   }
 
   /// Forgets the request, which the group answers of which this one is a copy.
   mutating func disownRequest() { request = nil }
 
   /// Follows a reload that gives the nodes other positions.
-  mutating func movePeers(to position: (Int) -> Int?, _ outbox: inout Outbox) {
+  mutating func movePeers(to position: (Int) -> Int?, _ pass: inout Pass) {
     if let peer = current.flatMap({ position($0.peer) }) { current?.peer = peer }
     if let target = request.flatMap({ position($0.target) }) {
       request?.target = target
     } else {
-      answer(.refused("the configuration has changed, and the target node was removed"), &outbox)
+      answer(.refused("the configuration has changed, and the target node was removed"), &pass)
     }
     lastMaster = lastMaster.flatMap(position)
   }

@@ -41,7 +41,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     term: UInt64,
     reason: Reason,
     _ settings: GroupSettings,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     guard state != notified else { return }
     let transition = Transition(from: notified, to: state, term: term, reason: reason)
@@ -49,7 +49,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     awaitsBackupHook =
       state == .backup && settings.hooks[.backup] != nil && settings.probes.contains(where: \.kind.testsService)
     if let hook = Hook(state), settings.hooks[hook] != nil {
-      outbox.effects.append(.notifyHook(group: WireID(name: settings.name), transition))
+      pass.emit(.notifyHook(group: WireID(name: settings.name), transition))
     }
   }
 
@@ -62,9 +62,9 @@ struct HookLedger: Hashable, Codable, Sendable {
   }
 
   /// Notifies an outdated hook again, unless the state has changed meanwhile.
-  mutating func renotify(_ transition: Transition, of group: WireID, _ outbox: inout Outbox) {
+  mutating func renotify(_ transition: Transition, of group: WireID, _ pass: inout Pass) {
     isOutdated = false
-    if notified == transition.to { outbox.effects.append(.notifyHook(group: group, transition)) }
+    if notified == transition.to { pass.emit(.notifyHook(group: group, transition)) }
   }
 
   // MARK: Waiting
@@ -72,15 +72,9 @@ struct HookLedger: Hashable, Codable, Sendable {
   var isAwaiting: Bool { !awaited.isEmpty }
 
   /// Runs a hook whose answer is waited for.
-  mutating func run(
-    _ hook: Hook,
-    _ operation: UInt64,
-    _ transition: Transition,
-    of group: WireID,
-    _ outbox: inout Outbox
-  ) {
+  mutating func run(_ hook: Hook, _ operation: UInt64, _ transition: Transition, of group: WireID, _ pass: inout Pass) {
     awaited.insert(operation)
-    outbox.effects.append(.runHook(group: group, operation: operation, hook, transition))
+    pass.emit(.runHook(group: group, operation: operation, hook, transition))
   }
 
   mutating func finish(_ operation: UInt64) { awaited.remove(operation) }
@@ -89,9 +83,9 @@ struct HookLedger: Hashable, Codable, Sendable {
   mutating func disown() { awaited = [] }
 
   /// Cancels the hooks that are no longer awaited. A fencing hook must not go on once its target is heard again.
-  mutating func cancel(allBut needed: [UInt64?], of group: WireID, _ outbox: inout Outbox) {
+  mutating func cancel(allBut needed: [UInt64?], of group: WireID, _ pass: inout Pass) {
     for operation in awaited.sorted() where !needed.contains(operation) {
-      outbox.effects.append(.cancelHook(group: group, operation: operation))
+      pass.emit(.cancelHook(group: group, operation: operation))
       awaited.remove(operation)
     }
   }

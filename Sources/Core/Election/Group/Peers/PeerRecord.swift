@@ -114,3 +114,9 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     (spokenUnder, hasRestarted, hasRefusedTerm, mayPromoteUnheard) = (nil, true, false, false)
   }
 }
+
+extension GroupRecord {
+  /// How much the weights of failing probes have taken from the sender's priority.
+  var lostPoints: Int { Int(priority) - Int(effectivePriority) }
+  var reachability: Reachability { Reachability(unrouted: Int(unrouted), bgpSessions: bgpSessions) }
+}

@@ -135,6 +135,11 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     nodes.contains { report(of: $0, context).map { $0.state == .master || $0.hearsMaster } ?? false }
   }
 
+  /// Whether a node reports that its takeover from this one is provisional.
+  func standsInForThisNode(_ node: Int, _ context: Context) -> Bool {
+    peers[node].record?.displaced == Displacement(node: context.ids[context.here], isBarred: false)
+  }
+
   /// Whether a live node is master by a manual handover.
   func hasChosenMaster(_ context: Context) -> Bool {
     indices.contains { peers[$0].record?.lastingSince != nil && context.peers[$0].isAlive }

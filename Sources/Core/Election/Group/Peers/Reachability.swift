@@ -20,7 +20,3 @@ struct Reachability: Hashable, Codable, Sendable {
     return "\(node) \(lack); `baton status` on \(node) says why"
   }
 }
-
-extension GroupRecord {
-  var reachability: Reachability { Reachability(unrouted: Int(unrouted), bgpSessions: bgpSessions) }
-}

@@ -15,13 +15,13 @@ struct StateRequest: Hashable, Codable, Sendable {
   private static let spacing: Duration = .milliseconds(10)
 
   /// Asks now and every few milliseconds.
-  mutating func send(_ context: Context, _ alarms: inout Alarms, _ outbox: inout Outbox) {
+  mutating func send(_ pass: inout Pass) {
     takesAnyReport = true
-    let spacing: Duration = max(Self.spacing, context.speakingTime)
-    if let askedAt, alarms.wait(for: .reports, until: askedAt + spacing, context) { return }
-    askedAt = context.now
+    let spacing: Duration = max(Self.spacing, pass.context.speakingTime)
+    if let askedAt, pass.wait(for: .reports, until: askedAt + spacing) == .pending { return }
+    askedAt = pass.now
     isDue = true
-    outbox.isDirty = true
-    alarms.wait(for: .reports, until: context.now + spacing, context)
+    pass.tellPeers()
+    pass.wait(for: .reports, until: pass.now + spacing)
   }
 }

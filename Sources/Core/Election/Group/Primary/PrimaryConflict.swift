@@ -22,23 +22,21 @@ package struct PrimaryConflict: Hashable, Codable, Sendable {
     records: [RoleRecord?],
     interval: Duration,
     in group: String,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     primaries = roles.contains(.writer) ? [] : roles.indices.filter { roles[$0] == .primary }
     guard primaries.count > 1 else {
-      if isCritical { outbox.journal(.primary(group: group, .conflictEnded)) }
+      if isCritical { pass.journal(.primary(group: group, .conflictEnded)) }
       (isCritical, since) = (false, nil)
       return
     }
-    let start: Instant = since ?? context.now
+    let start: Instant = since ?? pass.now
     since = start
     let claims: [RoleRecord] = primaries.compactMap { records[$0] }
     let isRedisSwitchover: Bool = claims.contains { one in claims.contains { one.proof(over: $0) == .replicationID } }
     let end: Instant = start + (isRedisSwitchover ? Self.sentinelSwitchover : Self.switchover) + interval
-    guard !isCritical, !alarms.wait(for: .primaries, until: end, context) else { return }
+    guard !isCritical, pass.wait(for: .primaries, until: end) == .over else { return }
     isCritical = true
-    outbox.journal(.primary(group: group, .conflict(primaries.map { context.names[$0] })))
+    pass.journal(.primary(group: group, .conflict(primaries.map { pass.context.names[$0] })))
   }
 }

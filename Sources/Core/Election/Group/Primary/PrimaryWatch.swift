@@ -61,29 +61,23 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   }
 
   /// Takes a result of the first probe.
-  mutating func observe(
-    _ result: ProbeResult,
-    in group: String,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  mutating func note(_ result: ProbeResult, in group: String, _ peers: PeerTable, _ pass: inout Pass) {
     guard result.outcome.isEvidence else { return }
     isAnswering = result.evidence != nil || result.outcome.isSuccess
     guard isAnswering == true else { return }
     let wasSuperseded: Bool = supersededBy != nil
-    if memory.observe(result.evidence, fresh: freshTenure(context)) {
-      outbox.journal(.primary(group: group, .promoted))
+    if memory.note(result.evidence, fresh: freshTenure(pass.context)) {
+      pass.journal(.primary(group: group, .promoted))
     }
-    if wasSuperseded, supersededBy == nil { outbox.journal(.primary(group: group, .reinstated)) }
-    hear(peers, context)
+    if wasSuperseded, supersededBy == nil { pass.journal(.primary(group: group, .reinstated)) }
+    hear(peers, pass.context)
   }
 
   /// Makes this node's server the true primary, whatever the evidence says.
-  mutating func force(in group: String, _ peers: PeerTable, _ context: Context, _ outbox: inout Outbox) {
-    hear(peers, context)
-    memory.begin(freshTenure(context), isForced: true)
-    outbox.journal(.primary(group: group, .forced))
+  mutating func force(in group: String, _ peers: PeerTable, _ pass: inout Pass) {
+    hear(peers, pass.context)
+    memory.begin(freshTenure(pass.context), isForced: true)
+    pass.journal(.primary(group: group, .forced))
   }
 
   /// Whether a primary that is heard or remembered could supersede this one, or has not given way yet.
@@ -102,17 +96,16 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     isHolding: Bool,
     _ health: GroupHealth,
     _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     if isActive {
       role = presentRole(health)
       if isHolding, role == .primary, memory.tenure != nil { (memory.hasServed, memory.isUnproven) = (true, false) }
-      if marks, isAnswering != nil { reviewMark(in: group, isHolding: isHolding, peers, context, &outbox) }
+      if marks, isAnswering != nil { reviewMark(in: group, isHolding: isHolding, peers, &pass) }
     }
-    if memory != kept { outbox.effects.append(.keepRole(group: id, memory)) }
+    if memory != kept { pass.emit(.keepRole(group: id, memory)) }
     let record: RoleRecord? = record(to: nil)
-    if record != told { outbox.isDirty = true }
+    if record != told { pass.tellPeers() }
     (kept, told) = (memory, record)
   }
 
@@ -157,27 +150,22 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return passes ? .primary : .unknown
   }
 
-  private mutating func reviewMark(
-    in group: String,
-    isHolding: Bool,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  private mutating func reviewMark(in group: String, isHolding: Bool, _ peers: PeerTable, _ pass: inout Pass) {
     let former: String? = memory.supersededBy
-    if let former, context.names.firstIndex(of: former).map({ isReinstated(by: $0, peers, context) }) ?? true {
+    if let former, pass.context.names.firstIndex(of: former).map({ isReinstated(by: $0, peers, pass.context) }) ?? true
+    {
       memory.supersededBy = nil
     }
     let superseder: Int? = peers.indices.first { node in
-      proof(of: node, peers, context) != nil || !isHolding && isImpostor(beside: node, peers, context)
+      proof(of: node, peers, pass.context) != nil || !isHolding && isImpostor(beside: node, peers, pass.context)
     }
     if memory.supersededBy == nil, let node = superseder {
-      memory.supersededBy = context.names[node]
+      memory.supersededBy = pass.context.names[node]
       // An operator may overrule that tenure when its node is no longer heard.
-      if let theirs = peers[node].record?.role { memory.hear(theirs, from: context.names[node]) }
+      if let theirs = peers[node].record?.role { memory.hear(theirs, from: pass.context.names[node]) }
     }
     guard memory.supersededBy != former else { return }
-    outbox.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
+    pass.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
   }
 
   /// Whether this server has turned up as a primary beside one that serves, by a restart or at first sight.

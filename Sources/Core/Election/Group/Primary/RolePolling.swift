@@ -18,27 +18,21 @@ struct RolePolling: Hashable, Codable, Sendable {
   /// A server may refuse queries during its promotion. It logs each refusal, so fast polling stops after this time.
   private static let patience: Duration = .seconds(1)
 
-  /// Whether to ask now.
+  /// Waits for the next attempt outside the schedule.
   ///
   /// - Parameter isFalling: Whether failures are being counted, which must take as long as `fall` says.
-  mutating func isDue(
-    _ new: [RoleRecord.Role],
-    isAnswering: Bool,
-    isFalling: Bool,
-    _ context: Context,
-    _ alarms: inout Alarms
-  ) -> Bool {
-    if isAnswering { answeredAt = context.now }
+  mutating func review(_ new: [RoleRecord.Role], isAnswering: Bool, isFalling: Bool, _ pass: inout Pass) -> Wait {
+    if isAnswering { answeredAt = pass.now }
     if new != roles {
       let isSettled: Bool = new.count { $0 == .primary } == 1 || new.contains(.writer)
-      (roles, until, next) = (new, context.now + (isSettled ? Self.afterChange : Self.whileUnsettled), nil)
+      (roles, until, next) = (new, pass.now + (isSettled ? Self.afterChange : Self.whileUnsettled), nil)
     }
-    guard let until, context.now < until, let answeredAt, context.now - answeredAt < Self.patience, !isFalling else {
-      return false
+    guard let until, pass.now < until, let answeredAt, pass.now - answeredAt < Self.patience, !isFalling else {
+      return .pending
     }
-    if let next, alarms.wait(for: .rolePolling, until: next, context) { return false }
-    next = context.now + Self.pace
-    alarms.set(.rolePolling, at: context.now + Self.pace)
-    return true
+    if pass.wait(for: .rolePolling, until: next) == .pending { return .pending }
+    next = pass.now + Self.pace
+    pass.alarms.set(.rolePolling, at: pass.now + Self.pace)
+    return .over
   }
 }

@@ -21,22 +21,20 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
     isUnhealthy: Bool,
     hasMaster: Bool,
     _ settings: GroupSettings,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     defer { wasMaster = isMaster }
-    if isMaster || context.isLeaving { return end(&outbox) }
+    if isMaster || pass.context.isLeaving { return end(&pass) }
     if wasMaster, isUnhealthy, settings.supports(.announce), settings.vrrp == nil {
       (refused, endsAt) = (settings.virtualAddresses, nil)
-      outbox.effects.append(.refuseClients(refused, for: Self.limit))
+      pass.emit(.refuseClients(refused, for: Self.limit))
     }
-    if hasMaster, !refused.isEmpty { endsAt = endsAt ?? context.now + Self.announcement }
-    if let endsAt, !alarms.wait(for: .refusal, until: endsAt, context) { end(&outbox) }
+    if hasMaster, !refused.isEmpty { endsAt = endsAt ?? pass.now + Self.announcement }
+    if let endsAt, pass.wait(for: .refusal, until: endsAt) == .over { end(&pass) }
   }
 
-  mutating func end(_ outbox: inout Outbox) {
-    if !refused.isEmpty { outbox.effects.append(.refuseClients(refused, for: nil)) }
+  mutating func end(_ pass: inout Pass) {
+    if !refused.isEmpty { pass.emit(.refuseClients(refused, for: nil)) }
     (refused, endsAt) = ([], nil)
   }
 }

@@ -10,10 +10,10 @@ struct FreshResults: Hashable, Codable, Sendable {
   private let since: Instant
 
   /// Has the probes run now.
-  init(of probes: [GroupHealth.Probe], in group: WireID, since: Instant, _ outbox: inout Outbox) {
+  init(of probes: [GroupHealth.Probe], in group: WireID, since: Instant, _ pass: inout Pass) {
     let names: [String] = probes.map(\.specification.name)
     (missing, self.since) = (Set(names), since)
-    if !names.isEmpty { outbox.effects.append(.probeAfresh(group: group, names)) }
+    if !names.isEmpty { pass.emit(.probeAfresh(group: group, names)) }
   }
 
   var isComplete: Bool { missing.isEmpty }

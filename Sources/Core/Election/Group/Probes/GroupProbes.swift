@@ -51,17 +51,10 @@ struct GroupProbes: Hashable, Codable, Sendable {
   }
 
   /// Ends an evaluation.
-  mutating func settle(
-    of group: WireID,
-    isBackup: Bool,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    if reprieves.awaitsHooks { reprieves.settle(of: group, health, context, &alarms, &outbox) }
-    recheck.settle(health, &outbox)
-    recheck.answerMaster(of: group, isBackup: isBackup, health, peers, context, &outbox)
+  mutating func review(of group: WireID, isBackup: Bool, _ peers: PeerTable, _ pass: inout Pass) {
+    if reprieves.awaitsHooks { reprieves.review(of: group, health, &pass) }
+    recheck.review(health, &pass)
+    recheck.answerMaster(of: group, isBackup: isBackup, health, peers, &pass)
   }
 
   /// What this node finds of the service on another one.
@@ -70,8 +63,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
     return Findings(verdicts: health.packedFindings(of: context.names[node]), list: list)
   }
 
-  /// Takes the result of a probe of the service here, or on another node; whether anything can be concluded from it.
-  mutating func record(
+  /// Takes the result of a probe of the service here, or on another node. This takes no `Pass`, since most results
+  /// change nothing and are not worth a `Context`.
+  mutating func note(
     _ result: ProbeResult,
     ofProbe name: String,
     on node: String?,
@@ -80,10 +74,10 @@ struct GroupProbes: Hashable, Codable, Sendable {
     in group: String,
     at now: Instant,
     _ outbox: inout Outbox
-  ) -> Bool {
-    guard let index = health.index(of: name) else { return false }
+  ) -> RuleResult {
+    guard let index = health.index(of: name) else { return .settled }
     if absences.contains(where: { $0.explains(result.outcome, of: health.probes[index].specification, at: now) }) {
-      return false
+      return .settled
     }
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
     let gain = health.probes[index].gain
@@ -92,10 +86,11 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let isNewFailure: Bool =
       node == nil && !result.outcome.isSuccess && result.outcome.isEvidence
       && health.probes[index].judgement.state == .passing
-    let isExcused: Bool = isNewFailure && reprieves.excuses(result.outcome, of: health.probes[index], at: now, hooks)
+    let isExcused: Bool =
+      isNewFailure && reprieves.note(result.outcome, of: health.probes[index], at: now, hooks) == .pending
     let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds), isExcused: isExcused)
     // Nearly all results: a thousand probes make a thousand of them in a second.
-    guard !isConfirmed || recheck.isUnderWay || wasReprieved || wasStale else { return false }
+    guard !isConfirmed || recheck.isUnderWay || wasReprieved || wasStale else { return .settled }
     let probe = health.probes[index]
     reprieves.follow(probe)
     if node == nil {
@@ -119,24 +114,24 @@ struct GroupProbes: Hashable, Codable, Sendable {
     if probe.gain != gain, probe.state == .passing {
       outbox.journal(.probeWeighs(group: group, probe: name, weight: probe.gain))
     }
-    return true
+    return .changed
   }
 
   /// Takes what the others find of the service here. That of a node which is not in contact counts for nothing: it may
   /// have changed, and where heartbeats do not get through, neither do probes.
-  mutating func hear(_ peers: PeerTable, in settings: GroupSettings, _ context: Context, _ outbox: inout Outbox) {
+  mutating func hear(_ peers: PeerTable, in settings: GroupSettings, _ pass: inout Pass) {
     guard let list else { return }
-    for (node, peer) in peers.enumerated() where node != context.here && settings.priorities[node] != nil {
-      if context.peers[node].death != nil { health.forgetFindings(of: context.names[node]) }
-      let findings = context.peers[node].isTwoWay ? peer.record?.findings : nil
+    for (node, peer) in peers.enumerated() where node != pass.here && settings.priorities[node] != nil {
+      if pass.context.peers[node].death != nil { health.forgetFindings(of: pass.context.names[node]) }
+      let findings = pass.context.peers[node].isTwoWay ? peer.record?.findings : nil
       let verdicts = findings?.list == list ? findings?.verdicts ?? 0 : 0
-      let (news, changesBelief) = health.hear(verdicts, from: context.names[node]) {
-        reprieves.excusesReport(on: $0, context)
+      let (news, changesBelief) = health.hear(verdicts, from: pass.context.names[node]) {
+        reprieves.noteReport(on: $0, pass.context) == .pending
       }
-      if changesBelief { outbox.isDirty = true }
+      if changesBelief { pass.tellPeers() }
       for item in news {
-        outbox.journal(
-          .probeSeen(group: settings.name, probe: item.probe, by: context.names[node], verdict: item.verdict)
+        pass.journal(
+          .probeSeen(group: settings.name, probe: item.probe, by: pass.context.names[node], verdict: item.verdict)
         )
       }
     }

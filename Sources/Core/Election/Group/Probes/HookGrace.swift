@@ -1,5 +1,5 @@
 // A hook that restarts the service must not make its own node unhealthy, or each new master would hand the group on.
-// Docs/Design/Election.md, "A hook that restarts the service".
+// Docs/Design/Election.md#a-hook-that-restarts-the-service
 
 import Base
 

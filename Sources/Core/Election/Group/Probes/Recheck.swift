@@ -1,6 +1,6 @@
 // Nodes probe at different moments, so a failure that they all share shows on one before the other, and so does its end.
 // A move for that would reset connections and gain nothing. Before a move for a probe, the successor therefore probes
-// afresh, and so does the master. Docs/Design/Election.md, "Moves for a probe".
+// afresh, and so does the master. Docs/Design/Election.md#moves-for-a-probe
 
 import Base
 import Health
@@ -74,62 +74,62 @@ struct Recheck: Hashable, Codable, Sendable {
 
   // MARK: The master
 
-  /// Whether the group may go to a successor now. Begins or continues the check if not.
-  mutating func permitsMove(
+  /// Begins or continues the check. The wait is over once the group may go to the successor.
+  mutating func prepareMove(
     of group: WireID,
     for occasion: Occasion,
     to successor: Int,
     _ health: GroupHealth,
     _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Bool {
+    _ pass: inout Pass
+  ) -> Wait {
     let failing: [GroupHealth.Probe] = health.probes(for: occasion).filter { $0.state != .passing }
-    guard !failing.isEmpty else { return true }
-    var current: Inquiry = inquiry ?? beginRound(until: deadline(for: failing, context), context, &outbox)
+    guard !failing.isEmpty else { return .over }
+    var current: Inquiry = inquiry ?? beginRound(until: deadline(for: failing, pass.context), &pass)
     current.isWanted = true
     defer { inquiry = current }
-    guard alarms.wait(for: .recheck, until: current.deadline, context) else { return true }
+    guard pass.wait(for: .recheck, until: current.deadline) == .pending else { return .over }
     if failing.contains(where: { $0.judgement.isRising }) {
       current.hasSucceeded = true
-      return false
+      return .pending
     }
     // A relapse may be shared, too.
-    if current.hasSucceeded { current = beginRound(until: current.deadline, context, &outbox) }
+    if current.hasSucceeded { current = beginRound(until: current.deadline, &pass) }
     // A new failure must not wait for a second timeout of the master, which therefore probes beside its successor.
     let isUrgent: Bool = occasion == .failure && !hasWaited
     if isUrgent, current.results == nil {
-      current.results = FreshResults(of: failing, in: group, since: context.now, &outbox)
+      current.results = FreshResults(of: failing, in: group, since: pass.now, &pass)
     }
-    let id: WireID = context.ids[successor]
+    let id: WireID = pass.context.ids[successor]
     // A successor whose probe is not being run would never answer, and clients would wait for the deadline.
     let canAnswer: Bool =
-      context.peers[successor].knowsRechecks && peers[successor].record?.failedHooks.hasStaleProbe != true
+      pass.context.peers[successor].knowsRechecks && peers[successor].record?.failedHooks.hasStaleProbe != true
     guard peers[successor].record?.rechecked == round || !canAnswer else {
       current.confirmed.remove(id)
-      return false
+      return .pending
     }
-    if isUrgent { return true }
+    if isUrgent { return .over }
     // A success between two failures of the master shows that the failure is the master's alone.
     if current.confirmed.insert(id).inserted {
-      current.results = FreshResults(of: failing, in: group, since: current.since - Self.headStart, &outbox)
+      current.results = FreshResults(of: failing, in: group, since: current.since - Self.headStart, &pass)
     }
-    return current.results?.isComplete == true
+    return current.results?.isComplete == true ? .over : .pending
   }
 
   /// Ends an evaluation, and with it a check that no move needs any more.
-  mutating func settle(_ health: GroupHealth, _ outbox: inout Outbox) {
+  mutating func review(_ health: GroupHealth, _ pass: inout Pass) {
     if hasWaited, health.isEligible { hasWaited = false }
     guard let isWanted = inquiry?.isWanted else { return }
     inquiry?.isWanted = false
-    if !isWanted { (inquiry, outbox.isDirty) = (nil, true) }
+    guard !isWanted else { return }
+    inquiry = nil
+    pass.tellPeers()
   }
 
-  private mutating func beginRound(until deadline: Instant, _ context: Context, _ outbox: inout Outbox) -> Inquiry {
+  private mutating func beginRound(until deadline: Instant, _ pass: inout Pass) -> Inquiry {
     round &+= 1
-    outbox.isDirty = true
-    return Inquiry(since: context.now, deadline: deadline)
+    pass.tellPeers()
+    return Inquiry(since: pass.now, deadline: deadline)
   }
 
   /// Leaves time for the successor's `fall`, and then for the master's `rise`.
@@ -151,24 +151,23 @@ struct Recheck: Hashable, Codable, Sendable {
     isBackup: Bool,
     _ health: GroupHealth,
     _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     guard isBackup, let node = peers.indices.first(where: { peers[$0].record?.recheck != nil }),
-      let master = peers.report(of: node, context), let asked = master.recheck
+      let master = peers.report(of: node, pass.context), let asked = master.recheck
     else { return reply = nil }
     let passing: [GroupHealth.Probe] = health.probes(askedBy: master).filter { $0.state == .passing }
-    if reply?.master != context.ids[node] || reply?.round != asked {
-      let results = FreshResults(of: passing, in: group, since: context.now, &outbox)
+    if reply?.master != pass.context.ids[node] || reply?.round != asked {
+      let results = FreshResults(of: passing, in: group, since: pass.now, &pass)
       let passed: [String] = passing.filter { $0.judgement.state == .passing }.map(\.specification.name)
-      reply = Reply(master: context.ids[node], round: asked, results: results, passed: Set(passed))
+      reply = Reply(master: pass.context.ids[node], round: asked, results: results, passed: Set(passed))
     }
     let isFailing: Bool = passing.contains { probe in
       probe.judgement.isFalling
         || probe.judgement.state == .failing && reply?.passed.contains(probe.specification.name) == true
     }
     let isConfirmed: Bool = reply?.results.isComplete == true && !isFailing
-    if reply?.isConfirmed != isConfirmed { outbox.isDirty = true }
+    if reply?.isConfirmed != isConfirmed { pass.tellPeers() }
     reply?.isConfirmed = isConfirmed
   }
 }

@@ -25,9 +25,9 @@ struct Reprieves: Hashable, Codable, Sendable {
   var isActive: Bool { !probes.isEmpty }
   var awaitsHooks: Bool { isActive || reported != nil }
 
-  /// Takes a failure of a probe that passes, before it is judged. Returns whether a hook excuses it.
-  mutating func excuses(_ outcome: ProbeOutcome, of probe: GroupHealth.Probe, at now: Instant, _ hooks: HookWindow)
-    -> Bool
+  /// Takes a failure of a probe that passes, before it is judged. The wait lasts while a hook excuses it.
+  mutating func note(_ outcome: ProbeOutcome, of probe: GroupHealth.Probe, at now: Instant, _ hooks: HookWindow)
+    -> Wait
   {
     let specification: ProbeSpecification = probe.specification
     if probe.judgement.streak == 0, specification.kind.testsService, specification.consequence != .ignore {
@@ -35,7 +35,8 @@ struct Reprieves: Hashable, Codable, Sendable {
       probes[specification.name] = HookGrace(since: now - wait, hooks).map { Reprieve(grace: $0) }
     }
     probes[specification.name]?.grace?.noteFailure(at: now, hooks)
-    return probes[specification.name]?.grace.map { now < $0.end(fall: specification.fall, hooks) } ?? false
+    guard let grace = probes[specification.name]?.grace else { return .over }
+    return now < grace.end(fall: specification.fall, hooks) ? .pending : .over
   }
 
   /// Follows the judgement of a result.
@@ -48,11 +49,12 @@ struct Reprieves: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether a hook excuses a failure that a peer reports. That peer needs `rise` attempts to see the service return.
-  mutating func excusesReport(on probe: ProbeSpecification, _ context: Context) -> Bool {
+  /// Takes a failure that a peer reports. The wait lasts while a hook excuses it, and a little longer: that peer
+  /// needs `rise` attempts to see the service return.
+  mutating func noteReport(on probe: ProbeSpecification, _ context: Context) -> Wait {
     let lag: Duration = probe.interval.scaled(by: 1 + ProbeSchedule.jitter) * probe.rise + context.timing.interval
     guard probe.kind.testsService, context.hooks.explains(context.now - lag) || probes[probe.name] != nil else {
-      return false
+      return .over
     }
     let since: Instant = reported?.since ?? context.now
     let afterHook: Instant? =
@@ -62,30 +64,24 @@ struct Reprieves: Hashable, Codable, Sendable {
       since + HookGrace.longest
     )
     reported = Report(since: since, until: min(end, reported?.until ?? end))
-    return context.now < end
+    return context.now < end ? .pending : .over
   }
 
   /// Ends an evaluation: runs the probes whose time is over, and sets the alarm for the others.
-  mutating func settle(
-    of group: WireID,
-    _ health: GroupHealth,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    if let end = reported?.until.take() { alarms.wait(for: .reprieve, until: end, context) } else { reported = nil }
+  mutating func review(of group: WireID, _ health: GroupHealth, _ pass: inout Pass) {
+    if let end = reported?.until.take() { pass.wait(for: .reprieve, until: end) } else { reported = nil }
     for name in probes.keys.sorted() {
       guard let index = health.index(of: name) else {
         probes[name] = nil
         continue
       }
       let debounce: Instant? = health.probes[index].judgement.debounceEnds.map { Instant(nanoseconds: $0.nanoseconds) }
-      let grace: Instant? = probes[name]?.grace?.end(fall: health.probes[index].specification.fall, context.hooks)
-      guard let end = [debounce, grace].compactMap(\.self).max(), !alarms.wait(for: .reprieve, until: end, context),
+      let grace: Instant? = probes[name]?.grace?.end(fall: health.probes[index].specification.fall, pass.context.hooks)
+      guard let end = [debounce, grace].compactMap(\.self).max(), pass.wait(for: .reprieve, until: end) == .over,
         probes[name]?.confirmed != end
       else { continue }
       probes[name]?.confirmed = end
-      outbox.effects.append(.probeAfresh(group: group, [name]))
+      pass.emit(.probeAfresh(group: group, [name]))
     }
   }
 }

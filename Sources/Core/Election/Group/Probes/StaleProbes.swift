@@ -50,13 +50,15 @@ struct StaleProbes: Hashable, Codable, Sendable {
     return zip(settings.probes, verdicts).allSatisfy { gaps[$0.name] == nil || $1 == .passed }
   }
 
-  /// Notes whether a master has a successor, and says whether it is time to hand over. Only an attempt can make that
-  /// true, so no timer is needed, and the move rests on a fresh refusal.
-  mutating func review(hasSuccessor: Bool, masterSince: Instant, at now: Instant) -> Bool {
+  /// Notes whether a master has a successor. The wait is over when it is time to hand over. Only an attempt can end it,
+  /// so no timer is needed, and the move rests on a fresh refusal.
+  mutating func review(hasSuccessor: Bool, masterSince: Instant, at now: Instant) -> Wait {
+    guard !isEmpty else { return .pending }
     successorSince = hasSuccessor ? max(successorSince ?? now, masterSince) : nil
-    guard let successorSince else { return false }
-    return gaps.values.contains { gap in
+    guard let successorSince else { return .pending }
+    let isDue: Bool = gaps.values.contains { gap in
       gap.upperBound >= max(max(gap.lowerBound, masterSince) + Self.patience, successorSince + Self.repairTime)
     }
+    return isDue ? .over : .pending
   }
 }

@@ -40,30 +40,30 @@ struct Permits: Hashable, Codable, Sendable {
   var isClaiming: Bool { withdrawnUntil == nil && (hook != nil || askedAt != nil) }
 
   /// Gives up what was asked for, and what was granted.
-  mutating func drop(_ outbox: inout Outbox) {
-    if isClaiming { outbox.isDirty = true }
+  mutating func drop(_ pass: inout Pass) {
+    if isClaiming { pass.tellPeers() }
     (askedAt, hook, isRefused) = (nil, nil, false)
   }
 
   // MARK: Asking the peers
 
   /// Begins to ask unless this node does already. Since when it does.
-  mutating func askPeers(since start: Instant, _ outbox: inout Outbox) -> Instant {
+  mutating func askPeers(since start: Instant, _ pass: inout Pass) -> Instant {
     if let askedAt { return askedAt }
     askedAt = start
-    outbox.isDirty = true
+    pass.tellPeers()
     return start
   }
 
-  mutating func stopAskingPeers(_ outbox: inout Outbox) {
+  mutating func stopAskingPeers(_ pass: inout Pass) {
     isRefused = false
-    if askedAt.take() != nil { outbox.isDirty = true }
+    if askedAt.take() != nil { pass.tellPeers() }
   }
 
   /// Leaves the votes to others for a while.
-  mutating func withdraw(until end: Instant, _ outbox: inout Outbox) {
+  mutating func withdraw(until end: Instant, _ pass: inout Pass) {
     (askedAt, withdrawnUntil) = (nil, end)
-    outbox.isDirty = true
+    pass.tellPeers()
   }
 
   /// Whether there was a withdrawal to end.
@@ -75,57 +75,45 @@ struct Permits: Hashable, Codable, Sendable {
   /// The operation of the hook while it is waited for.
   var awaitedHook: UInt64? { if case .awaited(let operation, _)? = hook { operation } else { nil } }
 
-  mutating func awaitHook(_ operation: UInt64, until end: Instant, _ outbox: inout Outbox) {
+  mutating func awaitHook(_ operation: UInt64, until end: Instant, _ pass: inout Pass) {
     hook = .awaited(operation: operation, until: end)
-    outbox.isDirty = true
+    pass.tellPeers()
   }
 
   /// Takes the hook's answer, if it is still waited for.
-  mutating func hookFinished(
-    _ operation: UInt64,
-    refusal: String?,
-    in group: String,
-    at now: Instant,
-    _ outbox: inout Outbox
-  ) {
+  mutating func hookFinished(_ operation: UInt64, refusal: String?, in group: String, _ pass: inout Pass) {
     guard case .awaited(operation, let until) = hook else { return }
     if let refusal {
-      refuse(refusal, in: group, at: now, &outbox)
-    } else if now < until {
+      refuse(refusal, in: group, &pass)
+    } else if pass.now < until {
       hook = .granted
     }
   }
 
-  /// Takes the hook's timeout for a refusal, and ends a pause that is over. Whether anything changed.
+  /// Takes the hook's timeout for a refusal, and ends a pause that is over.
   ///
   /// - Parameter isAlone: Whether no other host could hold the group.
-  mutating func reviewHook(
-    isAlone: Bool,
-    _ settings: GroupSettings,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    if case .awaited(_, let until) = hook, !alarms.wait(for: .promotionHook, until: until, context) {
+  mutating func expireHook(isAlone: Bool, _ settings: GroupSettings, _ pass: inout Pass) -> RuleResult {
+    if case .awaited(_, let until) = hook, pass.wait(for: .promotionHook, until: until) == .over {
       let timeout: Duration = settings.hooks[.beforePromote]?.timeout ?? .zero
-      refuse("no answer within \(timeout.readable)", in: settings.name, at: context.now, &outbox)
-      return true
+      refuse("no answer within \(timeout.readable)", in: settings.name, &pass)
+      return .changed
     }
-    guard let refusal = pause.refusal, !alarms.wait(for: .promotionPause, until: refusal.end(isAlone: isAlone), context)
-    else { return false }
+    guard let refusal = pause.refusal, pass.wait(for: .promotionPause, until: refusal.end(isAlone: isAlone)) == .over
+    else { return .settled }
     pause.end()
-    outbox.isDirty = true
-    return true
+    pass.tellPeers()
+    return .changed
   }
 
   /// Forgets the hook's refusals, and the pause after them.
   mutating func forgetRefusals() { pause = CoolDown() }
 
   /// Stays a backup for a while, so that another node can take over.
-  private mutating func refuse(_ cause: String, in group: String, at now: Instant, _ outbox: inout Outbox) {
+  private mutating func refuse(_ cause: String, in group: String, _ pass: inout Pass) {
     hook = nil
-    pause.refuse(because: cause, at: now)
-    outbox.isDirty = true
-    outbox.journal(.promotionRefused(group: group, cause: cause))
+    pause.refuse(because: cause, at: pass.now)
+    pass.tellPeers()
+    pass.journal(.promotionRefused(group: group, cause: cause))
   }
 }

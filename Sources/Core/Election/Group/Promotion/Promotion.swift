@@ -21,14 +21,14 @@ struct Promotion: Hashable, Codable, Sendable {
     }
   }
 
-  /// Reserves a time for a move unless there is one. Whether it lies ahead.
-  mutating func waitForSlot(of move: Pacer.Move, _ safety: Safety, at now: Instant, _ pacer: inout Pacer) -> Bool {
-    if slot == nil { slot = pacer.reserve(move, safety, at: now) }
-    return slot.map { now < $0 } ?? false
+  /// Reserves a time for a move unless there is one. `reviewSlot` sets its alarm.
+  mutating func waitForSlot(of move: Pacer.Move, _ safety: Safety, _ pass: inout Pass) -> Wait {
+    if slot == nil { slot = pass.outbox.pacer.reserve(move, safety, at: pass.now) }
+    return slot.map { pass.now < $0 } == true ? .pending : .over
   }
 
   /// Gives up a slot whose time has come, used or not.
-  mutating func settleSlot(_ context: Context, _ alarms: inout Alarms) {
-    if let slot, !alarms.wait(for: .slot, until: slot, context) { self.slot = nil }
+  mutating func reviewSlot(_ pass: inout Pass) {
+    if let slot, pass.wait(for: .slot, until: slot) == .over { self.slot = nil }
   }
 }

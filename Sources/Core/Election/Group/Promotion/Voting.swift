@@ -77,70 +77,51 @@ struct Voting: Hashable, Codable, Sendable {
   }
 
   /// Gives this node's vote to a node that wants the group, unless it is given.
-  mutating func cast(
-    as role: Role,
-    _ safety: Safety,
-    _ peers: inout PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
+  mutating func cast(as role: Role, _ safety: Safety, _ peers: inout PeerTable, _ pass: inout Pass) {
     // Release the etcd vote unless this node is master or candidate.
     if role == .voter { arbiterVote = nil }
-    guard let quorum = context.quorum, safety == .quorum || peers.contains(where: { $0.record?.votes == true }) else {
+    guard let quorum = pass.context.quorum, safety == .quorum || peers.contains(where: { $0.record?.votes == true })
+    else {
       return vote = nil
     }
-    if let vote,
-      !isBinding(vote, role, peers, quorum, context, &alarms) || isUseless(vote, quorum, context, &alarms, &outbox)
-    {
-      if peers[vote.node].record?.needsVotes == true { peers[vote.node].revokedAt = context.now }
+    if let vote, reviewPromise(vote, as: role, peers, quorum, &pass) == .over {
+      if peers[vote.node].record?.needsVotes == true { peers[vote.node].revokedAt = pass.now }
       self.vote = nil
-      outbox.isDirty = true
+      pass.tellPeers()
     }
-    guard vote == nil, !quorum.isSuspended, !alarms.wait(for: .vote, until: quorum.muteUntil, context) else { return }
-    guard let candidate = Self.choice(as: role, peers, quorum, context) else { return }
+    guard vote == nil, !quorum.isSuspended, pass.wait(for: .vote, until: quorum.muteUntil) == .over else { return }
+    guard let candidate = Self.choice(as: role, peers, quorum, pass.context) else { return }
     vote = Vote(node: candidate)
-    outbox.isDirty = true
+    pass.tellPeers()
   }
 
-  /// Whether this node is still bound. A node that is dead was silent for longer than its lease, or has said that it
-  /// holds nothing. A node considered alive may have been silent for as long, since it did not need this vote. Then the
-  /// vote is free for another candidate.
-  private func isBinding(
+  /// Follows a promise, which is over once its holder can no longer count on it.
+  private mutating func reviewPromise(
     _ vote: Vote,
-    _ role: Role,
+    as role: Role,
     _ peers: PeerTable,
     _ quorum: QuorumContext,
-    _ context: Context,
-    _ alarms: inout Alarms
-  ) -> Bool {
-    if vote.node == context.here { return role != .voter }
-    guard context.peers[vote.node].isAlive else { return false }
-    if Self.candidates(peers, quorum, context).contains(where: { $0 != vote.node }),
-      let end = quorum.leaseEnds[vote.node], !alarms.wait(for: .vote, until: end, context)
+    _ pass: inout Pass
+  ) -> Wait {
+    if vote.node == pass.here { return role == .voter ? .over : .pending }
+    // A node that is dead was silent for longer than its lease, or has said that it holds nothing.
+    guard pass.context.peers[vote.node].isAlive else { return .over }
+    // A live one may have been silent for as long, if it did not need this vote. Then another candidate may have it.
+    if Self.candidates(peers, quorum, pass.context).contains(where: { $0 != vote.node }),
+      let end = quorum.leaseEnds[vote.node], pass.wait(for: .vote, until: end) == .over
     {
-      return false
+      return .over
     }
-    return peers[vote.node].record?.needsVotes ?? !peers[vote.node].hasRestarted
-  }
-
-  /// Whether the vote is of no use to its holder, since that node does not hear this one any more. An earlier grant may
-  /// still count for a lease: until that is over no other node gets the vote, and it is not given again.
-  private mutating func isUseless(
-    _ vote: Vote,
-    _ quorum: QuorumContext,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) -> Bool {
-    guard vote.node != context.here else { return false }
-    let isOneWay: Bool = context.peers[vote.node].oneWaySince != nil
-    let ends: Instant? = isOneWay ? vote.ends ?? quorum.leaseEnds[vote.node] ?? context.now : nil
+    guard peers[vote.node].record?.needsVotes ?? !peers[vote.node].hasRestarted else { return .over }
+    // A holder that no longer hears this node has no use for the vote. An earlier grant may still count for a lease,
+    // so until then the vote is neither repeated nor given to another node.
+    let isOneWay: Bool = pass.context.peers[vote.node].oneWaySince != nil
+    let ends: Instant? = isOneWay ? vote.ends ?? quorum.leaseEnds[vote.node] ?? pass.now : nil
     if ends != vote.ends {
       self.vote?.ends = ends
-      outbox.isDirty = true
+      pass.tellPeers()
     }
-    return ends.map { !alarms.wait(for: .vote, until: $0, context) } ?? false
+    return isOneWay ? pass.wait(for: .vote, until: ends) : .pending
   }
 
   /// The peers that want the group, hear this node, and have said so within a lease.

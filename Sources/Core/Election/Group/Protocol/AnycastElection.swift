@@ -1,5 +1,5 @@
 // In an anycast group no master is elected: each node decides from its own health whether it serves, and the routers
-// spread the clients. Peers' reports matter only for whether another node serves. Docs/Design/Election.md, "Anycast".
+// spread the clients. Peers' reports matter only for whether another node serves. Docs/Design/Election.md#anycast
 
 import Base
 import Heartbeats
@@ -62,31 +62,38 @@ struct AnycastElection: Hashable, Codable, Sendable {
 
   // MARK: Joining
 
-  /// Why an eligible backup begins to serve now; nil while it waits. It waits only while clients have another node.
+  enum Joining {
+    case now(Reason)
+    case after(Alarm, Instant)
+    /// A master whose file still says `failover` counts on being the only one.
+    case blocked
+  }
+
+  /// When an eligible backup begins to serve. It waits only while clients have another node.
   ///
   /// - Parameter start: Since when it has been a backup.
-  static func reasonToJoin(
+  static func joining(
     since start: Instant,
     dampedUntil: Instant?,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms
-  ) -> Reason? {
-    if let end = context.catchUpUntil, alarms.wait(for: .catchUp, until: end, context) { return nil }
+    _ context: Context
+  ) -> Joining {
+    if let end = context.catchUpUntil, context.now < end { return .after(.catchUp, end) }
     let masters: [Int] = peers.masters(context)
-    // A master whose file still says `failover` counts on being the only one.
-    if peers.incumbent(context) != nil, !masters.contains(where: { peers[$0].record?.isAnycast == true }) { return nil }
-    guard masters.contains(where: { isServing(peers[$0].record) }) else { return .noMaster }
+    if peers.incumbent(context) != nil, !masters.contains(where: { peers[$0].record?.isAnycast == true }) {
+      return .blocked
+    }
+    guard masters.contains(where: { isServing(peers[$0].record) }) else { return .now(.noMaster) }
     // Each loss has made the routers rehash twice.
-    if let dampedUntil, alarms.wait(for: .damping, until: dampedUntil, context) { return nil }
+    if let dampedUntil, context.now < dampedUntil { return .after(.damping, dampedUntil) }
     // With a dead server in its table, this balancer would hash connections differently from the others.
     if settings.probesServers, !context.probedGroups.contains(WireID(name: settings.name)),
-      alarms.wait(for: .servers, until: start + longestWarmUp, context)
+      context.now < start + longestWarmUp
     {
-      return nil
+      return .after(.servers, start + longestWarmUp)
     }
-    return .joined
+    return .now(.joined)
   }
 
   // MARK: Leaving
@@ -94,33 +101,32 @@ struct AnycastElection: Hashable, Codable, Sendable {
   /// Begins, follows or cancels the withdrawal of a node that serves.
   ///
   /// - Parameter lacking: How many VIPs clients cannot reach on this node.
-  mutating func course(
+  mutating func reviewCourse(
     for ineligibility: Ineligibility?,
     lacking: Int,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms
+    _ pass: inout Pass
   ) -> Course {
     guard let cause = ineligibility, cause != .holdDown else {
       (withdrawnAt, relievedAt, hasKept) = (nil, nil, false)
       return .serve
     }
-    if cause == .maintenance, Self.isLast(lacking: lacking, settings, peers, context) {
+    if cause == .maintenance, Self.isLast(lacking: lacking, settings, peers, pass.context) {
       (withdrawnAt, relievedAt) = (nil, nil)
       return .keep(cause)
     }
     if cause.isOfProbe, settings.whenAllFail == .keep {
-      if isNeededUnhealthy(lacking: lacking, settings, peers, context) {
+      if isNeededUnhealthy(lacking: lacking, settings, peers, pass.context) {
         (withdrawnAt, relievedAt, hasKept) = (nil, nil, true)
         return .keep(cause)
       }
-      if !isWithdrawing, let course = awaitRelief(cause, peers, context, &alarms) { return course }
+      if !isWithdrawing, let course = awaitRelief(cause, peers, &pass) { return course }
     }
-    let start: Instant = withdrawnAt ?? context.now
+    let start: Instant = withdrawnAt ?? pass.now
     withdrawnAt = start
-    if cause.isImmediate || context.isHurried { return .release(cause) }
-    return alarms.wait(for: .routes, until: start + Self.lingerTime(settings), context)
+    if cause.isImmediate || pass.context.isHurried { return .release(cause) }
+    return pass.wait(for: .routes, until: start + Self.lingerTime(settings)) == .pending
       ? .linger(cause) : .release(cause)
   }
 
@@ -149,20 +155,15 @@ struct AnycastElection: Hashable, Codable, Sendable {
   }
 
   /// Puts off the withdrawal until the routers surely have another route; nil once they do.
-  private mutating func awaitRelief(
-    _ cause: Ineligibility,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms
-  ) -> Course? {
-    let start: Instant = relievedAt ?? context.now
+  private mutating func awaitRelief(_ cause: Ineligibility, _ peers: PeerTable, _ pass: inout Pass) -> Course? {
+    let start: Instant = relievedAt ?? pass.now
     relievedAt = start
     // A node that has recovered reports being master before it announces.
-    if hasKept, !context.isInMaintenance, alarms.wait(for: .routes, until: start + Self.routerDelay, context) {
+    if hasKept, !pass.context.isInMaintenance, pass.wait(for: .routes, until: start + Self.routerDelay) == .pending {
       return .keep(cause)
     }
-    let isUnconfirmed: Bool = peers.lacksReport(context) { node, peer, _ in
-      peer.record?.state == .master && !peers.hasReported(node, since: start, context)
+    let isUnconfirmed: Bool = peers.lacksReport(pass.context) { node, peer, _ in
+      peer.record?.state == .master && !peers.hasReported(node, since: start, pass.context)
     }
     return isUnconfirmed ? .ask(cause) : nil
   }
@@ -175,29 +176,24 @@ struct AnycastElection: Hashable, Codable, Sendable {
   /// Notes one node that serves, for as long as it does, and that none does.
   ///
   /// - Parameter isWatching: Whether this node neither listens nor serves.
-  mutating func observe(
-    isWatching: Bool,
-    _ group: String,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
+  mutating func reviewObserved(isWatching: Bool, _ group: String, _ peers: PeerTable, _ pass: inout Pass) {
     guard isWatching else { return observed = .unknown }
-    let servers: [Int] = peers.masters(context)
+    let servers: [Int] = peers.masters(pass.context)
     if case .held(let node) = observed, servers.contains(node) { return }
     if let node = servers.first(where: { Self.isServing(peers[$0].record) || Self.isKeeping(peers[$0].record) }) {
       observed = .held(by: node)
-      return outbox.journal(.masterSeen(group: group, node: context.names[node], term: peers[node].record?.term ?? 0))
+      return pass.journal(
+        .masterSeen(group: group, node: pass.context.names[node], term: peers[node].record?.term ?? 0)
+      )
     }
-    var start: Instant = context.now
+    var start: Instant = pass.now
     if case .vacant(let since, let isNoted) = observed {
       if isNoted { return }
       start = since
     }
-    let isNoted: Bool = !alarms.wait(for: .vacancy, until: start + Timing.vacancy, context)
+    let isNoted: Bool = pass.wait(for: .vacancy, until: start + Timing.vacancy) == .over
     observed = .vacant(since: start, isNoted: isNoted)
-    if isNoted { outbox.journal(.vacant(group: group, for: context.now - start)) }
+    if isNoted { pass.journal(.vacant(group: group, for: pass.now - start)) }
   }
 }
 

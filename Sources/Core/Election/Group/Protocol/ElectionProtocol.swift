@@ -65,8 +65,8 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   mutating func listen(at now: Instant) { updateVRRP { $0.router.listen(at: now) } }
 
   /// Records that the addresses are gone.
-  mutating func stop(_ settings: GroupSettings, at now: Instant, _ outbox: inout Outbox) {
-    updateVRRP { $0.stop(settings, at: now, &outbox) }
+  mutating func stop(_ settings: GroupSettings, _ pass: inout Pass) {
+    updateVRRP { $0.stop(settings, &pass) }
     guard var anycast else { return }
     anycast.stop()
     self = .anycast(anycast)

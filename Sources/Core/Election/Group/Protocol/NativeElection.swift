@@ -34,61 +34,50 @@ struct NativeElection: Hashable, Codable, Sendable {
     isListening: Bool,
     _ settings: GroupSettings,
     _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
-    let former: VIPPing = ping ?? VIPPing(isScout: outbox.pings.enlist(group), at: context.now)
+    let former: VIPPing = ping ?? VIPPing(isScout: pass.outbox.pings.enlist(group), at: pass.now)
     var new: VIPPing = former
-    if !isListening, peers.incumbent(context) == nil { new.noteVacancy(context, outbox.pings) }
-    let turn: Duration = new.isBlocked ? Self.turnAmongSilent(besides: new.answerer, settings, peers, context) : .zero
-    if let end = new.expire(turn: turn, context, outbox.pings) { alarms.set(.ping, at: end) }
-    if former.isScout, !new.isScout { outbox.pings.dismiss { $0 == group } }
+    if !isListening, peers.incumbent(pass.context) == nil { new.noteVacancy(pass.context, pass.outbox.pings) }
+    let turn: Duration =
+      new.isBlocked ? Self.turnAmongSilent(besides: new.answerer, settings, peers, pass.context) : .zero
+    if let end = new.expire(turn: turn, pass.context, pass.outbox.pings) { pass.alarms.set(.ping, at: end) }
+    if former.isScout, !new.isScout { pass.outbox.pings.dismiss { $0 == group } }
     if former.isConfirmed, !new.isBlocked {
-      let silence: Duration = context.now - (former.echoedAt ?? context.now)
-      outbox.journal(.vipUnanswered(group: settings.name, node: unheardMaster(settings, peers, context), for: silence))
+      let silence: Duration = pass.now - (former.echoedAt ?? pass.now)
+      pass.journal(
+        .vipUnanswered(group: settings.name, node: unheardMaster(settings, peers, pass.context), for: silence)
+      )
     }
     ping = new
   }
 
-  mutating func stopPinging(_ group: WireID, _ outbox: inout Outbox) {
-    if ping?.isScout == true { outbox.pings.dismiss { $0 == group } }
+  mutating func stopPinging(_ group: WireID, _ pass: inout Pass) {
+    if ping?.isScout == true { pass.outbox.pings.dismiss { $0 == group } }
     ping = nil
   }
 
   /// Pings the VIPs if that is due.
-  mutating func sendPing(
-    _ group: WireID,
-    to servable: [VirtualAddress],
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    guard let due = ping?.schedule(context, &outbox.pings),
-      !alarms.wait(for: .ping, until: due, context)
+  mutating func sendPing(_ group: WireID, to servable: [VirtualAddress], _ pass: inout Pass) {
+    guard let due = ping?.schedule(pass.context, &pass.outbox.pings),
+      pass.wait(for: .ping, until: due) == .over
     else { return }
-    if let addresses = ping?.ask(about: servable, at: context.now), !addresses.isEmpty,
-      let since = ping?.echoSince(context)
+    if let addresses = ping?.ask(about: servable, at: pass.now), !addresses.isEmpty,
+      let since = ping?.echoSince(pass.context)
     {
-      outbox.effects.append(.pingVIPs(group: group, addresses, askedAt: context.now, echoSince: since))
+      pass.emit(.pingVIPs(group: group, addresses, askedAt: pass.now, echoSince: since))
     }
     // This may have been the last question that a wait needed.
-    if ping?.holdsBack == true { alarms.set(.ping, at: context.now + .milliseconds(1)) }
-    if let next = ping?.schedule(context, &outbox.pings) { alarms.set(.ping, at: next) }
+    if ping?.holdsBack == true { pass.alarms.set(.ping, at: pass.now + .milliseconds(1)) }
+    if let next = ping?.schedule(pass.context, &pass.outbox.pings) { pass.alarms.set(.ping, at: next) }
   }
 
-  mutating func hear(
-    _ answer: VIPAnswer,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ outbox: inout Outbox
-  ) {
+  mutating func hear(_ answer: VIPAnswer, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard let former = ping else { return }
-    ping?.hear(answer, context, &outbox.pings)
+    ping?.hear(answer, pass.context, &pass.outbox.pings)
     guard ping?.isConfirmed == true, !former.isConfirmed else { return }
-    if former.isScout { outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
-    outbox.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, context)))
+    if former.isScout { pass.outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
+    pass.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, pass.context)))
   }
 
   /// The nodes of which one serves the VIPs unheard; empty if none is known to.
@@ -122,34 +111,32 @@ struct NativeElection: Hashable, Codable, Sendable {
   /// Journals a change of master, or a vacancy once a takeover should have been over.
   ///
   /// - Parameter isWatching: Whether this node neither listens nor is master.
-  mutating func observe(
+  mutating func reviewObserved(
     isWatching: Bool,
     _ group: String,
     _ peers: PeerTable,
     _ promotion: Promotion,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
+    _ pass: inout Pass
   ) {
     guard isWatching else { return observed = .unknown }
-    if let holder = peers.incumbent(context) {
+    if let holder = peers.incumbent(pass.context) {
       guard observed != .held(by: holder) else { return }
       observed = .held(by: holder)
-      return outbox.journal(
-        .masterSeen(group: group, node: context.names[holder], term: peers[holder].record?.term ?? 0)
+      return pass.journal(
+        .masterSeen(group: group, node: pass.context.names[holder], term: peers[holder].record?.term ?? 0)
       )
     }
     // Another node, out of hearing, may have the votes, or answer pings.
     guard !promotion.permits.isRefused, ping?.isBlocked != true else { return observed = .unknown }
-    var start: Instant = context.now
+    var start: Instant = pass.now
     if case .vacant(let since, let isNoted) = observed {
       if isNoted { return }
       start = since
     }
-    let end: Instant = start + max(Timing.vacancy, context.timing.detectionTime() * 2) + context.pacing
-    observed = .vacant(since: start, isNoted: context.now >= end)
-    if context.now >= end { return outbox.journal(.vacant(group: group, for: context.now - start)) }
+    let end: Instant = start + max(Timing.vacancy, pass.context.timing.detectionTime() * 2) + pass.context.pacing
+    observed = .vacant(since: start, isNoted: pass.now >= end)
+    if pass.now >= end { return pass.journal(.vacant(group: group, for: pass.now - start)) }
     // A candidate looks at the group often enough.
-    if promotion.candidacy == nil { alarms.wait(for: .vacancy, until: end, context) }
+    if promotion.candidacy == nil { pass.wait(for: .vacancy, until: end) }
   }
 }

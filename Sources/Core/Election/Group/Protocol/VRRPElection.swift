@@ -24,42 +24,34 @@ struct VRRPElection: Hashable, Codable, Sendable {
     router.listen(at: context.now)
   }
 
-  /// Whether `startup-delay` still lasts. It ends with the first proof that the switch port forwards: an advertisement,
+  /// Waits out `startup-delay`. The wait ends with the first proof that the switch port forwards: an advertisement,
   /// or the heartbeats of all peers if they come over the same interface. Without an advertisement, silence counts from
   /// its end.
-  mutating func awaitsRouters(
-    since start: Instant,
-    _ settings: GroupSettings,
-    _ peers: PeerTable,
-    _ context: Context,
-    _ alarms: inout Alarms
-  ) -> Bool {
-    guard let interface = settings.vrrpInterface, context.startupDelay > .zero, !router.hasHeard else { return false }
-    router.listen(at: context.now)
-    let others: [Int] = peers.members(of: settings, context)
-    let hearsAll: Bool = !others.isEmpty && others.allSatisfy { context.peers[$0].isAlive }
-    if hearsAll, context.ownInterfaces == [interface] { return false }
-    return alarms.wait(for: .listening, until: start + context.startupDelay, context)
+  mutating func waitForRouters(since start: Instant, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass)
+    -> Wait
+  {
+    guard let interface = settings.vrrpInterface, pass.context.startupDelay > .zero, !router.hasHeard else {
+      return .over
+    }
+    router.listen(at: pass.now)
+    let others: [Int] = peers.members(of: settings, pass.context)
+    let hearsAll: Bool = !others.isEmpty && others.allSatisfy { pass.context.peers[$0].isAlive }
+    if hearsAll, pass.context.ownInterfaces == [interface] { return .over }
+    return pass.wait(for: .listening, until: start + pass.context.startupDelay)
   }
 
   /// Advertises as master when that is due.
-  mutating func advertiseIfDue(
-    _ priority: Int,
-    _ settings: GroupSettings,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
-    if router.takeDue(at: context.now) { advertise(priority, settings, &outbox) }
-    if case .master(let master) = router.state { alarms.wait(for: .advertisement, until: master.dueAt, context) }
+  mutating func advertiseIfDue(_ priority: Int, _ settings: GroupSettings, _ pass: inout Pass) {
+    if router.takeDue(at: pass.now) { advertise(priority, settings, &pass) }
+    if case .master(let master) = router.state { pass.wait(for: .advertisement, until: master.dueAt) }
   }
 
   /// Tells the other routers that this one stops, unless one of them has taken over.
-  mutating func stop(_ settings: GroupSettings, at now: Instant, _ outbox: inout Outbox) {
-    if isMaster, router.stop(at: now) { advertise(Int(Advertisement.stopping), settings, &outbox) }
+  mutating func stop(_ settings: GroupSettings, _ pass: inout Pass) {
+    if isMaster, router.stop(at: pass.now) { advertise(Int(Advertisement.stopping), settings, &pass) }
   }
 
-  private func advertise(_ priority: Int, _ settings: GroupSettings, _ outbox: inout Outbox) {
+  private func advertise(_ priority: Int, _ settings: GroupSettings, _ pass: inout Pass) {
     let advertisement = Advertisement(
       version: router.settings.version,
       router: router.settings.number,
@@ -68,31 +60,24 @@ struct VRRPElection: Hashable, Codable, Sendable {
       addresses: settings.advertisedAddresses,
       password: router.settings.password
     )
-    outbox.effects.append(.advertise(group: WireID(name: settings.name), advertisement))
+    pass.emit(.advertise(group: WireID(name: settings.name), advertisement))
   }
 
   /// Journals a change of master, or a vacancy.
   ///
   /// - Parameter isWatching: Whether this node neither listens nor is master.
-  mutating func observe(
-    isWatching: Bool,
-    _ group: String,
-    term: UInt64,
-    _ context: Context,
-    _ alarms: inout Alarms,
-    _ outbox: inout Outbox
-  ) {
+  mutating func reviewObserved(isWatching: Bool, _ group: String, term: UInt64, _ pass: inout Pass) {
     guard isWatching else { return observed = .unknown }
     // Any eligible router has taken over by then.
-    let end: Instant = (router.masterDownAt(priority: 1) ?? context.now) + Timing.vacancy
-    guard alarms.wait(for: .vacancy, until: end, context) else {
+    let end: Instant = (router.masterDownAt(priority: 1) ?? pass.now) + Timing.vacancy
+    guard pass.wait(for: .vacancy, until: end) == .pending else {
       if case .vacant = observed { return }
       observed = .vacant(since: end, isNoted: true)
-      return outbox.journal(.vacant(group: group, for: Timing.vacancy))
+      return pass.journal(.vacant(group: group, for: Timing.vacancy))
     }
-    guard let master = router.master(at: context.now), observed != .heldByRouter(master) else { return }
+    guard let master = router.master(at: pass.now), observed != .heldByRouter(master) else { return }
     observed = .heldByRouter(master)
-    outbox.journal(.masterSeen(group: group, node: context.members.name(ofRouter: master), term: term))
+    pass.journal(.masterSeen(group: group, node: pass.context.members.name(ofRouter: master), term: term))
   }
 }
 

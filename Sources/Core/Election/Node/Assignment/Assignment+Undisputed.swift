@@ -5,11 +5,11 @@ import Base
 import Settings
 
 extension Assignment {
-  /// The assignment of all addresses, as `resolve` has it. Only that of the groups which differ somewhere is worked
+  /// The assignment of all addresses, as `result()` has it. Only that of the groups which differ somewhere is worked
   /// out.
   ///
   /// The parameters are those of `init`.
-  static func resolveDisputed(
+  static func result(
     _ file: ClusterSettings,
     former: ClusterSettings,
     isHeld: (Int) -> Bool,
@@ -24,7 +24,7 @@ extension Assignment {
     part.groups = ids.indices.filter { undisputed[ids[$0]] == nil }.map { file.groups[$0] }
     formerPart.groups = positions.map { former.groups[$0] }
     let others = peers.map { ($0.node, $0.1.only { undisputed[$0] == nil }) }
-    var result = Assignment(part, former: formerPart, isHeld: { isHeld(positions[$0]) }, peers: others).resolve()
+    var result = Assignment(part, former: formerPart, isHeld: { isHeld(positions[$0]) }, peers: others).result()
 
     // All in the order of the file, and then those that it has no more.
     var rest = Array(zip(result.groups, result.leaving))[...]

@@ -53,7 +53,7 @@ struct Assignment {
     self.peers = peers.map { AssignedPeer($0.node, file, $0.1, known: known) }.sorted { $0.rank > $1.rank }
   }
 
-  func resolve() -> Result {
+  func result() -> Result {
     var result = Result(groups: [])
     var members: [WireID: [VirtualAddress]] = [:]
     var moved: [WireID: [IPAddress]] = [:]

@@ -44,17 +44,17 @@ struct ArbiterState: Hashable, Codable, Sendable {
     return ArbiterDispute(node: members.names[session.node], theirs: session.report?.arbiter, own: store.identity)
   }
 
-  /// Tells the journal when a dispute begins or ends. Whether one does.
-  mutating func settleDispute(isConfigured: Bool, _ sessions: [PeerSession], _ members: Members, _ outbox: inout Outbox)
-    -> Bool
+  /// Tells the journal when a dispute begins or ends.
+  mutating func reviewDispute(isConfigured: Bool, _ sessions: [PeerSession], _ members: Members, _ outbox: inout Outbox)
+    -> RuleResult
   {
-    guard store != nil else { return false }
+    guard store != nil else { return .settled }
     if !isConfigured { store = nil }
     let dispute: ArbiterDispute? = dispute(sessions, members)
-    guard dispute != notedDispute else { return false }
+    guard dispute != notedDispute else { return .settled }
     notedDispute = dispute
     outbox.journal(.arbiterDisputed(dispute))
-    return true
+    return .changed
   }
 
   private func isInAccord(_ session: PeerSession, with store: ArbiterStore) -> Bool {

@@ -33,11 +33,11 @@ struct LocalAddressState: Hashable, Codable, Sendable {
     if !interfaces.isEmpty { self.interfaces = interfaces }
   }
 
-  /// Has a loss count when its time has come. Whether it does from now on.
-  mutating func settle(at now: Instant) -> Bool {
-    guard let end = lossCountsAt, end <= now else { return false }
+  /// Marks the node as cut off once its addresses have been away for the whole grace.
+  mutating func expireGrace(at now: Instant) -> RuleResult {
+    guard let end = lossCountsAt, end <= now else { return .settled }
     (isCutOff, lossCountsAt) = (true, nil)
-    return true
+    return .changed
   }
 }
 
@@ -94,8 +94,7 @@ struct HostLinks: Hashable, Codable, Sendable {
     for (interface, end) in fading { fading[interface] = self.grace(of: interface, until: end, leaseEnds: leaseEnds) }
   }
 
-  /// Has the loss of the own addresses count when its time has come. Whether it does from now on.
-  mutating func settleReach(at now: Instant) -> Bool { reach.settle(at: now) }
+  mutating func expireAddressGrace(at now: Instant) -> RuleResult { reach.expireGrace(at: now) }
 
   /// Has the loss of one carrier count whose time has come; nil when there is none.
   mutating func takeLostLink(at now: Instant) -> String? {

@@ -1,5 +1,5 @@
 // Whether this agent itself is in time. To a late agent all peers seem silent, so it enters hold-down, reads what was
-// sent meanwhile, and concludes nothing from a silence that may be its own. Docs/Design/Detection.md, "A late agent".
+// sent meanwhile, and concludes nothing from a silence that may be its own. Docs/Design/Detection.md#a-late-agent
 
 import Base
 import Heartbeats

@@ -32,15 +32,14 @@ struct QuorumState: Hashable, Codable, Sendable {
   /// Begins to ask whether the others have the same nodes, after a start or a reload.
   mutating func reviewVoters(_ members: Members) { isAgreed = voters == Set(members.names) }
 
-  /// Adopts the file's nodes once all that were there before, and still are, run the same configuration. Whether that
-  /// is so now.
-  mutating func agree(_ sessions: [PeerSession], _ settingsIndex: SettingsIndex) -> Bool {
-    guard !isAgreed else { return false }
+  /// Adopts the file's nodes once all that were there before, and still are, run the same configuration.
+  mutating func agree(_ sessions: [PeerSession], _ settingsIndex: SettingsIndex) -> RuleResult {
+    guard !isAgreed else { return .settled }
     isAgreed = sessions.allSatisfy { [voters] session in
       voters?.contains(settingsIndex.members.names[session.node]) != true
         || session.report?.fingerprint == settingsIndex.fingerprint
     }
     if isAgreed { voters = Set(settingsIndex.members.names) }
-    return isAgreed
+    return isAgreed ? .changed : .settled
   }
 }

@@ -1,5 +1,4 @@
-// A paused virtual machine's clock stops too, so only the peers' clocks show the pause. Docs/Design/Detection.md, "A
-// paused virtual machine".
+// A paused virtual machine's clock stops too, so only the peers' clocks show the pause. Docs/Design/Detection.md#a-paused-virtual-machine
 
 import Base
 

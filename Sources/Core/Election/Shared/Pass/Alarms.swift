@@ -56,11 +56,4 @@ package struct Alarms: Hashable, Codable, Sendable {
     next = Ring(alarm: alarm, at: instant)
   }
 
-  /// Waits until a moment, if that lies ahead. Whether it does.
-  @discardableResult
-  mutating func wait(for alarm: Alarm, until instant: Instant, _ context: Context) -> Bool {
-    guard context.now < instant else { return false }
-    set(alarm, at: instant)
-    return true
-  }
 }

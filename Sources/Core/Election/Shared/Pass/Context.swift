@@ -88,6 +88,8 @@ package struct Context: Sendable {
   }
   /// How long a node waits for its own addresses.
   package static let ownAddressTimeout: Duration = .seconds(60)
+  /// The time that a backup waits for each node that may outrank it.
+  var rankDelay: Duration { timing.rankDelay + roundTrip * 2 + pacing }
   /// The time between repeats of a phase.
   package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, speakingTime), .milliseconds(100))) }
 }

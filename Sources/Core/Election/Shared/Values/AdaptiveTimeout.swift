@@ -1,5 +1,5 @@
 // A host that has stalled is likely to stall again, so it announces a longer timeout for a while.
-// Docs/Design/Detection.md, "Timeout".
+// Docs/Design/Detection.md#timeout
 
 import Base
 import Settings

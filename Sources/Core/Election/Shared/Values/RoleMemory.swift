@@ -35,7 +35,7 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   /// - Parameters:
   ///   - evidence: Nil for a server that is primary and says no more.
   ///   - fresh: A number for a new tenure.
-  mutating func observe(_ evidence: RoleEvidence?, fresh: UInt32) -> Bool {
+  mutating func note(_ evidence: RoleEvidence?, fresh: UInt32) -> Bool {
     let earlier: RoleEvidence? = last
     let isPromotion: Bool = earlier.map { evidence?.isPromotion(after: $0) ?? false } ?? false
     last = evidence ?? last

@@ -1,0 +1,55 @@
+// The election has three kinds of function, and their names and signatures tell them apart.
+//
+// A question takes a `Context` and changes nothing. The others take a `Pass`:
+//
+// - `note…` and `hear` store a fact, and conclude nothing from it.
+// - `review…` brings one part of a group up to date with the facts. It may set timers and emit effects, and it leaves
+//   the group in its state.
+// - `decide…` applies a rule that may change the group's state or its handover, and returns a `RuleResult`.
+//
+// Any other verb names an action, such as `promote` or `release`.
+
+import Base
+
+/// Everything that one group needs while it takes an input and is evaluated.
+struct Pass {
+  let context: Context
+  var outbox: Outbox
+  var alarms: Alarms
+  var operations: Operations
+
+  var now: Instant { context.now }
+  /// This node's position among the nodes.
+  var here: Int { context.here }
+
+  mutating func emit(_ effect: Effect) { outbox.effects.append(effect) }
+
+  mutating func journal(_ event: Event) { outbox.journal(event) }
+
+  /// Has the group's record sent at the end of this turn, instead of with the next regular heartbeat.
+  mutating func tellPeers() { outbox.isDirty = true }
+
+  /// A new number for an effect whose result comes back as an input.
+  mutating func nextOperation() -> UInt64 { operations.next() }
+
+  /// Sets an alarm if the time lies ahead. With nil there is nothing to wait for.
+  @discardableResult
+  mutating func wait(for alarm: Alarm, until end: Instant?) -> Wait {
+    guard let end, now < end else { return .over }
+    alarms.set(alarm, at: end)
+    return .pending
+  }
+}
+
+/// Whether the caller still has to wait, for a time or for an answer.
+enum Wait {
+  case pending
+  case over
+}
+
+enum RuleResult {
+  /// The rule has changed something that other rules read, so the group must be evaluated again.
+  case changed
+  /// No rule would conclude anything new.
+  case settled
+}
