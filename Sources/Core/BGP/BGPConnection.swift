@@ -6,7 +6,7 @@ import Base
 struct BGPConnection: Sendable {
   private enum Phase: Sendable {
     case openSent
-    case openConfirm(BGPNegotiation)
+    case openConfirm(theirs: BGPOpen)
     case established(holdTime: Duration, BGPAnnouncer)
   }
 
@@ -119,9 +119,13 @@ struct BGPConnection: Sendable {
   private var holdTime: Duration {
     switch phase {
     case .openSent: Self.openTimeout
-    case .openConfirm(let negotiation): negotiation.holdTime
+    case .openConfirm(let theirs): negotiation(with: theirs).holdTime
     case .established(let holdTime, _): holdTime
     }
+  }
+
+  private func negotiation(with theirs: BGPOpen) -> BGPNegotiation {
+    BGPNegotiation(peer: peer, local: local, ours: open, theirs: theirs)
   }
 
   private mutating func receive(_ message: BGPMessage, wanted: BGPAnnouncer.Routes, at now: Instant) {
@@ -131,16 +135,14 @@ struct BGPConnection: Sendable {
       failure = diagnosis.stalled
     case (.notification(let notification), _): failure = diagnosis.received(notification, after: open)
     case (.open(let theirs), .openSent):
-      let negotiation = BGPNegotiation(peer: peer, local: local, ours: open, theirs: theirs)
-      if let objection = negotiation.objection { return end(objection.notification, objection.failure) }
-      phase = .openConfirm(negotiation)
+      if let objection = negotiation(with: theirs).objection { return end(objection.notification, objection.failure) }
+      phase = .openConfirm(theirs: theirs)
       sendKeepalive(at: now)
-    case (.keepalive, .openConfirm(var negotiation)):
-      negotiation.local = local
-      var announcer = BGPAnnouncer(negotiation)
+    case (.keepalive, .openConfirm(let theirs)):
+      var announcer = BGPAnnouncer(negotiation(with: theirs))
       output += announcer.reconcile(with: wanted)
       output += announcer.end
-      phase = .established(holdTime: negotiation.holdTime, announcer)
+      phase = .established(holdTime: announcer.negotiation.holdTime, announcer)
     case (.routeRefresh(let family?), .established):
       refresh.families.insert(family)
       repeatRoutes(at: now)
