@@ -50,6 +50,11 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     return advertisement.interval == interval ? nil : .interval(advertisement.interval)
   }
 
+  /// Skew_Time, which lets the backup with the highest priority take over first (RFC 9568 and RFC 3768, section 6.1).
+  package func skew(priority: Int, masterInterval: Duration) -> Duration {
+    (version == .v2 ? .seconds(1) : masterInterval) * (256 - priority) / 256
+  }
+
   /// Which of a host's addresses on the interface it sends from.
   ///
   /// - Parameters:

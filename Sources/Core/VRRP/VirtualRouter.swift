@@ -162,7 +162,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   /// - Parameter priority: This host's. The higher one is quicker.
   package func masterDownAt(priority: Int) -> Instant? {
     guard case .backup(let backup) = state else { return nil }
-    let skew = skew(priority: priority, interval: backup.interval)
+    let skew: Duration = settings.skew(priority: priority, masterInterval: backup.interval)
     return backup.silentSince + (backup.hasStopped ? skew : backup.interval * 3 + skew)
   }
 
@@ -174,11 +174,6 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     }
     if backup.hasStopped, let master = backup.master { return .stop(of: master) }
     return .silence(of: backup.master, for: now - backup.silentSince)
-  }
-
-  /// The part of the waiting time that is shorter for the better one (RFC 9568, section 6.1; RFC 3768, section 6.1).
-  private func skew(priority: Int, interval: Duration) -> Duration {
-    (settings.version == .v2 ? .seconds(1) : interval) * (256 - priority) / 256
   }
 
   /// The master by VRRP; nil when that is this host, or no router has advertised for long enough.

@@ -113,8 +113,7 @@ struct ImportSpeed {
   private func outages(of group: GroupSettings) -> [Duration] {
     guard let router = group.vrrp else { return [outage(timeout: settings.timeout)] }
     return group.ranking(of: settings.nodes).prefix(2).suffix(group.preempt ? 1 : 2).map { backup in
-      let skew: Duration = (router.version == .v2 ? .seconds(1) : router.interval) * (256 - backup.priority) / 256
-      return router.interval * 5 / 2 + skew
+      router.interval * 5 / 2 + router.skew(priority: backup.priority, masterInterval: router.interval)
     }
   }
 

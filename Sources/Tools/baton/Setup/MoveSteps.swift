@@ -25,7 +25,9 @@ struct MoveSteps {
       ]
     }
     // After a VRRP master has resigned, a backup waits for a part of this time that depends on its priority.
-    let skewTimes: [Duration] = settings.groups.compactMap(\.vrrp).map { $0.version == .v2 ? .seconds(1) : $0.interval }
+    let skewTimes: [Duration] = settings.groups.compactMap(\.vrrp).map {
+      $0.skew(priority: 0, masterInterval: $0.interval)
+    }
     return [
       written,
       "",
