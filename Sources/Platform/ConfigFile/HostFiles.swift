@@ -17,10 +17,8 @@ package enum HostFiles {
     var diagnostics = check("the configuration", at: path, risk: risk) + check("the key", at: configuration.keyFile)
     if let file: String = configuration.actionTokenFile { diagnostics += check("the action token", at: file) }
     diagnostics += configuration.bgpPasswordFiles.flatMap { check("the BGP password", at: $0) }
-    // Strings that Swift finds equal can name different files.
-    var known: Set<[[UInt8]]> = []
-    for program in configuration.programs
-    where known.insert(([program.user] + program.arguments).map { Array($0.utf8) }).inserted {
+    var known = ExactSet()
+    for program in configuration.programs where known.insert([program.user] + program.arguments) {
       diagnostics += check(program)
     }
     return diagnostics
