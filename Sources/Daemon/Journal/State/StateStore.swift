@@ -89,22 +89,13 @@ package final class StateStore: Sendable {
 
   /// Keeps the manual handover by which this node has a group.
   package func keepHandover(_ handover: LastingHandover?, of group: WireID) {
-    change(at: .afterMoves) { state in
-      guard let name = state.groups[group] else { return false }
-      var all: [String: StateFile.Handover] = state.file.handovers ?? [:]
-      all[name] = handover.map { StateFile.Handover(term: $0.term, priorities: $0.priorities) }
-      return exchange(&state.file.handovers, with: all) != all
-    }
+    let stored: StateFile.Handover? = handover.map { StateFile.Handover(term: $0.term, priorities: $0.priorities) }
+    keep(stored, of: group, in: \.handovers, at: .afterMoves)
   }
 
   /// Keeps whether this node has a group.
   package func keepIncumbency(_ incumbency: Incumbency?, of group: WireID) {
-    change(at: .afterMoves) { state in
-      guard let name = state.groups[group] else { return false }
-      var all: [String: Incumbency] = state.file.incumbencies ?? [:]
-      all[name] = incumbency
-      return exchange(&state.file.incumbencies, with: all) != all
-    }
+    keep(incumbency, of: group, in: \.incumbencies, at: .afterMoves)
   }
 
   /// Keeps the change of master that a record of the journal tells of, if any.
@@ -117,12 +108,7 @@ package final class StateStore: Sendable {
 
   /// Keeps the past of a group's database. A promotion that a crash of the host would lose must not wait.
   package func keepRole(_ memory: RoleMemory, of group: WireID) {
-    change(at: .now) { state in
-      guard let name = state.groups[group] else { return false }
-      var roles: [String: StoredRole] = state.file.roles ?? [:]
-      roles[name] = memory == RoleMemory() ? nil : StoredRole(memory)
-      return exchange(&state.file.roles, with: roles) != roles
-    }
+    keep(memory == RoleMemory() ? nil : StoredRole(memory), of: group, in: \.roles, at: .now)
   }
 
   /// Keeps a group's `handover-only` list in force.
@@ -189,6 +175,21 @@ package final class StateStore: Sendable {
   }
 
   private enum Moment { case now, soon, afterMoves }
+
+  /// Sets a group's entry in one of the file's tables, or removes it if `value` is nil.
+  private func keep<Value: Equatable & Sendable>(
+    _ value: Value?,
+    of group: WireID,
+    in table: any WritableKeyPath<StateFile, [String: Value]?> & Sendable,
+    at moment: Moment
+  ) {
+    change(at: moment) { state in
+      guard let name = state.groups[group] else { return false }
+      var all: [String: Value] = state.file[keyPath: table] ?? [:]
+      all[name] = value
+      return exchange(&state.file[keyPath: table], with: all) != all
+    }
+  }
 
   /// - Parameter change: Changes the file; whether it did.
   private func change(at moment: Moment, _ change: @escaping @Sendable (inout State) -> Bool) {
