@@ -3,6 +3,8 @@
 package struct Headline {
   /// Nil while every group is served.
   package let outage: OutageHeadline?
+  /// The findings of the status and of the virtual services, most severe first.
+  package let allFindings: [Finding]
   /// The findings that the headline does not already cover.
   package let findings: [Finding]
   private let groups: [GroupReport]
@@ -10,7 +12,7 @@ package struct Headline {
   package init(_ status: StatusReport, availability: [AvailabilityReport] = [], services: ServicesReport? = nil) {
     let all: [Finding] = (status.findings + (services?.findings ?? [])).merged
     let outage = OutageHeadline(status.groups, at: status.time, availability)
-    self.outage = outage
+    (self.outage, allFindings) = (outage, all)
     findings = outage?.remaining(all) ?? all
     groups = status.groups
   }

@@ -28,7 +28,6 @@ struct Page: Sendable {
       return
     }
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
-    let findings: [Finding] = (status.findings + (view.services?.findings ?? [])).merged
     let headline = Headline(status, availability: view.availability, services: view.services)
     let title = "\(stale == nil ? headline.title : "no response"): \(status.cluster)"
     self.title = title
@@ -38,8 +37,8 @@ struct Page: Sendable {
         html: stale.map { Self.verdict(status, $0, title) }
           ?? Self.verdict(status, view.changes, headline, title)
       ),
-      Part(name: "findings", html: Self.list(stale == nil ? headline.findings : findings)),
-      Part(name: "hosts", html: HostsPart(status: status, findings: findings).html),
+      Part(name: "findings", html: Self.list(stale == nil ? headline.findings : headline.allFindings)),
+      Part(name: "hosts", html: HostsPart(status: status, findings: headline.allFindings).html),
       Part(name: "groups", html: GroupsPart(status, view.availability, down: headline.outage?.groups ?? []).html),
       Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
