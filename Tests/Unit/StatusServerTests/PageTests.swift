@@ -29,7 +29,8 @@ struct PageTests {
         Finding(
           severity: .exposed,
           text: "if alpha fails now, the VIPs go down: there is no standby",
-          groups: ["web", "mail"]
+          groups: ["web", "mail"],
+          isForecast: true
         ),
         Finding(severity: .warning, text: "beta is dead"),
         Finding(severity: .warning, text: "the gate (self-fencing) is off: VIPs may stay up if the agent hangs"),

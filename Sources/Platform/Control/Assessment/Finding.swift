@@ -24,9 +24,18 @@ package struct Finding: Hashable, Sendable {
   package var labels: [String: String]
   /// Whether a part of this host has failed. Status prints that in red, even if a failover would still work.
   package var isFault: Bool = false
+  /// Whether it predicts the result of a future failure. The headline of an outage leaves such findings out.
+  package var isForecast: Bool
 
-  package init(severity: Severity, text: String, groups: [String] = [], labels: [String: String] = [:]) {
+  package init(
+    severity: Severity,
+    text: String,
+    groups: [String] = [],
+    labels: [String: String] = [:],
+    isForecast: Bool = false
+  ) {
     (self.severity, self.text, self.groups, self.labels) = (severity, text, groups, labels)
+    self.isForecast = isForecast
   }
 
   /// The text, after the names of its groups.
@@ -39,10 +48,11 @@ extension [Finding] {
     _ severity: Finding.Severity,
     _ text: String?,
     labels: [String: String] = [:],
-    isFault: Bool = false
+    isFault: Bool = false,
+    isForecast: Bool = false
   ) {
     guard let text else { return }
-    var finding = Finding(severity: severity, text: text, labels: labels)
+    var finding = Finding(severity: severity, text: text, labels: labels, isForecast: isForecast)
     finding.isFault = isFault
     append(finding)
   }

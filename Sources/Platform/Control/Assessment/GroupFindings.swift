@@ -13,7 +13,7 @@ extension GroupReport {
       list.add(move.cause == .noMaster ? .bad : .warning, move.note(group: name))
     }
     for note in handoverOnly?.notes ?? [] { list.add(.warning, "\(note): \(Self.sameFile)") }
-    list.add(.exposed, failoverProblem)
+    list.add(.exposed, failoverProblem, isForecast: true)
     list += serviceWarnings + nodes.flatMap { memberFindings($0, isHere: $0.node == node) }
     if Set(nodes.compactMap(\.eligible)) == [false], manualStandbys.isEmpty {
       let result: String? = servers.first.map {

@@ -84,8 +84,9 @@ package struct OutageHeadline {
     let (names, repeated) = (groups, Set(down.map(\.group.servedText)))
     let stated = Set(causes.flatMap { $0.text.split(separator: "; ").map(String.init) })
     return findings.compactMap { finding in
-      let isForecast: Bool = finding.severity == .exposed && finding.text.hasPrefix("if ")
-      guard isForecast || repeated.contains(finding.text) || stated.contains(finding.text) else { return finding }
+      guard finding.isForecast || repeated.contains(finding.text) || stated.contains(finding.text) else {
+        return finding
+      }
       var rest: Finding = finding
       rest.groups.removeAll(where: names.contains)
       return rest.groups.isEmpty ? nil : rest
