@@ -57,8 +57,9 @@ struct Diagnose: ParsableCommand {
       // The daemon's own word on a file that is not in force is among the findings.
       diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
       if geteuid() != 0 { diagnosis.add(.notice, "the firewall was not checked, because only root may read it") }
-      let blocked: [FirewallCheck.Problem] = FirewallCheck(own.settings)?.problems() ?? []
-      for problem in UDPReplyCheck(own.settings).problems() + ListenerCheck(own.settings).problems() + blocked {
+      let listeners = ListenerCheck(own.settings)
+      let blocked: [FirewallCheck.Problem] = FirewallCheck(own.settings, listeners: listeners)?.problems() ?? []
+      for problem in UDPReplyCheck(own.settings).problems() + listeners.problems() + blocked {
         diagnosis.add(.warning, problem.message, problem.suggestion)
       }
       if let status {

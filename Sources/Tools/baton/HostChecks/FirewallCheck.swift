@@ -21,10 +21,10 @@ struct FirewallCheck {
   private let listeners: ListenerCheck
 
   /// Nil if the rules cannot be read, which only root may.
-  init?(_ settings: ClusterSettings) {
+  init?(_ settings: ClusterSettings, listeners: ListenerCheck) {
     guard let filter = try? PacketFilter(), let network = LocalNetwork.current else { return nil }
     (self.settings, self.filter, self.network) = (settings, filter, network)
-    listeners = ListenerCheck(settings)
+    self.listeners = listeners
   }
 
   func problems() -> [Problem] {
