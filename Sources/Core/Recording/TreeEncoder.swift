@@ -5,7 +5,7 @@ func tree(of value: some Encodable) throws -> Tree {
   if let leaf = Tree(leaf: value) { return leaf }
   let encoder = TreeEncoder()
   try value.encode(to: encoder)
-  return encoder.place.tree
+  return encoder.slot.tree
 }
 
 extension Tree {
@@ -28,11 +28,11 @@ extension Tree {
 }
 
 /// Where the parts of one value go.
-private final class Place {
+private final class Slot {
   private enum Content {
     case tree(Tree)
-    case fields([(name: String, place: Place)])
-    case list([Place])
+    case fields([(name: String, slot: Slot)])
+    case list([Slot])
   }
 
   private var content: Content
@@ -42,7 +42,7 @@ private final class Place {
   var tree: Tree {
     switch content {
     case .tree(let tree): tree
-    case .fields(let fields): .fields(fields.map { Tree.Field(name: $0.name, value: $0.place.tree) })
+    case .fields(let fields): .fields(fields.map { Tree.Field(name: $0.name, value: $0.slot.tree) })
     case .list(let items): .list(items.map(\.tree))
     }
   }
@@ -54,51 +54,51 @@ private final class Place {
   func beFields() { if case .fields = content {} else { content = .fields([]) } }
   func beList() { if case .list = content {} else { content = .list([]) } }
 
-  func add(_ name: String, _ place: Place) {
+  func add(_ name: String, _ slot: Slot) {
     guard case .fields(var fields) = content else { return }
     // No copy of what is there already.
     content = .tree(.none)
-    fields.append((name, place))
+    fields.append((name, slot))
     content = .fields(fields)
   }
 
-  func add(_ place: Place) {
+  func add(_ slot: Slot) {
     guard case .list(var items) = content else { return }
     content = .tree(.none)
-    items.append(place)
+    items.append(slot)
     content = .list(items)
   }
 }
 
 private struct TreeEncoder: Encoder {
-  let place: Place
+  let slot: Slot
   var codingPath: [any CodingKey] { [] }
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
-  init(_ place: Place = Place()) { self.place = place }
+  init(_ slot: Slot = Slot()) { self.slot = slot }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
-    place.beFields()
-    return KeyedEncodingContainer(Fields(place: place))
+    slot.beFields()
+    return KeyedEncodingContainer(Fields(slot: slot))
   }
 
   func unkeyedContainer() -> any UnkeyedEncodingContainer {
-    place.beList()
-    return List(place: place)
+    slot.beList()
+    return List(slot: slot)
   }
 
-  func singleValueContainer() -> any SingleValueEncodingContainer { Single(place: place) }
+  func singleValueContainer() -> any SingleValueEncodingContainer { Single(slot: slot) }
 
   struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
-    let place: Place
+    let slot: Slot
     var codingPath: [any CodingKey] { [] }
 
-    func encodeNil(forKey key: Key) { place.add(key.stringValue, Place()) }
+    func encodeNil(forKey key: Key) { slot.add(key.stringValue, Slot()) }
     func encode(_ value: some Encodable, forKey key: Key) throws {
-      place.add(key.stringValue, Place(try tree(of: value)))
+      slot.add(key.stringValue, Slot(try tree(of: value)))
     }
     // The library has a refusal in its place, here and below.
-    func encode(_ value: UInt128, forKey key: Key) throws { place.add(key.stringValue, Place(try tree(of: value))) }
+    func encode(_ value: UInt128, forKey key: Key) throws { slot.add(key.stringValue, Slot(try tree(of: value))) }
 
     func nestedContainer<Nested: CodingKey>(
       keyedBy type: Nested.Type,
@@ -112,19 +112,19 @@ private struct TreeEncoder: Encoder {
 
     private func inner(_ name: String) -> TreeEncoder {
       let inner = TreeEncoder()
-      place.add(name, inner.place)
+      slot.add(name, inner.slot)
       return inner
     }
   }
 
   struct List: UnkeyedEncodingContainer {
-    let place: Place
+    let slot: Slot
     var codingPath: [any CodingKey] { [] }
-    var count: Int { place.count }
+    var count: Int { slot.count }
 
-    func encodeNil() { place.add(Place()) }
-    func encode(_ value: some Encodable) throws { place.add(Place(try tree(of: value))) }
-    func encode(_ value: UInt128) throws { place.add(Place(try tree(of: value))) }
+    func encodeNil() { slot.add(Slot()) }
+    func encode(_ value: some Encodable) throws { slot.add(Slot(try tree(of: value))) }
+    func encode(_ value: UInt128) throws { slot.add(Slot(try tree(of: value))) }
 
     func nestedContainer<Nested: CodingKey>(keyedBy type: Nested.Type) -> KeyedEncodingContainer<Nested> {
       inner().container(keyedBy: type)
@@ -134,17 +134,17 @@ private struct TreeEncoder: Encoder {
 
     private func inner() -> TreeEncoder {
       let inner = TreeEncoder()
-      place.add(inner.place)
+      slot.add(inner.slot)
       return inner
     }
   }
 
   struct Single: SingleValueEncodingContainer {
-    let place: Place
+    let slot: Slot
     var codingPath: [any CodingKey] { [] }
 
-    func encodeNil() { place.set(.none) }
-    func encode(_ value: some Encodable) throws { place.set(try tree(of: value)) }
-    func encode(_ value: UInt128) throws { place.set(try tree(of: value)) }
+    func encodeNil() { slot.set(.none) }
+    func encode(_ value: some Encodable) throws { slot.set(try tree(of: value)) }
+    func encode(_ value: UInt128) throws { slot.set(try tree(of: value)) }
   }
 }

@@ -30,7 +30,7 @@ package enum HostFiles {
   private static func check(_ role: String, at path: String, risk: String = "") -> [Diagnostic] {
     let weaknesses = (try? PathWalk(to: path))?.weaknesses(trusting: HelperLink.trustedUsers) ?? []
     // A file owned by the daemon's own user is accepted with any mode, but the helper runs no program that it names.
-    let own: [PathWalk.Place] = weaknesses.filter { $0.cause == .owner(geteuid()) }.map(\.place)
+    let own: [PathWalk.Entry] = weaknesses.filter { $0.cause == .owner(geteuid()) }.map(\.place)
     return withoutRepeats(weaknesses) { weakness in
       let isRefused: Bool = !own.contains(weakness.place) && !weakness.isOfGroup
       return Diagnostic(
@@ -92,7 +92,7 @@ package enum HostFiles {
   /// The value of `user` that would mend all these weaknesses; nil if there is none.
   private static func soleOwner(in weaknesses: [PathWalk.Weakness]) -> String? {
     let weaknesses: [PathWalk.Weakness] = weaknesses.filter { !$0.isOfGroup }
-    guard let place: PathWalk.Place = weaknesses.first?.place,
+    guard let place: PathWalk.Entry = weaknesses.first?.place,
       weaknesses.allSatisfy({ $0.cause == .owner(place.owner) })
     else { return nil }
     let numbers: String = "\(place.owner):\(place.group)"

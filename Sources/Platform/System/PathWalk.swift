@@ -6,7 +6,7 @@ import Glibc
 /// All places on the way to a file, the file last.
 package struct PathWalk: Hashable, Sendable {
   /// A directory, link or file on the way.
-  package struct Place: Hashable, Sendable {
+  package struct Entry: Hashable, Sendable {
     package let path: String
     package let owner: uid_t
     package let group: gid_t
@@ -24,9 +24,9 @@ package struct PathWalk: Hashable, Sendable {
     fileprivate var isLink: Bool { mode & S_IFMT == S_IFLNK }
   }
 
-  package let places: [Place]
+  package let places: [Entry]
 
-  package init(_ places: [Place]) { self.places = places }
+  package init(_ places: [Entry]) { self.places = places }
 
   /// Goes to a file, as path_resolution(7) describes it.
   ///
@@ -75,10 +75,10 @@ package struct PathWalk: Hashable, Sendable {
     path.utf8.split(separator: slash).reversed().map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
   }
 
-  private static func look(at path: String) throws(SystemError) -> Place {
+  private static func look(at path: String) throws(SystemError) -> Entry {
     var status = stat()
     guard lstat(path, &status) == 0 else { throw .last("stat \(path)") }
-    return Place(path: path, owner: status.st_uid, group: status.st_gid, mode: status.st_mode)
+    return Entry(path: path, owner: status.st_uid, group: status.st_gid, mode: status.st_mode)
   }
 
   private static func target(of link: String) throws(SystemError) -> String {
@@ -103,7 +103,7 @@ extension PathWalk {
       case everybody
     }
 
-    package let place: Place
+    package let place: Entry
     package let cause: Cause
 
     /// Whether only a group has write access, which may be deliberate.
@@ -115,13 +115,13 @@ extension PathWalk {
   /// The components that untrusted users could replace, once for a foreign owner and once for an open mode. In a sticky
   /// directory, such as /tmp, users cannot replace each other's entries.
   package func weaknesses(trusting users: Set<uid_t>) -> [Weakness] {
-    places.flatMap { (place: Place) -> [Weakness] in
+    places.flatMap { (place: Entry) -> [Weakness] in
       let owner: Weakness.Cause? = users.contains(place.owner) ? nil : .owner(place.owner)
       return [owner, Self.writers(of: place)].compactMap { $0 }.map { Weakness(place: place, cause: $0) }
     }
   }
 
-  private static func writers(of place: Place) -> Weakness.Cause? {
+  private static func writers(of place: Entry) -> Weakness.Cause? {
     if place.isLink || place.isDirectory && place.mode & S_ISVTX != 0 { return nil }
     if place.mode & S_IWOTH != 0 { return .everybody }
     return place.mode & S_IWGRP != 0 ? .group(place.group) : nil
@@ -142,7 +142,7 @@ extension PathWalk.Weakness: CustomStringConvertible {
 
 // MARK: Read and execute access
 
-extension PathWalk.Place {
+extension PathWalk.Entry {
   /// Whether the mode gives a user a right, S_IROTH or S_IXOTH. Root lacks only that to run what nobody may run.
   package func grants(_ right: mode_t, to user: uid_t, in groups: [gid_t]) -> Bool {
     if user == 0 { return right != S_IXOTH || !isRegularFile || isExecutable }

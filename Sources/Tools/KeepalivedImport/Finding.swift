@@ -22,14 +22,14 @@ package struct Finding: Hashable, Sendable {
 
   package let kind: Kind
   /// Nil for what no line says.
-  package let place: Place?
+  package let place: FileLine?
   /// The word of keepalived that it is about; nil for none in particular.
   package let word: String?
   package let text: String
   /// What to do; nil when the text says it or there is nothing to do.
   package let advice: String?
 
-  package init(_ kind: Kind, at place: Place?, word: String? = nil, _ text: String, advice: String? = nil) {
+  package init(_ kind: Kind, at place: FileLine?, word: String? = nil, _ text: String, advice: String? = nil) {
     (self.kind, self.place, self.word, self.text, self.advice) = (kind, place, word, text, advice)
   }
 }

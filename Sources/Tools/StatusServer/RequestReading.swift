@@ -20,7 +20,7 @@ package struct RequestReading {
 
   package init(target: String, authorization: String, token: String) {
     let uri = URI(target)
-    hasRoute = Route(path: uri.path) != nil
+    hasRoute = HTTPRoute(path: uri.path) != nil
     eventLimit = (try? EventQuery(uri))?.limit
     isAdmitted = (try? TokenCheck(token).check([.authorization: authorization])) != nil
   }

@@ -32,7 +32,7 @@ struct Responder: Sendable {
 
   private func answer(_ request: Request, _ view: AgentView) async throws(Refusal) -> Response {
     try hosts?.check(request.head.authority)
-    guard let route = Route(path: request.uri.path) else {
+    guard let route = HTTPRoute(path: request.uri.path) else {
       throw Refusal(.notFound, Failure(.notFound, "no such path", hint: "/openapi.json lists the paths"))
     }
     let methods: [HTTPRequest.Method] = if case .action = route { [.post] } else { [.get, .head] }

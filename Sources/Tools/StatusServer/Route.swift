@@ -3,7 +3,7 @@
 import Control
 
 /// What a path names.
-enum Route: Hashable, Sendable {
+enum HTTPRoute: Hashable, Sendable {
   /// The page, and what keeps it fresh.
   case page, live
   /// Whether this program runs, and whether the agent answers it.

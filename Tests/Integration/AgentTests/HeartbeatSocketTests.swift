@@ -106,7 +106,7 @@ struct HeartbeatSocketTests {
 
 @Suite("Heartbeats that do not leave")
 struct SendingFaultTests {
-  private let route = SendingFaults.Route(path: 0, peer: 1)
+  private let route = SendingFaults.PeerPath(path: 0, peer: 1)
 
   private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(seconds) }
 

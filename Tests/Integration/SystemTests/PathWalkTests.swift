@@ -8,43 +8,43 @@ import Testing
 
 @Suite("Ways to files")
 struct PathWalkTests {
-  private typealias Place = PathWalk.Place
+  private typealias Entry = PathWalk.Entry
   private typealias Weakness = PathWalk.Weakness
 
   private static let directory = S_IFDIR | 0o755
   private static let file = S_IFREG | 0o644
 
-  private func causes(_ places: Place...) -> [Weakness.Cause] {
+  private func causes(_ places: Entry...) -> [Weakness.Cause] {
     PathWalk(places).weaknesses(trusting: [0, 7]).map(\.cause)
   }
 
   @Test func `what trusted users alone can write is safe`() {
-    #expect(causes(Place(path: "/", owner: 0, group: 0, mode: Self.directory)) == [])
-    #expect(causes(Place(path: "/a", owner: 7, group: 9, mode: Self.file)) == [])
-    #expect(causes(Place(path: "/a", owner: 0, group: 0, mode: S_IFLNK | 0o777)) == [])
+    #expect(causes(Entry(path: "/", owner: 0, group: 0, mode: Self.directory)) == [])
+    #expect(causes(Entry(path: "/a", owner: 7, group: 9, mode: Self.file)) == [])
+    #expect(causes(Entry(path: "/a", owner: 0, group: 0, mode: S_IFLNK | 0o777)) == [])
   }
 
   @Test func `a foreign owner, a group and everybody are found, wherever they stand`() {
-    #expect(causes(Place(path: "/a", owner: 8, group: 0, mode: Self.file)) == [.owner(8)])
-    #expect(causes(Place(path: "/a", owner: 8, group: 0, mode: S_IFLNK | 0o777)) == [.owner(8)])
-    #expect(causes(Place(path: "/a", owner: 0, group: 9, mode: S_IFREG | 0o664)) == [.group(9)])
-    let open = Place(path: "/a", owner: 0, group: 0, mode: S_IFDIR | 0o777)
-    #expect(causes(open, Place(path: "/a/b", owner: 0, group: 0, mode: S_IFREG | 0o666)) == [.everybody, .everybody])
+    #expect(causes(Entry(path: "/a", owner: 8, group: 0, mode: Self.file)) == [.owner(8)])
+    #expect(causes(Entry(path: "/a", owner: 8, group: 0, mode: S_IFLNK | 0o777)) == [.owner(8)])
+    #expect(causes(Entry(path: "/a", owner: 0, group: 9, mode: S_IFREG | 0o664)) == [.group(9)])
+    let open = Entry(path: "/a", owner: 0, group: 0, mode: S_IFDIR | 0o777)
+    #expect(causes(open, Entry(path: "/a/b", owner: 0, group: 0, mode: S_IFREG | 0o666)) == [.everybody, .everybody])
   }
 
   @Test func `a foreign owner does not hide an open mode`() {
-    #expect(causes(Place(path: "/a", owner: 8, group: 9, mode: S_IFREG | 0o777)) == [.owner(8), .everybody])
-    #expect(causes(Place(path: "/a", owner: 8, group: 9, mode: S_IFDIR | 0o775)) == [.owner(8), .group(9)])
+    #expect(causes(Entry(path: "/a", owner: 8, group: 9, mode: S_IFREG | 0o777)) == [.owner(8), .everybody])
+    #expect(causes(Entry(path: "/a", owner: 8, group: 9, mode: S_IFDIR | 0o775)) == [.owner(8), .group(9)])
   }
 
   @Test func `a directory such as /tmp is safe, and what others made in it is not`() {
-    let tmp = Place(path: "/tmp", owner: 0, group: 0, mode: S_IFDIR | 0o1777)
-    #expect(causes(tmp, Place(path: "/tmp/a", owner: 0, group: 0, mode: Self.file)) == [])
-    #expect(causes(tmp, Place(path: "/tmp/a", owner: 8, group: 0, mode: Self.file)) == [.owner(8)])
+    let tmp = Entry(path: "/tmp", owner: 0, group: 0, mode: S_IFDIR | 0o1777)
+    #expect(causes(tmp, Entry(path: "/tmp/a", owner: 0, group: 0, mode: Self.file)) == [])
+    #expect(causes(tmp, Entry(path: "/tmp/a", owner: 8, group: 0, mode: Self.file)) == [.owner(8)])
   }
 
   @Test func `a weakness names its place and mode`() {
-    let place = Place(path: "/srv", owner: 0, group: 9, mode: S_IFDIR | 0o775)
+    let place = Entry(path: "/srv", owner: 0, group: 9, mode: S_IFDIR | 0o775)
     let weakness = PathWalk([place]).weaknesses(trusting: [0]).first
     #expect(weakness?.description == "group 9 may write to /srv (mode 0775)")
   }
@@ -66,19 +66,19 @@ struct PathWalkTests {
   }
 
   @Test func `a user is stopped where the permissions stop him`() {
-    let closed = Place(path: "/closed", owner: 0, group: 9, mode: S_IFDIR | 0o710)
-    let program = Place(path: "/closed/run", owner: 7, group: 0, mode: S_IFREG | 0o655)
+    let closed = Entry(path: "/closed", owner: 0, group: 9, mode: S_IFDIR | 0o710)
+    let program = Entry(path: "/closed/run", owner: 7, group: 0, mode: S_IFREG | 0o655)
     let walk = PathWalk([closed, program])
     #expect(walk.obstacle(for: 8, in: [8]) == closed && walk.obstacle(for: 8, in: [8, 9]) == nil)
     #expect(walk.obstacle(for: 7, in: [9]) == program, "the owner's own bits count")
     #expect(walk.obstacle(for: 0, in: [0]) == nil)
-    let plain = Place(path: "/text", owner: 0, group: 0, mode: Self.file)
+    let plain = Entry(path: "/text", owner: 0, group: 0, mode: Self.file)
     #expect(PathWalk([plain]).obstacle(for: 0, in: [0]) == plain)
   }
 }
 
 extension PathWalk {
-  fileprivate func obstacle(for user: uid_t, in groups: [gid_t]) -> Place? {
+  fileprivate func obstacle(for user: uid_t, in groups: [gid_t]) -> Entry? {
     places.first { !$0.grants(S_IXOTH, to: user, in: groups) }
   }
 }

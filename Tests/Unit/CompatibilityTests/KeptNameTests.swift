@@ -81,6 +81,6 @@ struct KeptNameTests {
   }
 
   @Test(arguments: Release.all) func `routes of baton-web`(release: Release) throws {
-    try release.expect("http-routes") { Route(path: $0.replacing("{name}", with: "web")) != nil }
+    try release.expect("http-routes") { HTTPRoute(path: $0.replacing("{name}", with: "web")) != nil }
   }
 }

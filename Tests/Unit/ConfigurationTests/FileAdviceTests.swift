@@ -5,32 +5,32 @@ import Glibc
 import System
 import Testing
 
-private func folder(_ path: String, owner: uid_t = 0, mode: mode_t = 0o755) -> PathWalk.Place {
-  PathWalk.Place(path: path, owner: owner, group: owner, mode: S_IFDIR | mode)
+private func folder(_ path: String, owner: uid_t = 0, mode: mode_t = 0o755) -> PathWalk.Entry {
+  PathWalk.Entry(path: path, owner: owner, group: owner, mode: S_IFDIR | mode)
 }
 
-private func file(_ path: String, owner: uid_t = 0, mode: mode_t = 0o755) -> PathWalk.Place {
-  PathWalk.Place(path: path, owner: owner, group: owner, mode: S_IFREG | mode)
+private func file(_ path: String, owner: uid_t = 0, mode: mode_t = 0o755) -> PathWalk.Entry {
+  PathWalk.Entry(path: path, owner: owner, group: owner, mode: S_IFREG | mode)
 }
 
-private func remedies(_ places: [PathWalk.Place], _ use: FileAdvice.Use) -> [String] {
+private func remedies(_ places: [PathWalk.Entry], _ use: FileAdvice.Use) -> [String] {
   let weaknesses = PathWalk(places).weaknesses(trusting: [0])
   return weaknesses.map { FileAdvice.remedy(for: $0, among: weaknesses, of: use) }
 }
 
 @Suite struct FileAdviceTests {
-  private static let foreign: [[PathWalk.Place]] = [
+  private static let foreign: [[PathWalk.Entry]] = [
     [folder("/srv/deploy", owner: 7), file("/srv/deploy/promote", owner: 7)],
     [folder("/srv/baton", owner: 7), file("/srv/baton/promote", mode: 0o777)],
     [folder("/tmp", mode: 0o1777), file("/tmp/promote", owner: 7)],
     [folder("/tmp", mode: 0o777)],
     [folder("/srv/team", mode: 0o2775), file("/srv/team/promote", mode: 0o775)],
     [folder("/etc/batons", owner: 7)],
-    [PathWalk.Place(path: "/opt/promote", owner: 7, group: 7, mode: S_IFLNK | 0o777)],
+    [PathWalk.Entry(path: "/opt/promote", owner: 7, group: 7, mode: S_IFLNK | 0o777)],
   ]
 
   @Test(arguments: foreign, [FileAdvice.Use.file, .program, .directory])
-  func `no command changes what belongs to others`(places: [PathWalk.Place], use: FileAdvice.Use) {
+  func `no command changes what belongs to others`(places: [PathWalk.Entry], use: FileAdvice.Use) {
     let found = remedies(places, use)
     #expect(
       Set(found).count == 1 && found.allSatisfy { $0.hasSuffix("use the copy") || $0.hasPrefix("name ") },

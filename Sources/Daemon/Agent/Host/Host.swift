@@ -4,11 +4,11 @@ import ConfigFile
 import Glibc
 import System
 
-enum Host {
+enum SafeDirectory {
   /// Creates a directory (0755) if needed. Refuses one that other users could write to, to protect batond's files.
   ///
   /// - Returns: What is to be warned of.
-  static func makeDirectory(_ path: String) throws(SystemError) -> [String] {
+  static func make(_ path: String) throws(SystemError) -> [String] {
     try Directories.make(path, mode: 0o755)
     let weaknesses = try PathWalk(to: path).weaknesses(trusting: [0, geteuid()])
     func remedy(_ weakness: PathWalk.Weakness) -> String {

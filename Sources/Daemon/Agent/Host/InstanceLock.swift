@@ -60,7 +60,7 @@ struct InstanceLock: ~Copyable {
     }
     for directory in directories {
       do throws(SystemError) {
-        for warning in try Host.makeDirectory(directory) { logger.warning("\(warning)") }
+        for warning in try SafeDirectory.make(directory) { logger.warning("\(warning)") }
       } catch {
         throw .system(error)
       }

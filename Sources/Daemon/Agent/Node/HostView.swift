@@ -12,9 +12,9 @@ struct HostView: Sendable {
   /// Addresses whose removal the kernel has not yet acknowledged.
   private var leaving: Set<VirtualAddress> = []
   /// All addresses that the host has by itself: a reload may name one.
-  private var foreign: [Place: InstalledAddress] = [:]
+  private var foreign: [AddressKey: InstalledAddress] = [:]
   /// Those of them that are configured.
-  private var own: [VirtualAddress: Set<Place>] = [:]
+  private var own: [VirtualAddress: Set<AddressKey>] = [:]
   /// The interfaces by index.
   private var links: [Int32: Link] = [:]
   /// The configured addresses, and their interfaces.
@@ -24,7 +24,7 @@ struct HostView: Sendable {
   /// By interface, the VIPs that depend on it for their traffic: neither routed nor with `track: false`.
   private var onLink: [String: [VirtualAddress]] = [:]
 
-  private struct Place: Hashable {
+  private struct AddressKey: Hashable {
     let address: IPAddress
     let interface: Int32
     let prefixLength: Int
@@ -61,21 +61,21 @@ struct HostView: Sendable {
 
   /// Takes an address that is on the host.
   mutating func add(_ installed: InstalledAddress) {
-    if !installed.isOurs { foreign[Place(installed)] = installed }
+    if !installed.isOurs { foreign[AddressKey(installed)] = installed }
     guard let address = configured(installed) else { return }
     if installed.isOurs {
       present.insert(address)
     } else if links[installed.interfaceIndex]?.hasNeighbours ?? true {
-      own[address, default: []].insert(Place(installed))
+      own[address, default: []].insert(AddressKey(installed))
     }
   }
 
   /// Takes an address that is not on the host any more; whether Baton had put it there, and has not asked for that.
   mutating func remove(_ installed: InstalledAddress) -> Bool {
-    foreign[Place(installed)] = nil
+    foreign[AddressKey(installed)] = nil
     guard let address = configured(installed) else { return false }
     if installed.isOurs { return present.remove(address) != nil && !leaving.contains(address) }
-    own[address]?.remove(Place(installed))
+    own[address]?.remove(AddressKey(installed))
     if own[address]?.isEmpty == true { own[address] = nil }
     return false
   }

@@ -51,7 +51,7 @@ final class NodeEffects: EffectHandler {
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
       let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
       let cause = transport.send(loaded, to: peer, among: driver.sessions, isConfirmed: isConfirmed)
-      noteSending(cause, on: SendingFaults.Route(path: Int(heartbeat.path), peer: peer), for: driver)
+      noteSending(cause, on: SendingFaults.PeerPath(path: Int(heartbeat.path), peer: peer), for: driver)
     case .keepMasterTerm(let group, let term): services.store.keepMasterTerm(term, of: group)
     case .keepHandover(let group, let handover): services.store.keepHandover(handover, of: group)
     case .keepIncumbency(let group, let incumbency): services.store.keepIncumbency(incumbency, of: group)
@@ -89,7 +89,7 @@ final class NodeEffects: EffectHandler {
     host?.readPending(into: driver)
   }
 
-  private func noteSending(_ cause: Errno?, on route: SendingFaults.Route, for driver: NodeDriver) {
+  private func noteSending(_ cause: Errno?, on route: SendingFaults.PeerPath, for driver: NodeDriver) {
     // That an address of the node is missing has been said, and explains it.
     if cause != nil, host?.network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
     guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }

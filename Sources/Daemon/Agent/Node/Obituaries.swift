@@ -8,9 +8,9 @@ import Settings
 
 /// The newest obituary for each path to each peer. Used on the heartbeat loop only.
 struct Obituaries {
-  private var newest: [Route: Obituary] = [:]
+  private var newest: [PeerPath: Obituary] = [:]
 
-  private struct Route: Hashable {
+  private struct PeerPath: Hashable {
     let peer: Int
     let path: UInt8
   }
@@ -20,7 +20,7 @@ struct Obituaries {
     let path = Int(heartbeat.path)
     let sources = settings.node.boundAddresses
     guard sources.indices.contains(path), settings.nodes[peer].addresses.indices.contains(path) else { return }
-    newest[Route(peer: peer, path: heartbeat.path)] = Obituary(
+    newest[PeerPath(peer: peer, path: heartbeat.path)] = Obituary(
       source: sources[path],
       destination: Endpoint(address: settings.nodes[peer].addresses[path], port: settings.port),
       datagram: datagram

@@ -9,7 +9,7 @@ import Settings
 /// The routine pings of the peers, without I/O.
 struct EchoSurvey {
   /// A peer on one interface.
-  struct Place: Hashable {
+  struct PeerInterface: Hashable {
     let node: String
     let interface: String
   }
@@ -37,8 +37,8 @@ struct EchoSurvey {
     var addresses: [IPAddress] = []
   }
 
-  private var records: [Place: Record] = [:]
-  private var rounds: [Place: Round] = [:]
+  private var records: [PeerInterface: Record] = [:]
+  private var rounds: [PeerInterface: Round] = [:]
   private var lookedAt: Instant?
 
   /// So many misses are no accident.
@@ -49,7 +49,7 @@ struct EchoSurvey {
 
   /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
   var unanswered: [String: [String]] {
-    let places: [Place] = records.filter { $0.value.misses >= Self.mostMisses }.map(\.key)
+    let places: [PeerInterface] = records.filter { $0.value.misses >= Self.mostMisses }.map(\.key)
     return Dictionary(grouping: places, by: \.node).mapValues { $0.map(\.interface).sorted() }
   }
 
@@ -61,7 +61,7 @@ struct EchoSurvey {
   mutating func hurry() { for place in records.keys { records[place]?.askedAt = nil } }
 
   /// Ends the last round, and begins the next for the targets whose time has come.
-  mutating func ask(_ targets: [Place: Target], at now: Instant) -> [PingExchange.Step] {
+  mutating func ask(_ targets: [PeerInterface: Target], at now: Instant) -> [PingExchange.Step] {
     for (place, round) in rounds where !round.resolved.isEmpty && !round.isEchoed { records[place]?.misses += 1 }
     (records, rounds, lookedAt) = (records.filter { targets[$0.key] != nil }, [:], now)
     var steps: [PingExchange.Step] = []

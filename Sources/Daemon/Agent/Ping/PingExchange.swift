@@ -44,7 +44,7 @@ struct PingExchange {
     case report(WireID, VIPAnswer)
   }
 
-  private struct Place: Hashable {
+  private struct AddressOnLink: Hashable {
     let interface: Int32
     let address: IPAddress
   }
@@ -57,7 +57,7 @@ struct PingExchange {
   /// The names of the other nodes, by their configured addresses.
   let peers: [IPAddress: String]
   /// The questions whose VIP no node has answered for yet, with the unknown MAC addresses that have.
-  private var unresolved: [Place: (question: Question, strangers: [HardwareAddress])] = [:]
+  private var unresolved: [AddressOnLink: (question: Question, strangers: [HardwareAddress])] = [:]
   private var echoes: [Neighbour: SharedEchoes] = [:]
   /// The echo requests that are under way, by their tokens.
   private var requests: [UInt64: (neighbour: Neighbour, address: IPAddress, sentAt: Instant)] = [:]
@@ -84,7 +84,7 @@ struct PingExchange {
     sweep(at: question.askedAt)
     let target: IPAddress = question.address.address
     guard let source = question.port.source(for: target) else { return [] }
-    unresolved[Place(interface: question.port.index, address: target)] = (question, [])
+    unresolved[AddressOnLink(interface: question.port.index, address: target)] = (question, [])
     return [.send(PingFrame.resolution(of: target, from: source), interface: question.port.index)]
   }
 
@@ -103,7 +103,7 @@ struct PingExchange {
   }
 
   private mutating func resolve(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
-    let place = Place(interface: interface, address: station.address)
+    let place = AddressOnLink(interface: interface, address: station.address)
     guard let (question, strangers) = unresolved[place] else { return [] }
     let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
     let node: String? = nodes[neighbour]
@@ -149,7 +149,7 @@ struct PingExchange {
     guard let node = peers[station.address], nodes[neighbour] != node else { return [] }
     if nodes.count >= Self.mostNodes { nodes.removeAll() }
     nodes[neighbour] = node
-    let waiting: [Place] = unresolved.compactMap { place, entry in
+    let waiting: [AddressOnLink] = unresolved.compactMap { place, entry in
       place.interface == interface && entry.strangers.contains(station.hardwareAddress) ? place : nil
     }
     return waiting.flatMap { resolve(.init($0.address, at: station.hardwareAddress), on: interface, at: now) }

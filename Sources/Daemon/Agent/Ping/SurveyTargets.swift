@@ -38,15 +38,17 @@ struct SurveyTargets {
   }
 
   /// The targets among the live peers. A VIP is the better one, since a firewall may treat it differently.
-  func current(_ driver: NodeDriver, on ports: [String: PingExchange.Port]) -> [EchoSurvey.Place: EchoSurvey.Target] {
-    var targets: [EchoSurvey.Place: EchoSurvey.Target] = [:]
+  func current(_ driver: NodeDriver, on ports: [String: PingExchange.Port]) -> [EchoSurvey.PeerInterface: EchoSurvey
+    .Target]
+  {
+    var targets: [EchoSurvey.PeerInterface: EchoSurvey.Target] = [:]
     for entry in entries where driver.sessions.contains(where: { $0.node == entry.node && $0.isAlive }) {
       let (peer, vip): (NodeSettings, IPAddress) = (driver.settings.nodes[entry.node], entry.address.address)
       let own: IPAddress? = peer.boundAddresses.filter { $0.family == vip.family }
         .min { $0.number ^ vip.number < $1.number ^ vip.number }
       let isServed: Bool = driver.status(of: entry.group)?.master == entry.node
       guard let port = ports[entry.address.interface], let address = isServed ? vip : own else { continue }
-      let place = EchoSurvey.Place(node: peer.name, interface: entry.address.interface)
+      let place = EchoSurvey.PeerInterface(node: peer.name, interface: entry.address.interface)
       targets[place, default: EchoSurvey.Target(port: port)].addresses.append(address)
       if let virtual = driver.settings(of: entry.group)?.delivery.virtualMAC?.address(for: vip.family) {
         targets[place]?.virtualMACs.append(virtual)

@@ -12,7 +12,7 @@ import VRRP
 /// A raw socket for advertisements. Used on the heartbeat loop only.
 final class RouterSocket {
   /// Where it is.
-  struct Place: Hashable, Sendable {
+  struct Binding: Hashable, Sendable {
     let interface: String
     let index: Int32
     /// The host's own address there, from which it sends.
@@ -30,7 +30,7 @@ final class RouterSocket {
     let destination: IPAddress
   }
 
-  let place: Place
+  let place: Binding
   private let descriptor: Int32
   private var channel: (any Channel)?
   private var isClosed = false
@@ -41,7 +41,7 @@ final class RouterSocket {
   private static let largestPacket = 4200
 
   /// - Throws: Such as EPERM without CAP_NET_RAW.
-  init(_ place: Place) throws(SystemError) {
+  init(_ place: Binding) throws(SystemError) {
     self.place = place
     do throws(Errno) {
       let isV4 = place.own.family == .v4
@@ -77,7 +77,7 @@ final class RouterSocket {
 
   // MARK: Options
 
-  private static func setUpV4(_ socket: Int32, _ place: Place) throws(Errno) {
+  private static func setUpV4(_ socket: Int32, _ place: Binding) throws(Errno) {
     let level = Int32(IPPROTO_IP)
     sendAsNetworkControl(socket, .v4, hopLimit: Advertisement.timeToLive)
     setSocketOption(socket, level: level, IP_MULTICAST_LOOP, to: 0)
@@ -95,7 +95,7 @@ final class RouterSocket {
     }
   }
 
-  private static func setUpV6(_ socket: Int32, _ place: Place) throws(Errno) {
+  private static func setUpV6(_ socket: Int32, _ place: Binding) throws(Errno) {
     let level = Int32(IPPROTO_IPV6)
     sendAsNetworkControl(socket, .v6, hopLimit: Advertisement.timeToLive)
     setSocketOption(socket, level: level, IPV6_MULTICAST_LOOP, to: 0)
@@ -158,10 +158,10 @@ final class RouterSocket {
 private final class PacketReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
-  private let place: RouterSocket.Place
+  private let place: RouterSocket.Binding
   private let receive: @Sendable (RouterSocket.Packet) -> Void
 
-  init(_ place: RouterSocket.Place, _ receive: @escaping @Sendable (RouterSocket.Packet) -> Void) {
+  init(_ place: RouterSocket.Binding, _ receive: @escaping @Sendable (RouterSocket.Packet) -> Void) {
     (self.place, self.receive) = (place, receive)
   }
 
@@ -174,7 +174,7 @@ private final class PacketReceiver: ChannelInboundHandler {
   }
 }
 
-extension RouterSocket.Place {
+extension RouterSocket.Binding {
   /// What was read, without its IP header; nil unless it came from this link.
   fileprivate func packet(in bytes: [UInt8], from sender: UnsafePointer<sockaddr>) -> RouterSocket.Packet? {
     guard own.family == .v6 else { return packetV4(bytes) }

@@ -18,7 +18,7 @@ import VRRP
 final class VirtualRouters: HostService {
   private struct Router {
     let settings: RouterSettings
-    let place: RouterSocket.Place?
+    let place: RouterSocket.Binding?
     /// What was advertised last.
     var latest: Advertisement?
     var warnings = RouterWarnings()
@@ -56,9 +56,9 @@ final class VirtualRouters: HostService {
 
   private let kernel: Kernel
   private let journal: JournalService
-  private var links: [RouterSocket.Place: Link] = [:]
+  private var links: [RouterSocket.Binding: Link] = [:]
   /// Where no socket could be opened, and why, which has been said; and the next attempt.
-  private var failed: [RouterSocket.Place: String] = [:]
+  private var failed: [RouterSocket.Binding: String] = [:]
   /// The faults that the node knows of.
   private var toldFaults: [WireID: String] = [:]
   private var retry: Scheduled<Void>?
@@ -204,7 +204,7 @@ final class VirtualRouters: HostService {
     _ settings: ClusterSettings,
     _ here: [InterfaceAddress],
     _ interfaces: [LinuxNetwork.Link]
-  ) -> RouterSocket.Place? {
+  ) -> RouterSocket.Binding? {
     guard let family = group.virtualAddresses.first?.address.family, let interface = group.vrrpInterface else {
       return nil
     }
@@ -215,7 +215,7 @@ final class VirtualRouters: HostService {
     }
     let own = router.source(among: candidates, preferred: settings.node.boundAddresses)
     guard let own, let index = indices[interface], index != 0 else { return nil }
-    return RouterSocket.Place(
+    return RouterSocket.Binding(
       interface: master?.name ?? interface,
       index: master?.index ?? Int32(index),
       own: own,
@@ -224,7 +224,7 @@ final class VirtualRouters: HostService {
     )
   }
 
-  private func open(_ place: RouterSocket.Place) -> RouterSocket? {
+  private func open(_ place: RouterSocket.Binding) -> RouterSocket? {
     guard let driver else { return nil }
     do throws(SystemError) {
       let socket = try RouterSocket(place)
@@ -247,7 +247,7 @@ final class VirtualRouters: HostService {
     for (place, link) in links { link.socket.readPending { take($0, at: place) } }
   }
 
-  private func take(_ packet: RouterSocket.Packet, at place: RouterSocket.Place) {
+  private func take(_ packet: RouterSocket.Packet, at place: RouterSocket.Binding) {
     guard packet.message.count > 1, packet.source != place.own else { return }
     for group in links[place]?.groups[packet.message[1]] ?? [] { take(packet, for: group) }
   }

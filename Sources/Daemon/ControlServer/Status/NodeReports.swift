@@ -50,7 +50,7 @@ extension Snapshot {
   private func report(path index: Int, of session: PeerSession) -> PathReport {
     let path = session.paths[index]
     let local = settings.node.boundAddresses[index]
-    let refusal = sending[SendingFaults.Route(path: index, peer: session.node)]
+    let refusal = sending[SendingFaults.PeerPath(path: index, peer: session.node)]
     return PathReport(
       index: index + 1,
       local: "\(local)",

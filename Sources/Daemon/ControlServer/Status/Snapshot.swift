@@ -28,7 +28,7 @@ package struct Snapshot: Sendable {
   /// The node's own addresses that do not work.
   package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
   /// The ways to peers on which this host does not let heartbeats go.
-  package var sending: [SendingFaults.Route: SendingFaults.Fault] = [:]
+  package var sending: [SendingFaults.PeerPath: SendingFaults.Fault] = [:]
   /// The routes and rules that should be here and are not.
   package var missingRouting: [RoutingEntry: Errno] = [:]
   /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.

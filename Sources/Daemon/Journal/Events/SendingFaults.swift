@@ -8,7 +8,7 @@ import System
 /// The ways to peers on which heartbeats are refused.
 package struct SendingFaults: Sendable {
   /// The way to a peer over a path, by their positions.
-  package struct Route: Hashable {
+  package struct PeerPath: Hashable {
     package let path: Int
     let peer: Int
 
@@ -34,7 +34,7 @@ package struct SendingFaults: Sendable {
     case ended(count: UInt64)
   }
 
-  package private(set) var faults: [Route: Fault] = [:]
+  package private(set) var faults: [PeerPath: Fault] = [:]
 
   /// A fault ends after this long without a failed send, so that intermittent drops count as one fault.
   static let calm: Duration = .seconds(10)
@@ -44,7 +44,7 @@ package struct SendingFaults: Sendable {
   /// Notes how the sending of a heartbeat went.
   ///
   /// - Parameter cause: Why it was refused; nil when it left.
-  package mutating func note(_ cause: Errno?, on route: Route, at now: @autoclosure () -> Instant) -> News? {
+  package mutating func note(_ cause: Errno?, on route: PeerPath, at now: @autoclosure () -> Instant) -> News? {
     guard cause != nil || !faults.isEmpty else { return nil }
     let former = faults[route]
     if let cause {

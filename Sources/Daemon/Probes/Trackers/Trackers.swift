@@ -14,15 +14,15 @@ package enum Trackers {
     case .gateway(let watch): GatewayClient(watch, timeout: timeout, on: loop, report: report)
     case .file(let watch): FileClient(watch, timeout: timeout, on: loop, report: report)
     case .disk(let watch):
-      LookingClient(step: "asked the file system", timeout: timeout, on: loop, report: report) { look(at: watch) }
+      PollingClient(step: "asked the file system", timeout: timeout, on: loop, report: report) { look(at: watch) }
     case .listener(let watch):
-      LookingClient(step: "listed the sockets", timeout: timeout, on: loop, report: report) { look(at: watch) }
+      PollingClient(step: "listed the sockets", timeout: timeout, on: loop, report: report) { look(at: watch) }
     }
   }
 }
 
 /// Looks at every tick, on a side thread, and reports what it saw. Lives on one event loop.
-final class LookingClient: ProbeClient {
+final class PollingClient: ProbeClient {
   var onStep: ((String) -> Void)?
   private var poller: BlockingPoller<ProbeOutcome>?
 

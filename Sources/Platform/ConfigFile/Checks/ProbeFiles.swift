@@ -58,7 +58,7 @@ package enum ProbeFiles {
 
   /// - Parameter right: The permission's bit for others. The helper is not asked for a file that everybody can use.
   private static func symlinkWarning(of path: String, needing right: mode_t) -> Diagnostic? {
-    let places: [PathWalk.Place]? = (try? PathWalk(to: path))?.places
+    let places: [PathWalk.Entry]? = (try? PathWalk(to: path))?.places
     if places?.allSatisfy({ $0.mode & ($0.isDirectory ? S_IXOTH : right) != 0 }) == true { return nil }
     do throws(Errno) {
       _ = try ResolvedPath.resolve(path)

@@ -9,12 +9,12 @@ import System
 
 /// An address on an interface, with the prefix length that the kernel has for it.
 struct AddressEntry: Hashable {
-  struct Place: Hashable {
+  struct Key: Hashable {
     let address: IPAddress
     let interface: Int32
   }
 
-  let place: Place
+  let place: Key
   let prefixLength: Int
 
   /// Whether other addresses can be its secondaries.
@@ -22,7 +22,7 @@ struct AddressEntry: Hashable {
 
   /// What a primary address has in common with its secondaries.
   var subnet: AddressEntry {
-    let network = Place(address: place.address.network(prefixLength), interface: place.interface)
+    let network = Key(address: place.address.network(prefixLength), interface: place.interface)
     return AddressEntry(place: network, prefixLength: prefixLength)
   }
 
@@ -71,6 +71,6 @@ struct AddressEntry: Hashable {
 }
 
 extension InstalledAddress {
-  var place: AddressEntry.Place { AddressEntry.Place(address: address, interface: interfaceIndex) }
+  var place: AddressEntry.Key { AddressEntry.Key(address: address, interface: interfaceIndex) }
   var entry: AddressEntry { AddressEntry(place: place, prefixLength: prefixLength) }
 }

@@ -9,11 +9,11 @@ import System
 
 /// The prefix lengths with which the VIPs of this process are installed.
 struct AddressPrefixes {
-  typealias Place = AddressEntry.Place
+  typealias Key = AddressEntry.Key
 
   /// A VIP that may have its prefix.
   struct Candidate {
-    let place: Place
+    let place: Key
     let subnet: Subnet
     /// The interface that the configuration names, which is another one with a virtual MAC address.
     let link: Int32
@@ -24,7 +24,7 @@ struct AddressPrefixes {
   /// Where each node address was seen last, since a DHCP client may have taken it away for a moment.
   private var homes: [IPAddress: Int32] = [:]
   /// Only those that are shorter than the address.
-  private var lengths: [Place: Int] = [:]
+  private var lengths: [Key: Int] = [:]
   /// Whether a further VIP of a subnet gets its prefix. It spares the groups of one takeover a look at the table each.
   private var vacancies: [Subnet: Bool] = [:]
   /// Whether a review is due, or has failed.
@@ -47,19 +47,19 @@ struct AddressPrefixes {
 
   func candidate(_ address: VirtualAddress, on interface: Int32, parent: Int32?) -> Candidate? {
     guard allowed.contains(address), let subnet = Subnet(of: address, on: interface) else { return nil }
-    let place = Place(address: address.address, interface: interface)
+    let place = Key(address: address.address, interface: interface)
     return Candidate(place: place, subnet: subnet, link: parent ?? interface)
   }
 
   /// A VIP as the kernel has it, or is to get it.
   func entry(_ address: IPAddress, on interface: Int32) -> AddressEntry {
-    let place = Place(address: address, interface: interface)
+    let place = Key(address: address, interface: interface)
     return AddressEntry(place: place, prefixLength: lengths[place] ?? address.width)
   }
 
   /// Decides on VIPs that are about to be added.
   mutating func choose(for candidates: [Candidate], over socket: inout NetlinkSocket) {
-    var leftovers: [Place: [InstalledAddress]] = [:]
+    var leftovers: [Key: [InstalledAddress]] = [:]
     if candidates.contains(where: { vacancies[$0.subnet] == nil }) {
       guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
       survey(candidates, among: installed)
@@ -82,7 +82,7 @@ struct AddressPrefixes {
 
   /// Takes note of a VIP that is gone, or was not added.
   mutating func forget(_ address: IPAddress, on interface: Int32) {
-    lengths[Place(address: address, interface: interface)] = nil
+    lengths[Key(address: address, interface: interface)] = nil
     vacancies = [:]
   }
 
@@ -96,10 +96,10 @@ struct AddressPrefixes {
     let ordered: [Candidate] =
       held.filter { lengths[$0.place] != nil }
       + held.filter { lengths[$0.place] == nil }.sorted { $0.place.address < $1.place.address }
-    var wanted: [Place: Int] = [:]
+    var wanted: [Key: Int] = [:]
     for candidate in ordered where claim(candidate.subnet) { wanted[candidate.place] = candidate.subnet.prefixLength }
-    let ours: [Place: [InstalledAddress]] = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
-    for place in Set<Place>(lengths.keys).union(held.map(\.place)) {
+    let ours: [Key: [InstalledAddress]] = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
+    for place in Set<Key>(lengths.keys).union(held.map(\.place)) {
       let present: [InstalledAddress] = ours[place] ?? []
       // An IPv6 prefix harms no other address, and could not be taken away without a gap.
       let kept: Int? = place.address.family == .v6 ? present.first?.prefixLength : nil
@@ -145,7 +145,7 @@ struct AddressPrefixes {
   private mutating func survey(_ candidates: [Candidate], among installed: [InstalledAddress]) {
     let own: [InstalledAddress] = installed.filter { !$0.isOurs }
     for address in own where nodeAddresses.contains(address.address) { homes[address.address] = address.interfaceIndex }
-    let places = Set<Place>(candidates.map(\.place))
+    let places = Set<Key>(candidates.map(\.place))
     // Those of groups that came earlier, and of another cluster on this host.
     let primaries: [InstalledAddress] = installed.filter {
       $0.isOurs && $0.entry.isShared && !$0.flags.contains(.secondary) && !places.contains($0.place)

@@ -133,7 +133,7 @@ struct HostAddresses: ~Copyable, Sendable {
     let ours = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
     for number in taken {
       guard let index = try? places.index(of: addresses[number]) else { continue }
-      let place = AddressEntry.Place(address: addresses[number].address, interface: index)
+      let place = AddressEntry.Key(address: addresses[number].address, interface: index)
       guard let entry = ours[place]?.first?.entry else {
         outcomes[number] = Errno(code: EEXIST, detail: "the address is already configured outside Baton")
         continue

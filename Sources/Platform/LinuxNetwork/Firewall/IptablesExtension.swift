@@ -84,7 +84,7 @@ struct IptablesExtension {
   /// `xt_addrtype_info_v1`, of which only `--dst-type` is evaluated. A local address counts as unicast only with IPv6.
   private func addressType(_ packet: TrialPacket) -> Bool? {
     let (unicast, local, invertsDestination): (UInt16, UInt16, UInt32) = (2, 4, 2)
-    guard packet.route == .arriving, number(at: 0) == 0, let types = number(at: 2), types & unicast == 0,
+    guard packet.direction == .arriving, number(at: 0) == 0, let types = number(at: 2), types & unicast == 0,
       let flags = data.read(UInt32.self, at: 4), flags & ~invertsDestination == 0
     else { return nil }
     return (types & local != 0) != (flags != 0)

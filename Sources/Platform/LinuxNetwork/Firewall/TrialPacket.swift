@@ -9,7 +9,7 @@ import System
 
 /// A packet as the packet filter would see it.
 package struct TrialPacket: Sendable {
-  package enum Route: Sendable { case arriving, leaving, forwarded }
+  package enum Direction: Sendable { case arriving, leaving, forwarded }
 
   /// The raw values are the bits that both nftables and iptables use.
   package enum ConnectionState: UInt32, Sendable {
@@ -25,7 +25,7 @@ package struct TrialPacket: Sendable {
     case otherThan([[UInt8]])
   }
 
-  package let route: Route
+  package let direction: Direction
   let family: IPAddress.Family
   let transport: ServiceTraffic.Transport
   /// Nil for the address of any client.
@@ -47,9 +47,16 @@ package struct TrialPacket: Sendable {
   private static let ack: UInt8 = 0x10
 
   /// A heartbeat may count as a reply, since both hosts send all the time between the same ports.
-  package static func heartbeat(from source: IPAddress, to destination: IPAddress, port: UInt16, _ route: Route) -> Self
+  package static func heartbeat(from source: IPAddress, to destination: IPAddress, port: UInt16, _ direction: Direction)
+    -> Self
   {
-    var packet = Self(route: route, family: source.family, transport: .udp, sourcePort: port, destinationPort: port)
+    var packet = Self(
+      direction: direction,
+      family: source.family,
+      transport: .udp,
+      sourcePort: port,
+      destinationPort: port
+    )
     (packet.source, packet.destination) = (source, destination)
     return packet
   }
@@ -63,7 +70,7 @@ package struct TrialPacket: Sendable {
     nodes: [IPAddress]
   ) -> Self {
     var packet = Self(
-      route: .arriving,
+      direction: .arriving,
       family: address.family,
       transport: transport,
       sourcePort: ephemeralPort,
@@ -83,7 +90,7 @@ package struct TrialPacket: Sendable {
     state: ConnectionState
   ) -> Self {
     var packet = Self(
-      route: .forwarded,
+      direction: .forwarded,
       family: server.family,
       transport: transport,
       sourcePort: port,
@@ -97,7 +104,7 @@ package struct TrialPacket: Sendable {
   /// The hooks that it passes, in order.
   var hooks: [UInt32] {
     let hooks: [nf_inet_hooks] =
-      switch route {
+      switch direction {
       case .arriving: [NF_INET_PRE_ROUTING, NF_INET_LOCAL_IN]
       case .leaving: [NF_INET_LOCAL_OUT, NF_INET_POST_ROUTING]
       case .forwarded: [NF_INET_PRE_ROUTING, NF_INET_FORWARD]
@@ -106,7 +113,7 @@ package struct TrialPacket: Sendable {
   }
 
   /// `PACKET_HOST`, since it is sent to this host's MAC address; nil for a packet that leaves.
-  var linkType: UInt8? { route == .leaving ? nil : 0 }
+  var linkType: UInt8? { direction == .leaving ? nil : 0 }
 
   /// `NFPROTO_…`
   var protocolFamily: UInt8 { UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6) }

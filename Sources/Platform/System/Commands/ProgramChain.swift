@@ -28,7 +28,7 @@ struct ProgramChain {
   private mutating func execute(_ words: [String], for caller: String?, isLaunched: Bool = false) {
     let path: String = words.first ?? ""
     guard files.count < Self.mostFiles else { return note("\(path) is its own interpreter") }
-    guard let file: PathWalk.Place = reach(path, for: caller) else { return }
+    guard let file: PathWalk.Entry = reach(path, for: caller) else { return }
     require(S_IXOTH, to: "run", file)
     if geteuid() == 0, access(path, X_OK) != 0 { note("\(path) may not be run; is its file system mounted noexec?") }
     switch Shebang(of: path) {
@@ -68,7 +68,7 @@ struct ProgramChain {
     return paths.first { access($0, X_OK) == 0 } ?? paths.first { access($0, F_OK) == 0 }
   }
 
-  private mutating func reach(_ path: String, for caller: String?) -> PathWalk.Place? {
+  private mutating func reach(_ path: String, for caller: String?) -> PathWalk.Entry? {
     do throws(SystemError) {
       let walk = try PathWalk(to: path)
       files.append(walk)
@@ -83,7 +83,7 @@ struct ProgramChain {
   }
 
   /// - Parameter right: The permission's bit for others.
-  private mutating func require(_ right: mode_t, to deed: String, _ place: PathWalk.Place) {
+  private mutating func require(_ right: mode_t, to deed: String, _ place: PathWalk.Entry) {
     if deed == "run", !place.isRegularFile { note("\(place.path) is not an executable file") }
     guard !place.grants(right, to: identity.user.id, in: identity.groups) else { return }
     // An ACL may grant whatever its mask allows, which takes the place of the group's bits (acl(5)).

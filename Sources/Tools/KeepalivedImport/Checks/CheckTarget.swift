@@ -13,7 +13,7 @@ enum CheckTarget {
   case shared(IPAddress, role: String)
 
   /// - Parameter hosts: The hosts of the group.
-  init(ofScript name: String, hosts: [Host], virtualAddresses: [IPAddress]) {
+  init(ofScript name: String, hosts: [ImportedHost], virtualAddresses: [IPAddress]) {
     let scripts: [String] = Self.scripts(name, on: hosts)
     let named: [[IPAddress]] = scripts.map(Self.addresses)
     if Set(named).count > 1 {
@@ -22,14 +22,14 @@ enum CheckTarget {
     }
     let targets: [CheckTarget] = (named.first ?? []).compactMap { address in
       if virtualAddresses.contains(address) { return .shared(address, role: "the group's own VIP") }
-      let owner: Host? = hosts.first { $0.addresses.contains(address) || $0.bind == address }
+      let owner: ImportedHost? = hosts.first { $0.addresses.contains(address) || $0.bind == address }
       return owner.map { .shared(address, role: "the address of \($0.name)") }
     }
     self = targets.first ?? .unremarkable
   }
 
   /// A host that does not define the script gets the first definition, with the two hosts' addresses exchanged.
-  private static func scripts(_ name: String, on hosts: [Host]) -> [String] {
+  private static func scripts(_ name: String, on hosts: [ImportedHost]) -> [String] {
     let defined: [String?] = hosts.map { $0.file?.checksByName[name]?.first { $0.kind == .script }?.subject }
     guard let first = defined.firstIndex(where: { $0 != nil }), let model = defined[first] else { return [] }
     return zip(hosts, defined).map { host, script in
@@ -42,7 +42,7 @@ enum CheckTarget {
   }
 
   /// A probe is not told its node's name, so the host is recognised by its address.
-  private static func choice(among scripts: [String], on hosts: [Host]) -> [String] {
+  private static func choice(among scripts: [String], on hosts: [ImportedHost]) -> [String] {
     let cases: [String] = zip(hosts, scripts).compactMap { host, script in
       guard let address = host.bind ?? host.addresses.first else { return nil }
       let family: String = address.family == .v4 ? "inet" : "inet6"

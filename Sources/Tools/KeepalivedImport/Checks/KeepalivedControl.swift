@@ -45,7 +45,7 @@ enum KeepalivedControl {
 
   private struct Use {
     let command: [String]
-    let place: Place
+    let place: FileLine
     var isCheck: Bool = false
     /// Whether scripts in this place stop keepalived often enough to mention one that could not be read.
     var isSuspect: Bool = false

@@ -20,7 +20,7 @@ enum Program {
   static let adviceOnShell: String = "keepalived passed `|`, `>` and `$` on as arguments; run the check once by hand"
 
   /// Without `enable_script_security`, keepalived runs anybody's file as root.
-  static func complaints(about command: [String], user: String, at place: Place) -> [Finding] {
+  static func complaints(about command: [String], user: String, at place: FileLine) -> [Finding] {
     guard user == "root", let path = command.first, usersFolders.contains(where: { path.hasPrefix($0) }) else {
       return []
     }

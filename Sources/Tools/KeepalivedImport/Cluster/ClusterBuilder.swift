@@ -4,7 +4,7 @@ import Base
 
 /// Puts the cluster together, and collects what is to be said about it.
 struct ClusterBuilder {
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   private(set) var cluster: ClusterFile
   var findings: [Finding] = []
   private(set) var takeovers: [Takeover] = []
@@ -12,7 +12,7 @@ struct ClusterBuilder {
   /// file.
   private var interfaceNames: [Int: [String: String]] = [:]
 
-  init(hosts: [Host], _ options: ImportOptions) {
+  init(hosts: [ImportedHost], _ options: ImportOptions) {
     self.hosts = hosts
     cluster = ClusterFile(name: options.name)
     let files = hosts.compactMap(\.file)

@@ -4,14 +4,14 @@ import Base
 
 struct GroupBuilder {
   let bundle: Bundle
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   var result: ClusterFile.Group
   /// What each host calls the group's interfaces.
   var interfaces: [Int: [String: String]] = [:]
   var findings: [Finding] = []
   private(set) var takeovers: [Takeover] = []
 
-  init(bundle: Bundle, hosts: [Host]) {
+  init(bundle: Bundle, hosts: [ImportedHost]) {
     (self.bundle, self.hosts) = (bundle, hosts)
     result = ClusterFile.Group(name: bundle.name, interface: "")
   }

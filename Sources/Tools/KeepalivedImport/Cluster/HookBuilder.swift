@@ -4,7 +4,7 @@ import Base
 
 struct HookBuilder {
   let bundle: Bundle
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   let priorities: [ClusterFile.Priority]
   /// The program that adds keepalived's four arguments to a command.
   let shim: String
@@ -14,7 +14,7 @@ struct HookBuilder {
   /// The start of the line that tells a stop from a fault. A probe may report that its service is shutting down, too.
   private static let atStop: String = "case $BATON_REASON in *'the agent is shutting down')"
 
-  init(bundle: Bundle, hosts: [Host], priorities: [ClusterFile.Priority], shim: String) {
+  init(bundle: Bundle, hosts: [ImportedHost], priorities: [ClusterFile.Priority], shim: String) {
     (self.bundle, self.hosts, self.priorities, self.shim) = (bundle, hosts, priorities, shim)
   }
 

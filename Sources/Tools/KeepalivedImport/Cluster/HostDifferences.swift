@@ -5,7 +5,7 @@ import Base
 
 /// Names the settings in which the files differ.
 enum HostDifferences {
-  static func inCluster(_ hosts: [Host], keepsVRRP: Bool) -> [Finding] {
+  static func inCluster(_ hosts: [ImportedHost], keepsVRRP: Bool) -> [Finding] {
     let files: [HostFile] = hosts.compactMap(\.file)
     let instances: [Instance] = files.flatMap(\.instances)
     let settings: [Compared] = [
@@ -32,7 +32,7 @@ enum HostDifferences {
     }
   }
 
-  static func inGroup(_ bundle: Bundle, hosts: [Host]) -> [Finding] {
+  static func inGroup(_ bundle: Bundle, hosts: [ImportedHost]) -> [Finding] {
     let announcements: [[Announcement]] = bundle.members.map { host -> [Announcement] in
       let defaults: Announcement = hosts[host].file?.announcement ?? Announcement()
       return bundle.instances(on: host).map { $0.announcement.completed(by: defaults) }

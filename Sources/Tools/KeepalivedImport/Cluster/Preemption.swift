@@ -5,12 +5,12 @@ import Base
 /// Decides `preempt` and `preempt-delay`.
 struct Preemption {
   let bundle: Bundle
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   /// Whether checks change priorities, so that any host may become the better one.
   let isWeighted: Bool
   private(set) var findings: [Finding] = []
 
-  init(bundle: Bundle, hosts: [Host], isWeighted: Bool) {
+  init(bundle: Bundle, hosts: [ImportedHost], isWeighted: Bool) {
     (self.bundle, self.hosts, self.isWeighted) = (bundle, hosts, isWeighted)
   }
 
@@ -86,7 +86,7 @@ struct Preemption {
   }
 
   private mutating func note(_ word: String, _ text: String, _ advice: String) {
-    let place: Place? = bundle.instances.first?.place
+    let place: FileLine? = bundle.instances.first?.place
     findings.append(Finding(.warning, at: place, word: word, "\(quoted(bundle.name)) \(text)", advice: advice))
   }
 }

@@ -4,7 +4,7 @@ import Base
 
 struct ProbeBuilder {
   let bundle: Bundle
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   private(set) var result: [ClusterFile.Probe] = []
   private(set) var findings: [Finding] = []
   /// What checks that pass add to the priority of each host.
@@ -26,7 +26,7 @@ struct ProbeBuilder {
     var hosts: [Int]
   }
 
-  init(bundle: Bundle, hosts: [Host], addresses: [ClusterFile.Address], mainInterface: String) {
+  init(bundle: Bundle, hosts: [ImportedHost], addresses: [ClusterFile.Address], mainInterface: String) {
     (self.bundle, self.hosts) = (bundle, hosts)
     virtualAddresses = addresses.map(\.address)
     watched = Set(addresses.filter(\.isTracked).map { $0.interface ?? mainInterface })
@@ -96,7 +96,7 @@ struct ProbeBuilder {
 
   private func target(of tracker: Tracker) -> CheckTarget {
     guard tracker.kind == .script else { return .unremarkable }
-    let members: [Host] = bundle.members.map { hosts[$0] } + hosts.filter { $0.file == nil }
+    let members: [ImportedHost] = bundle.members.map { hosts[$0] } + hosts.filter { $0.file == nil }
     return CheckTarget(ofScript: tracker.name, hosts: members, virtualAddresses: virtualAddresses)
   }
 

@@ -5,7 +5,7 @@ import Base
 
 struct Ranking {
   let bundle: Bundle
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   /// What checks that pass add on each host.
   let raised: [Int: Int]
   /// The least that a failing check takes; nil without weights.
@@ -18,7 +18,7 @@ struct Ranking {
   /// Above all that checks can add.
   private static let owner = Int.max
 
-  init(bundle: Bundle, hosts: [Host], raised: [Int: Int], leastWeight: Int?) {
+  init(bundle: Bundle, hosts: [ImportedHost], raised: [Int: Int], leastWeight: Int?) {
     (self.bundle, self.hosts, self.raised, self.leastWeight) = (bundle, hosts, raised, leastWeight)
   }
 
@@ -69,7 +69,7 @@ struct Ranking {
 
   /// A host that is `MASTER` in its own file is preferred, and the others come after it. The step is small enough for a
   /// failing check to matter.
-  private mutating func guess(_ host: Host) {
+  private mutating func guess(_ host: ImportedHost) {
     guard let instance = bundle.instances.first, let known = result.first?.value else { return }
     let step = min(10, max(1, (leastWeight ?? 20) / 2))
     let base = min(known, 254)

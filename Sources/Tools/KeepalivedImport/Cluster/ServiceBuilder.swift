@@ -4,7 +4,7 @@ import Base
 
 /// Puts services into groups that are complete otherwise.
 struct ServiceBuilder {
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   private(set) var groups: [ClusterFile.Group]
   private(set) var findings: [Finding] = []
   /// What was built, and on which host it was found first.
@@ -19,7 +19,7 @@ struct ServiceBuilder {
     let traffic: [ServiceTraffic]
   }
 
-  init(hosts: [Host], groups: [ClusterFile.Group]) {
+  init(hosts: [ImportedHost], groups: [ClusterFile.Group]) {
     (self.hosts, self.groups) = (hosts, groups)
     for (index, group) in groups.enumerated() {
       for address in group.addresses { homes[address.address, default: []].append(index) }

@@ -12,14 +12,14 @@ struct ServiceText {
   let server: VirtualServer
   let traffic: Traffic
   let group: ClusterFile.Group
-  let hosts: [Host]
+  let hosts: [ImportedHost]
   /// The servers that Baton can have.
   private(set) var members: [VirtualServer.Member] = []
   /// All but what the service is for.
   private(set) var settings: [Setting] = []
   private(set) var findings: [Finding] = []
 
-  init(server: VirtualServer, traffic: Traffic, group: ClusterFile.Group, hosts: [Host]) {
+  init(server: VirtualServer, traffic: Traffic, group: ClusterFile.Group, hosts: [ImportedHost]) {
     (self.server, self.traffic, self.group, self.hosts) = (server, traffic, group, hosts)
   }
 
@@ -48,7 +48,8 @@ struct ServiceText {
     if let value { settings.append(Setting(key, value)) }
   }
 
-  private mutating func note(_ kind: Finding.Kind, _ place: Place, _ word: String, _ text: String, _ advice: String) {
+  private mutating func note(_ kind: Finding.Kind, _ place: FileLine, _ word: String, _ text: String, _ advice: String)
+  {
     findings.append(Finding(kind, at: place, word: word, text, advice: advice))
   }
 

@@ -20,7 +20,9 @@ extension Takeover {
   /// One takeover for each host that can be a virtual router's master while all hosts are healthy.
   ///
   /// - Parameter raised: The weights that passing checks add on each host, which shorten its skew time.
-  static func all(of router: VirtualRouter, in group: ClusterFile.Group, hosts: [Host], raised: [Int: Int]) -> [Self] {
+  static func all(of router: VirtualRouter, in group: ClusterFile.Group, hosts: [ImportedHost], raised: [Int: Int])
+    -> [Self]
+  {
     var peers: [(advertising: Advertising, priority: Int)] = router.members.sorted { $0.key < $1.key }.map {
       let advertising = Advertising(instance: $1, defaults: hosts[$0].file?.packets ?? PacketWords())
       return (advertising, $1.isOwner ? 255 : min($1.priority + raised[$0, default: 0], 254))

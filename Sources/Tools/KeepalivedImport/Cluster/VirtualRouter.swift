@@ -20,7 +20,7 @@ struct VirtualRouter {
     return shares ? 4 + (hasSameNumber ? 1 : 0) : hasSameNumber && hasSameName ? 2 : 0
   }
 
-  static func all(on hosts: [Host]) -> [VirtualRouter] {
+  static func all(on hosts: [ImportedHost]) -> [VirtualRouter] {
     var routers: [VirtualRouter] = []
     // Only these can be alike, and looking at all others would take quadratic time.
     var byAddress: [IPAddress: [Int]] = [:]
@@ -68,7 +68,7 @@ struct Bundle {
   }
 
   /// - Parameter isApart: Whether each router stays by itself, as VRRP moves it. Only a sync group of one counts then.
-  static func all(on hosts: [Host], isApart: Bool) -> [Bundle] {
+  static func all(on hosts: [ImportedHost], isApart: Bool) -> [Bundle] {
     let routers: [VirtualRouter] = VirtualRouter.all(on: hosts)
     // Nil for one that has joined another, whose number `homes` has.
     var bundles: [Bundle?] = routers.map { Bundle(routers: [$0]) }

@@ -37,7 +37,7 @@ enum Adjustments {
 
   private static func adjust(_ instance: inout Instance, defaults: PacketWords) -> [Finding] {
     var findings: [Finding] = []
-    let (name, place): (String, Place) = (quoted(instance.name), instance.place)
+    let (name, place): (String, FileLine) = (quoted(instance.name), instance.place)
     func note(_ word: String, _ text: String, _ advice: String) {
       findings.append(Finding(.warning, at: place, word: word, "\(name) \(text)", advice: advice))
     }

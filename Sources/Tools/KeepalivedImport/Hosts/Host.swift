@@ -12,7 +12,7 @@ package struct GivenNode: Hashable, Sendable {
   }
 }
 
-struct Host {
+struct ImportedHost {
   /// Empty while unknown.
   var name: String
   /// One for each path, in the same order on all hosts.
@@ -25,7 +25,7 @@ struct Host {
 
 /// Puts the hosts together from their files and from what the user says.
 struct HostList {
-  private(set) var hosts: [Host] = []
+  private(set) var hosts: [ImportedHost] = []
   private(set) var findings: [Finding] = []
   private let files: [HostFile]
 
@@ -34,13 +34,13 @@ struct HostList {
     let others = findAddresses(given)
     findNames()
     checkPeers(with: others)
-    hosts += others.map { Host(name: $0.name, addresses: [$0.address]) }
+    hosts += others.map { ImportedHost(name: $0.name, addresses: [$0.address]) }
     alignPaths()
     translateAddresses()
     checkCompleteness()
   }
 
-  private mutating func mistake(_ place: Place?, _ text: String, _ advice: String) {
+  private mutating func mistake(_ place: FileLine?, _ text: String, _ advice: String) {
     findings.append(Finding(.mistake, at: place, text, advice: advice))
   }
 
@@ -67,7 +67,7 @@ struct HostList {
     hosts = files.indices.map { index in
       let match = matches[index]
       let addresses = match.map { own[index].contains($0.address) ? own[index] : [$0.address] } ?? own[index]
-      return Host(name: match?.name ?? "", addresses: addresses, file: files[index])
+      return ImportedHost(name: match?.name ?? "", addresses: addresses, file: files[index])
     }
     return rest
   }

@@ -47,7 +47,7 @@ struct Announcement: Hashable {
 /// `vrrp_instance`
 struct Instance {
   let name: String
-  let place: Place
+  let place: FileLine
   var startsAsMaster = false
   var interface: String?
   var routerNumber: Int?
@@ -92,7 +92,7 @@ struct Instance {
     var isTracked = true
     /// Whether keepalived names it in its advertisements.
     var isAdvertised: Bool = true
-    let place: Place
+    let place: FileLine
   }
 
   /// The owner of an address outranks everybody and is never lowered.
@@ -105,7 +105,7 @@ struct Instance {
 /// `vrrp_sync_group`
 struct SyncGroup {
   let name: String
-  let place: Place
+  let place: FileLine
   var members: [String] = []
   var usesWeights = false
   var trackers: [Tracker] = []
@@ -120,7 +120,7 @@ struct Check: Hashable {
 
   let kind: Kind
   let name: String
-  let place: Place
+  let place: FileLine
   /// The command, the process's name or the path.
   var subject = ""
   var interval: Duration?
@@ -145,7 +145,7 @@ struct Tracker: Hashable {
   /// Nil when that of the check holds.
   var weight: Int?
   var isReversed = false
-  let place: Place
+  let place: FileLine
 }
 
 /// The programs that run at changes.

@@ -148,7 +148,7 @@ extension Instance.Address {
   }
 
   /// `192.0.2.10`, `192.0.2.10/24` or `192.0.2.10/255.255.255.0`
-  init?(_ text: String, _ place: Place) {
+  init?(_ text: String, _ place: FileLine) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     guard let address = IPAddress(parts[0]) else { return nil }
     var prefixLength: Int?

@@ -35,14 +35,14 @@ struct LooseEnds {
     }
   }
 
-  private mutating func noteRepeated(_ lines: [(key: String, name: String, place: Place)]) {
+  private mutating func noteRepeated(_ lines: [(key: String, name: String, place: FileLine)]) {
     var seen: Set<String> = []
     for line in lines where !seen.insert(line.key).inserted {
       warn(line.place, nil, "\(quoted(line.name)) is listed twice, and the first line counts", "remove one of the two")
     }
   }
 
-  private mutating func warn(_ place: Place, _ word: String?, _ text: String, _ advice: String) {
+  private mutating func warn(_ place: FileLine, _ word: String?, _ text: String, _ advice: String) {
     findings.append(Finding(.warning, at: place, word: word, text, advice: advice))
   }
 }

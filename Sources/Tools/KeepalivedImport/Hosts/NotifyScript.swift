@@ -7,7 +7,7 @@ struct NotifyScript: Hashable {
   let command: [String]
   /// Nil when the file's default holds.
   let user: String?
-  let place: Place
+  let place: FileLine
   /// Whether the line has shell syntax and names no shell.
   private let lacksShell: Bool
 

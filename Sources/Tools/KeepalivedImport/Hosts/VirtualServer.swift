@@ -4,7 +4,7 @@ import Base
 
 /// `virtual_server`
 struct VirtualServer {
-  let place: Place
+  let place: FileLine
   /// The words that follow `virtual_server`.
   let subject: String
   var traffic: [BalancedTraffic] = []
@@ -29,7 +29,7 @@ struct VirtualServer {
 
   /// `real_server`, or `sorry_server`
   struct Member {
-    let place: Place
+    let place: FileLine
     let address: IPAddress
     /// Nil for that of the virtual server.
     var port: Int?
@@ -59,7 +59,7 @@ struct BalancedTraffic {
   let kind: Kind
   /// Nil for all ports.
   var port: Int?
-  let place: Place
+  let place: FileLine
 }
 
 /// Check timing. Unset values are inherited from the enclosing block.
@@ -97,7 +97,7 @@ struct ServerCheck {
   }
 
   let kind: Kind
-  let place: Place
+  let place: FileLine
   /// `connect_ip`; nil for that of the server.
   var address: IPAddress?
   /// `connect_port`; nil for that of the server.

@@ -16,7 +16,7 @@ package struct ImportReport {
   /// One thing to say, with all that it is about.
   private struct Entry {
     var words: [String] = []
-    var places: [Place] = []
+    var places: [FileLine] = []
     let text: String
     let advice: String?
   }

@@ -20,7 +20,7 @@ struct IncludeSearch {
 
   private static let usualDirectory: String = "/etc/keepalived"
 
-  func files(for include: Include, at place: Place, in directory: String) -> Result {
+  func files(for include: Include, at place: FileLine, in directory: String) -> Result {
     let pattern: String = include.pattern
     guard pattern.hasPrefix("/") else {
       let files: [SourceFile] = find(pattern, directory)
@@ -67,7 +67,7 @@ struct IncludeSearch {
   }
 
   /// keepalived runs without a match for a pattern, as with an empty `conf.d`.
-  private func missing(_ include: Include, _ place: Place, expected: String) -> Result {
+  private func missing(_ include: Include, _ place: FileLine, expected: String) -> Result {
     let name: String = quoted(include.pattern)
     guard include.hasWildcard, !include.needsMatch else {
       let text: String = "\(name) is included, and there is no such file"

@@ -14,9 +14,9 @@ struct LineReader {
   /// Whether reading has stopped, so that the lines are incomplete. The last finding says why.
   private(set) var hasStopped: Bool = false
   /// The hosts that lines are meant for, in the order in which they appear.
-  private(set) var identities: [(name: String, place: Place)] = []
+  private(set) var identities: [(name: String, place: FileLine)] = []
   /// The files that an absolute path has led to, with the line that includes each.
-  private(set) var absoluteIncludes: [String: Place] = [:]
+  private(set) var absoluteIncludes: [String: FileLine] = [:]
   private(set) var variables = Variables()
   /// The files that are being read, the outermost first.
   private var openFiles: [SourceFile] = []
@@ -40,14 +40,14 @@ struct LineReader {
       variables.values["_PWD"] = outer
       openFiles.removeLast()
     }
-    let top = Place(file: file.path, line: 1)
+    let top = FileLine(file: file.path, line: 1)
     if file.text.hasPrefix("{\\rtf") { return stop(top, "this file was saved as rich text", "save it as plain text") }
     guard spend(file.text.utf8.count, top) else { return }
     var named: Set<Unicode.Scalar> = []
     var number: Int = 0
     for line in file.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
       number += 1
-      let place = Place(file: file.path, line: number)
+      let place = FileLine(file: file.path, line: number)
       let text: String = plain(Comment.removed(from: line), place, &named)
       if hasStopped { return }
       if variables.continueDefinition(with: text) || text.isEmpty { continue }
@@ -59,7 +59,7 @@ struct LineReader {
   /// A line of a file, after what is wrong with its characters has been said.
   ///
   /// - Parameter named: The look-alikes that were reported for this file. A pasted text has them in every line.
-  private mutating func plain(_ line: Comment.Rest, _ place: Place, _ named: inout Set<Unicode.Scalar>) -> String {
+  private mutating func plain(_ line: Comment.Rest, _ place: FileLine, _ named: inout Set<Unicode.Scalar>) -> String {
     var line: Comment.Rest = line
     guard !hasStopped, !line.text.isEmpty, fits(line.text, place) else { return "" }
     if line.text.utf8.contains(0) {
@@ -83,12 +83,12 @@ struct LineReader {
     return line.text
   }
 
-  private mutating func mistake(_ place: Place, _ text: String, _ advice: String?) {
+  private mutating func mistake(_ place: FileLine, _ text: String, _ advice: String?) {
     findings.append(Finding(.mistake, at: place, text, advice: advice))
   }
 
   /// Takes one line without its comment, and all that it stands for.
-  private mutating func take(_ text: String, _ place: Place, from file: SourceFile) {
+  private mutating func take(_ text: String, _ place: FileLine, from file: SourceFile) {
     guard !hasStopped, !text.isEmpty, fits(text, place) else { return }
     guard depth < limits.depth else {
       let text: String = "includes, variables and sequences nest deeper than the limit of \(limits.depth) here"
@@ -112,7 +112,7 @@ struct LineReader {
   }
 
   /// What follows `@lb1` or `@^lb1`, if it is meant for this host.
-  private mutating func meant(_ text: String, _ place: Place) -> String? {
+  private mutating func meant(_ text: String, _ place: FileLine) -> String? {
     let isReversed: Bool = text.hasPrefix("@^")
     let rest: Substring = text.dropFirst(isReversed ? 2 : 1)
     let name = String(rest.prefix { !$0.isWhitespace })
@@ -125,19 +125,19 @@ struct LineReader {
 
   // MARK: Limits
 
-  private mutating func stop(_ place: Place, _ text: String, _ advice: String) {
+  private mutating func stop(_ place: FileLine, _ text: String, _ advice: String) {
     if !hasStopped { mistake(place, text, advice) }
     hasStopped = true
   }
 
-  private mutating func fits(_ line: String, _ place: Place) -> Bool {
+  private mutating func fits(_ line: String, _ place: FileLine) -> Bool {
     guard line.utf8.count > limits.lineBytes else { return true }
     let text: String = "this line is longer than the limit of \(limits.lineBytes) bytes, or expands to more"
     stop(place, text, "split it, or look for a variable that refers to itself")
     return false
   }
 
-  private mutating func spend(_ count: Int, _ place: Place) -> Bool {
+  private mutating func spend(_ count: Int, _ place: FileLine) -> Bool {
     bytes += count
     guard bytes > limits.bytes else { return true }
     let text: String = "with includes, variables and sequences the text exceeds the limit of \(limits.bytes >> 10) KiB"
@@ -147,7 +147,7 @@ struct LineReader {
 
   /// - Parameter ahead: How many lines are certain to come of these, so that nested sequences are refused before they
   ///   run.
-  private mutating func generate(_ count: Int, ahead: Int = 0, _ place: Place) -> Bool {
+  private mutating func generate(_ count: Int, ahead: Int = 0, _ place: FileLine) -> Bool {
     generatedLines += count
     guard max(generatedLines, ahead) > limits.generatedLines else { return true }
     let text: String = "variables and sequences generate more lines than the limit of \(limits.generatedLines)"
@@ -158,7 +158,7 @@ struct LineReader {
   // MARK: Variables, sequences and other files
 
   /// The lines in place of one that has variables; nil when it has none that is known.
-  private mutating func expand(_ text: String, _ place: Place) -> [String]? {
+  private mutating func expand(_ text: String, _ place: FileLine) -> [String]? {
     guard let expansion = variables.expand(text, limit: limits.bytes - bytes) else { return nil }
     for name in expansion.unknown.uniqued() {
       let advice: String = "define it, or import the file that comes out when something else fills it in"
@@ -168,7 +168,7 @@ struct LineReader {
     return spend(size, place) && generate(expansion.lines.count - 1, place) ? expansion.lines : []
   }
 
-  private mutating func repeatLine(_ text: String, _ place: Place, from file: SourceFile) {
+  private mutating func repeatLine(_ text: String, _ place: FileLine, from file: SourceFile) {
     // The numbers may be variables themselves.
     let end: String.Index = text.firstIndex(of: ")") ?? text.startIndex
     let head: String = expand(String(text[..<end]), place)?.first ?? String(text[..<end])
@@ -188,7 +188,7 @@ struct LineReader {
     }
   }
 
-  private mutating func follow(_ include: Include, _ place: Place, from file: SourceFile) {
+  private mutating func follow(_ include: Include, _ place: FileLine, from file: SourceFile) {
     guard include.alternatives(upTo: limits.alternatives + 1) <= limits.alternatives else {
       return stop(place, "the pattern has more alternatives than the limit of \(limits.alternatives)", "use `*`")
     }

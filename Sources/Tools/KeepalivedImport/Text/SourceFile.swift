@@ -50,7 +50,7 @@ package struct SourceFile: Hashable, Sendable {
 }
 
 /// Where something stands, for a message: `lb1/keepalived.conf:12`.
-package struct Place: Hashable, Sendable, CustomStringConvertible {
+package struct FileLine: Hashable, Sendable, CustomStringConvertible {
   package let file: String
   /// Counted from 1.
   package let line: Int
@@ -65,7 +65,7 @@ package struct Place: Hashable, Sendable, CustomStringConvertible {
 /// One line after comments, variables and conditions are gone.
 struct SourceLine: Hashable {
   let text: String
-  let place: Place
+  let place: FileLine
 }
 
 /// Finds the files that an `include` names.

@@ -5,7 +5,7 @@ import Base
 /// A line of the file, with its block if it has one.
 struct Statement: Hashable {
   let words: [String]
-  let place: Place
+  let place: FileLine
   /// Nil when there are no braces.
   var block: [Statement]?
 
@@ -38,7 +38,7 @@ struct StatementParser {
     return (parser.open.first ?? [], parser.findings)
   }
 
-  private mutating func take(_ piece: String, _ place: Place) {
+  private mutating func take(_ piece: String, _ place: FileLine) {
     switch piece {
     case "{": begin(place)
     case "}":
@@ -57,7 +57,7 @@ struct StatementParser {
     }
   }
 
-  private mutating func begin(_ place: Place) {
+  private mutating func begin(_ place: FileLine) {
     if open[open.count - 1].isEmpty || open[open.count - 1].last?.block != nil {
       mistake(place, "this `{` follows no word", "write what the block is for before it")
       open[open.count - 1].append(Statement(words: ["{"], place: place))
@@ -76,7 +76,7 @@ struct StatementParser {
     findings.append(Finding(missing, at: statement.place, text, advice: "add it"))
   }
 
-  private mutating func mistake(_ place: Place, _ text: String, _ advice: String) {
+  private mutating func mistake(_ place: FileLine, _ text: String, _ advice: String) {
     findings.append(Finding(.mistake, at: place, text, advice: advice))
   }
 

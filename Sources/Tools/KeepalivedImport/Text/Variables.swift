@@ -4,7 +4,7 @@
 struct Variables {
   var values: [String: String] = ["_HASH": "#", "_BANG": "!"]
   /// Where the file defines each.
-  private(set) var places: [String: Place] = [:]
+  private(set) var places: [String: FileLine] = [:]
   private(set) var used: Set<String> = []
   /// A definition that goes on in the next line.
   private var unfinished: (name: String, lines: [String])?
@@ -16,7 +16,7 @@ struct Variables {
     var unknown: [String] = []
   }
 
-  mutating func define(_ definition: Definition, at place: Place) {
+  mutating func define(_ definition: Definition, at place: FileLine) {
     places[definition.name] = place
     if definition.goesOn {
       unfinished = (definition.name, definition.value.isEmpty ? [] : [definition.value])

@@ -44,7 +44,7 @@ extension HostCheck {
           continue
         }
         let message: String =
-          "this host's firewall drops heartbeats \(heartbeat.route == .arriving ? "from" : "to") \(quoted(peer.name)): "
+          "this host's firewall drops heartbeats \(heartbeat.direction == .arriving ? "from" : "to") \(quoted(peer.name)): "
           + obstacle.place
         known.append(obstacle)
         found.append(warning(at: peer.address, message, obstacle.opening(heartbeatPort: settings.port)).causing(hazard))
