@@ -53,11 +53,11 @@ final class KernelConnections: ConnectionHost {
     facts = new
     let here = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
     codec = ListCodec(keys: new.keys.ring, cluster: settings.clusterID, here: here)
-    let recipients: [PeerSession] = new.sessions.filter { (session: PeerSession) in
+    let recipients: [PeerSession] = new.peers.filter { (session: PeerSession) in
       session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
         && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
     }
-    let admitted: [ListPeer] = new.sessions.compactMap { session in
+    let admitted: [ListPeer] = new.peers.compactMap { session in
       session.bootID.map { ListPeer(id: session.id, bootID: $0) }
     }
     tracker.meet(admitted, recipients: Set(recipients.map(\.id)))
@@ -190,7 +190,7 @@ final class KernelConnections: ConnectionHost {
   func send(_ message: ListMessage, to peer: ListPeer, path: Int?) {
     guard let facts, let codec else { return }
     let paths: [(HeartbeatSocket, IPAddress)] = Array(zip(facts.sockets, peers[peer.id] ?? []))
-    let keys: KeyRing = facts.keys.ring(for: peer.id, among: facts.sessions)
+    let keys: KeyRing = facts.keys.ring(for: peer.id, among: facts.peers)
     let datagram: [UInt8] = codec.encode(message, to: peer, keys: keys, using: &generator)
     for (index, (socket, address)) in paths.enumerated() where path.map({ $0 % paths.count == index }) ?? true {
       // Lost datagrams are sent again, and the heartbeats report a path that fails.

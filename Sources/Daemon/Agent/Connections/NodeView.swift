@@ -14,7 +14,7 @@ struct NodeView: Sendable {
   struct Facts: Sendable {
     let settings: ClusterSettings
     let bootID: UInt64
-    let sessions: [PeerSession]
+    let peers: [PeerSession]
     let keys: KeyChoice
     /// One for each path.
     let sockets: [HeartbeatSocket]
@@ -37,7 +37,7 @@ struct NodeView: Sendable {
       return Facts(
         settings: driver.settings,
         bootID: driver.bootID,
-        sessions: driver.sessions,
+        peers: driver.peers,
         keys: transport.keys,
         sockets: transport.sockets
       )
@@ -71,7 +71,7 @@ struct NodeView: Sendable {
     let settings: ClusterSettings = driver.settings
     guard group.state == .master else {
       guard let master = group.master else { return group.router != nil ? .elsewhereWithoutList : .nobody }
-      let isOld: Bool = driver.sessions.contains { (session: PeerSession) in
+      let isOld: Bool = driver.peers.contains { (session: PeerSession) in
         session.node == master && session.report.map { $0.version < ListPeer.leastVersion } == true
       }
       return isOld ? .elsewhereWithoutList : .elsewhere
@@ -81,7 +81,7 @@ struct NodeView: Sendable {
     }
     // Only votes show that a silent peer does not serve. An unanswered ping may have met a firewall.
     if group.votes?.isInForce == true { return .here }
-    let hasSilentPeer: Bool = driver.sessions.contains { (session: PeerSession) in
+    let hasSilentPeer: Bool = driver.peers.contains { (session: PeerSession) in
       guard group.settings.priorities[session.node] != nil, case .dead(_, _, .silence) = session.liveness else {
         return false
       }

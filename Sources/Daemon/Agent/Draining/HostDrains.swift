@@ -127,7 +127,7 @@ final class HostDrains: HostService {
   ) {
     let group: GroupSettings? = driver.settings(of: request.group)
     let isAwaited: Bool = group.map { awaited.contains($0.name) } ?? false
-    let responders: [PeerSession] = driver.sessions.filter { (session: PeerSession) -> Bool in
+    let responders: [PeerSession] = driver.peers.filter { (session: PeerSession) -> Bool in
       session.report.map { $0.version >= TransitResponder.leastVersion } ?? false
     }
     let order = ForwardingOrder(

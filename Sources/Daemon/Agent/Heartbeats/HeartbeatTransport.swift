@@ -134,9 +134,9 @@ final class HeartbeatTransport {
   // MARK: Sending
 
   /// A heartbeat as it is sent, signed with a key that its receiver has.
-  func encode(_ heartbeat: Heartbeat, among sessions: [PeerSession]) -> [UInt8] {
+  func encode(_ heartbeat: Heartbeat, among peers: [PeerSession]) -> [UInt8] {
     let sequence: UInt64? = heartbeat.flags.contains(.obituary) ? nil : heartbeat.sequence
-    return HeartbeatCodec(keys: keys.ring(for: heartbeat.receiver, among: sessions, sequence: sequence)).encode(
+    return HeartbeatCodec(keys: keys.ring(for: heartbeat.receiver, among: peers, sequence: sequence)).encode(
       heartbeat
     )
   }
@@ -145,11 +145,11 @@ final class HeartbeatTransport {
   ///
   /// - Parameter isConfirmed: Whether the peer is known to hear us.
   /// - Returns: Why it did not leave this host; nil when it did.
-  func send(_ heartbeat: Heartbeat, to peer: Int, among sessions: [PeerSession], isConfirmed: Bool) -> Errno? {
+  func send(_ heartbeat: Heartbeat, to peer: Int, among peers: [PeerSession], isConfirmed: Bool) -> Errno? {
     let path = Int(heartbeat.path)
     guard paths.indices.contains(path), paths[path].peers.indices.contains(peer),
       let address = paths[path].peers[peer]
     else { return nil }
-    return paths[path].socket.send(encode(heartbeat, among: sessions), to: address, isConfirmed: isConfirmed)
+    return paths[path].socket.send(encode(heartbeat, among: peers), to: address, isConfirmed: isConfirmed)
   }
 }

@@ -83,9 +83,9 @@ final class LocalNode {
     var snapshot = Snapshot(node: driver.status)
     snapshot.refusals = effects.transport.refusals
     snapshot.sending = effects.sending.faults
-    for session in driver.sessions where session.isAlive {
+    for session in driver.peers where session.isAlive {
       snapshot.signingKeys[session.node] =
-        effects.transport.keys.ring(for: session.id, among: driver.sessions).signingID
+        effects.transport.keys.ring(for: session.id, among: driver.peers).signingID
     }
     snapshot.measurements.lateness = driver.lateness
     guard let host else { return snapshot }
@@ -109,7 +109,7 @@ final class LocalNode {
 
   /// The other nodes that were ever heard, by their names.
   fileprivate var heardNodes: [String: HeardNode] {
-    let known = driver.sessions.compactMap { session in
+    let known = driver.peers.compactMap { session in
       session.report.map { report in
         (driver.settings.nodes[session.node].name, HeardNode(fingerprint: report.fingerprint, isAlive: session.isAlive))
       }

@@ -88,7 +88,7 @@ final class NodeDriver: HeartbeatReceiver {
   var stopDeadline: Instant? { node.stopDeadline }
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
-  var sessions: [PeerSession] { ask { $0.sessions } }
+  var peers: [PeerSession] { ask { $0.sessions } }
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   func mayBeCutOff(from peer: String) -> Bool { ask { $0.mayBeCutOff(from: peer) } }
   /// Whether the addresses of a group are here.

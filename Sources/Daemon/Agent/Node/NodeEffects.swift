@@ -50,7 +50,7 @@ final class NodeEffects: EffectHandler {
       // A challenge goes to a suspect, of whom nothing is known just now.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
       let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
-      let cause = transport.send(loaded, to: peer, among: driver.sessions, isConfirmed: isConfirmed)
+      let cause = transport.send(loaded, to: peer, among: driver.peers, isConfirmed: isConfirmed)
       noteSending(cause, on: SendingFaults.PeerPath(path: Int(heartbeat.path), peer: peer), for: driver)
     case .keepMasterTerm(let group, let term): services.store.keepMasterTerm(term, of: group)
     case .keepHandover(let group, let handover): services.store.keepHandover(handover, of: group)

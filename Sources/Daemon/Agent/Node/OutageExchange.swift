@@ -186,7 +186,7 @@ final class OutageExchange {
   /// Notes the outages in a heartbeat that the node has taken.
   func hear(_ heartbeat: Heartbeat, for driver: NodeDriver) {
     // That of an incarnation which was not admitted may be a recording.
-    guard let session = driver.sessions.first(where: { $0.id == heartbeat.sender }), session.bootID == heartbeat.bootID
+    guard let session = driver.peers.first(where: { $0.id == heartbeat.sender }), session.bootID == heartbeat.bootID
     else { return }
     let peer: String = driver.settings.nodes[session.node].name
     for notice in heartbeat.outages where !heard.contains(notice.id) {

@@ -42,7 +42,7 @@ struct SurveyTargets {
     .Target]
   {
     var targets: [EchoSurvey.PeerInterface: EchoSurvey.Target] = [:]
-    for entry in entries where driver.sessions.contains(where: { $0.node == entry.node && $0.isAlive }) {
+    for entry in entries where driver.peers.contains(where: { $0.node == entry.node && $0.isAlive }) {
       let (peer, vip): (NodeSettings, IPAddress) = (driver.settings.nodes[entry.node], entry.address.address)
       let own: IPAddress? = peer.boundAddresses.filter { $0.family == vip.family }
         .min { $0.number ^ vip.number < $1.number ^ vip.number }

@@ -133,7 +133,7 @@ final class VIPPinger: HostService {
     echoSince: Instant,
     for driver: NodeDriver
   ) {
-    let roundTrip: Duration = driver.sessions.flatMap(\.paths).compactMap(\.roundTrip).max() ?? .zero
+    let roundTrip: Duration = driver.peers.flatMap(\.paths).compactMap(\.roundTrip).max() ?? .zero
     for address in addresses {
       guard let port = ports[address.interface], !port.addresses.isEmpty, open(for: driver) else { continue }
       let virtualMAC: HardwareAddress? = driver.settings(of: group)?.delivery.virtualMAC?.address(
