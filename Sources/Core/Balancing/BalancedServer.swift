@@ -8,14 +8,14 @@ package struct BalancedServer: Hashable, Sendable {
   /// What its probe has found. Without a verdict it counts as fit: a host that has just begun must serve at once.
   package internal(set) var judgement: RiseFall
   /// Set while it is to get no new connections, because an operator said so.
-  package internal(set) var quiescence: Quiescence?
+  package internal(set) var drain: Drain?
   /// Since when its share grows; nil when it has all of it.
   package internal(set) var growsSince: Instant?
   /// How many connections it had when the kernel was last asked; nil when the kernel does not have it.
   package internal(set) var connections: Int?
 
   /// The state after `baton drain`: no new connections.
-  package struct Quiescence: Hashable, Sendable {
+  package struct Drain: Hashable, Sendable {
     package let since: Instant
     /// When it ends by itself; nil for never.
     package var until: Instant?
@@ -32,7 +32,7 @@ package struct BalancedServer: Hashable, Sendable {
   /// Whether its probe has nothing against it.
   package var isHealthy: Bool { judgement.state != .failing }
   /// Whether it may get new connections.
-  package var isFit: Bool { isHealthy && quiescence == nil && server.weight > 0 }
+  package var isFit: Bool { isHealthy && drain == nil && server.weight > 0 }
 
   /// Takes on a changed configuration; the verdict stays as long as there is a probe.
   mutating func reconfigure(_ new: ServerSpecification) {
@@ -58,7 +58,7 @@ package enum BalanceEvent: Hashable, Sendable {
   /// They have enough again.
   case quorumRegained(weight: Int, of: Int)
   /// A server gets no new connections, as an operator said; until when, if that ends by itself.
-  case quiesced(RealServer, for: Duration?)
+  case drainBegan(RealServer, for: Duration?)
   /// Its last connection has ended.
   case becameIdle(RealServer, after: Duration)
   /// It gets connections again.

@@ -59,51 +59,51 @@ package struct Balancer: Hashable, Sendable {
     }
   }
 
-  /// Gives a server no new connections, for a while or until told otherwise; of one that is quiesced already, only the
+  /// Gives a server no new connections, for a while or until told otherwise; of one that is drained already, only the
   /// end changes.
-  package mutating func quiesce(_ server: Endpoint, for span: Duration?, at now: Instant) -> [BalanceEvent] {
+  package mutating func drainServer(_ server: Endpoint, for span: Duration?, at now: Instant) -> [BalanceEvent] {
     guard let index = index(of: server) else { return [] }
     let until = span.map { now + $0 }
-    guard servers[index].quiescence == nil else {
-      servers[index].quiescence?.until = until
+    guard servers[index].drain == nil else {
+      servers[index].drain?.until = until
       return []
     }
-    servers[index].quiescence = BalancedServer.Quiescence(since: now, until: until)
-    return [.quiesced(servers[index].server, for: span)] + reviewQuorum()
+    servers[index].drain = BalancedServer.Drain(since: now, until: until)
+    return [.drainBegan(servers[index].server, for: span)] + reviewQuorum()
   }
 
-  /// Gives a quiesced server connections again.
+  /// Gives a drained server connections again.
   package mutating func resume(of server: Endpoint, at now: Instant) -> [BalanceEvent] {
-    guard let index = index(of: server), servers[index].quiescence != nil else { return [] }
-    servers[index].quiescence = nil
-    // Most were quiesced to be restarted.
+    guard let index = index(of: server), servers[index].drain != nil else { return [] }
+    servers[index].drain = nil
+    // Most were drained to be restarted.
     servers[index].growsSince = servers[index].isHealthy ? growthBegin(now) : nil
     return [.resumed(servers[index].server)] + reviewQuorum()
   }
 
   /// Takes how many connections each server has now; servers that the kernel does not have are left out.
   ///
-  /// - Parameter asked: When the kernel was asked: a count from before a server was quiesced says nothing.
+  /// - Parameter asked: When the kernel was asked: a count from before a server was drained says nothing.
   package mutating func count(_ connections: [Endpoint: Int], asked: Instant, at now: Instant) -> [BalanceEvent] {
     var events: [BalanceEvent] = []
     for index in servers.indices {
       servers[index].connections = connections[servers[index].server.endpoint]
-      guard let quiescence = servers[index].quiescence, !quiescence.isDone, quiescence.since < asked,
+      guard let drain = servers[index].drain, !drain.isDone, drain.since < asked,
         servers[index].connections == 0
       else {
         continue
       }
-      servers[index].quiescence?.isDone = true
-      events.append(.becameIdle(servers[index].server, after: now - quiescence.since))
+      servers[index].drain?.isDone = true
+      events.append(.becameIdle(servers[index].server, after: now - drain.since))
     }
     return events
   }
 
-  /// Ends quiescence whose time is up, and growth that is complete. To be called about once a second.
+  /// Ends drains whose time is up, and growth that is complete. To be called about once a second.
   package mutating func advance(to now: Instant) -> [BalanceEvent] {
     var events: [BalanceEvent] = []
     for index in servers.indices {
-      if let until = servers[index].quiescence?.until, until <= now {
+      if let until = servers[index].drain?.until, until <= now {
         events += resume(of: servers[index].server.endpoint, at: now)
       }
       if let since = servers[index].growsSince, now - since >= specification.slowStart ?? .zero {
@@ -114,13 +114,13 @@ package struct Balancer: Hashable, Sendable {
   }
 
   /// Whether anything ends by itself, so that `advance` has something to do.
-  package var isWaiting: Bool { servers.contains { $0.quiescence?.until != nil || $0.growsSince != nil } }
+  package var isWaiting: Bool { servers.contains { $0.drain?.until != nil || $0.growsSince != nil } }
   /// Whether the share of a server grows, so that the kernel must be told now and then.
   package var isGrowing: Bool { servers.contains { $0.growsSince != nil } }
-  /// Whether a quiesced server may still have connections.
-  package var isQuiescing: Bool { servers.contains { $0.quiescence.map { !$0.isDone } ?? false } }
+  /// Whether a drained server may still have connections.
+  package var isDraining: Bool { servers.contains { $0.drain.map { !$0.isDone } ?? false } }
 
-  /// Takes on a changed configuration. Servers that stay keep their verdicts, quiescence and shares.
+  /// Takes on a changed configuration. Servers that stay keep their verdicts, drains and shares.
   package mutating func reconfigure(_ new: ServiceSpecification, at now: Instant) -> [BalanceEvent] {
     let known = Dictionary(servers.map { ($0.server.endpoint, $0) }, uniquingKeysWith: { first, _ in first })
     specification = new
@@ -158,7 +158,7 @@ package struct Balancer: Hashable, Sendable {
 
   private func entry(of server: BalancedServer, at now: Instant) -> RealServer? {
     var entry = server.server
-    if server.quiescence == nil, server.isHealthy ? !isSorry : isFailingOpen {
+    if server.drain == nil, server.isHealthy ? !isSorry : isFailingOpen {
       entry.weight = weight(of: server, at: now)
     } else if server.isHealthy || specification.onFailure == .drain {
       entry.weight = 0

@@ -76,7 +76,7 @@ final class Services: Sendable {
     journal = JournalService(writer, archive, on: eventLoop)
     store = StateStore(state, on: eventLoop, write: writer.save(_:completion:))
     hooks = HookService(on: threads.hooks, note: journal.note)
-    balancing = BalancingService(state.drains, on: eventLoop, keep: store.keepQuiesced) { [journal, hooks] in
+    balancing = BalancingService(state.drains, on: eventLoop, keep: store.keepDrainedServers) { [journal, hooks] in
       journal.note(.service($0))
       hooks.notify($0)
     }

@@ -35,8 +35,8 @@ package protocol BalancerAccess: Sendable {
     _ completion: @escaping @Sendable (ServicesReport) -> Void
   )
   /// Begins or ends the drain of a server.
-  func quiesce(
-    _ request: QuiesceRequest,
+  func drainServer(
+    _ request: ServerDrainRequest,
     _ status: StatusReport,
     refusals: [RoutingEntry: Errno],
     _ reply: @escaping @Sendable (Response) -> Void

@@ -85,7 +85,7 @@ package final class RequestRouter: ControlHandler {
       }
     case .drain(let request):
       look(at: request.group, reply) { [balancing] report, refusals in
-        balancing.quiesce(request, report, refusals: refusals, reply)
+        balancing.drainServer(request, report, refusals: refusals, reply)
       }
     case .maintenance(let on, let seconds):
       ask(reply) { node in

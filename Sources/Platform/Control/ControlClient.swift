@@ -123,7 +123,7 @@ extension ControlClient {
   }
 
   /// Gives a server of a virtual service no new connections, or ends that.
-  package func quiesce(_ request: QuiesceRequest) throws(ControlError) -> QuiesceReport {
+  package func drainServer(_ request: ServerDrainRequest) throws(ControlError) -> ServerDrainReport {
     let answer = try ask(.drain(request))
     if case .drain(let report) = answer { return report }
     throw answer.asError

@@ -44,7 +44,7 @@ package enum Command: Hashable, Sendable {
   /// How the virtual services of all groups, or of one, stand.
   case services(group: String?)
   /// Give a server of a virtual service no new connections, or end that.
-  case drain(QuiesceRequest)
+  case drain(ServerDrainRequest)
   /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
   case reload(check: Bool, all: Bool)
   /// Note in the journal that a drill begins or goes on; nil when it has ended.
@@ -108,7 +108,7 @@ package enum Command: Hashable, Sendable {
 }
 
 /// What is wanted of one server of a virtual service.
-package struct QuiesceRequest: Hashable, Sendable {
+package struct ServerDrainRequest: Hashable, Sendable {
   /// The service, and its group where several have one of this name.
   package var service: String
   package var group: String?
@@ -217,7 +217,7 @@ package struct Request: Hashable, Sendable {
       case "services": .services(group: body.group)
       case "drain":
         .drain(
-          QuiesceRequest(
+          ServerDrainRequest(
             service: try Self.require(body.service, "service"),
             group: body.group,
             server: try Self.require(body.server, "server"),

@@ -26,7 +26,7 @@ package enum Response: Hashable, Sendable {
   /// To `services`.
   case services(ServicesReport)
   /// To `drain`.
-  case drain(QuiesceReport)
+  case drain(ServerDrainReport)
   /// To `reload`, also when it is refused.
   case reload(ReloadReport)
   /// To anything that was refused or failed.
@@ -100,7 +100,7 @@ package enum Response: Hashable, Sendable {
     var maintenance: MaintenanceOutcome?
     var recording: RecordingReport?
     var services: ServicesReport?
-    var drain: QuiesceReport?
+    var drain: ServerDrainReport?
     var reload: ReloadReport?
     var failure: Failure?
   }

@@ -78,7 +78,7 @@ struct ActionQuery {
     case .drain:
       let (service, server): (String, String) = (try required("service"), try required("server"))
       return .drain(
-        QuiesceRequest(
+        ServerDrainRequest(
           service: service,
           group: values["group"],
           server: server,

@@ -91,7 +91,7 @@ struct Drain: ParsableCommand {
 
   func run() throws {
     let parts = service.split(separator: "/", maxSplits: 1).map(String.init)
-    let request = QuiesceRequest(
+    let request = ServerDrainRequest(
       service: parts.last ?? service,
       group: parts.count == 2 ? parts[0] : nil,
       server: server,
@@ -100,8 +100,8 @@ struct Drain: ParsableCommand {
     )
     var isOver = true
     try daemon.ask { (client) throws(ControlError) in
-      var report = try client.quiesce(request)
-      if !json { Terminal.write(quiesceText(report, at: .now)) }
+      var report = try client.drainServer(request)
+      if !json { Terminal.write(serverDrainText(report, at: .now)) }
       if wait { isOver = try waitForEnd(&report, client) }
       if json { try printJSON(report, pretty: true) }
     }
@@ -112,7 +112,7 @@ struct Drain: ParsableCommand {
   private static let patience = 5
 
   /// Waits for the last connection; whether it has ended before the drain has.
-  private func waitForEnd(_ report: inout QuiesceReport, _ client: ControlClient) throws(ControlError) -> Bool {
+  private func waitForEnd(_ report: inout ServerDrainReport, _ client: ControlClient) throws(ControlError) -> Bool {
     var uncounted = 0
     while let drain = report.server.drain, !drain.done {
       uncounted = report.server.connections == nil ? uncounted + 1 : 0

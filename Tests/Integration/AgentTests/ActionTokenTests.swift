@@ -13,7 +13,7 @@ struct ActionTokenTests {
   private let peer = ControlPeer(process: 1, user: 900, group: 900)
   private let actions: [Command] = [
     .handover(group: "web", to: "beta"), .maintenance(on: true, forSeconds: 60),
-    .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: false)),
+    .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: false)),
   ]
 
   @Test func `it permits three commands, and each use is in the journal`() {

@@ -71,7 +71,7 @@ private let traffic = ServiceTraffic.port(80, of: IPAddress(v4: 0x0a00_0005), ov
 struct BalancingServiceTests {
   private let loop = EmbeddedEventLoop()
   private let kernel = NotedTable()
-  private let kept = Collector<[QuiescedServer]>()
+  private let kept = Collector<[DrainedServer]>()
   private let events = Collector<ServiceEvent>()
   private let status: StatusReport
   private let balancing: BalancingService
@@ -97,10 +97,10 @@ struct BalancingServiceTests {
     loop.run()
   }
 
-  private func quiesce(_ server: String, _ isOn: Bool = true, for seconds: Int? = nil) -> Response? {
+  private func drainServer(_ server: String, _ isOn: Bool = true, for seconds: Int? = nil) -> Response? {
     let answers = Collector<Response>()
-    let request = QuiesceRequest(service: "http", group: nil, server: server, isOn: isOn, seconds: seconds)
-    loop.execute { [balancing, status] in balancing.quiesce(request, status, refusals: [:], answers.take) }
+    let request = ServerDrainRequest(service: "http", group: nil, server: server, isOn: isOn, seconds: seconds)
+    loop.execute { [balancing, status] in balancing.drainServer(request, status, refusals: [:], answers.take) }
     loop.run()
     return answers.all.first
   }
@@ -132,7 +132,7 @@ struct BalancingServiceTests {
 
   @Test func `a drain is answered, kept, and over with the last connection`() throws {
     kernel.counters.take([counters(active: 3)])
-    guard case .drain(let report)? = quiesce("10.0.1.1", for: 600) else {
+    guard case .drain(let report)? = drainServer("10.0.1.1", for: 600) else {
       Issue.record("no answer")
       return
     }
@@ -147,7 +147,7 @@ struct BalancingServiceTests {
       Issue.record("\(events.all)")
       return
     }
-    guard case .drain(let ended)? = quiesce("10.0.1.1:80", false) else {
+    guard case .drain(let ended)? = drainServer("10.0.1.1:80", false) else {
       Issue.record("no answer")
       return
     }
@@ -161,7 +161,7 @@ struct BalancingServiceTests {
 
   @Test func `a drain outlives the agent, unless its time was up`() {
     let memories = [1, 2].map { number in
-      QuiescedServer(
+      DrainedServer(
         group: "web",
         service: "http",
         server: server(number).name,
@@ -188,7 +188,7 @@ struct BalancingServiceTests {
 
   @Test func `whoever means nothing that there is gets to know what there is`() {
     #expect(
-      quiesce("10.0.1.9")
+      drainServer("10.0.1.9")
         == .failure(
           Failure(.unknownService, "web/http has no server \"10.0.1.9\"", hint: "servers are: 10.0.1.1:80, 10.0.1.2:80")
         )

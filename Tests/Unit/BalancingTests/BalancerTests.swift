@@ -58,7 +58,7 @@ struct BalancerTests {
     let balancer = service(1, 2)
     #expect(balancer.weights() == [1: 1, 2: 2])
     #expect(balancer.services(at: start).map(\.traffic) == [.port(80, of: address, over: .tcp)])
-    #expect(!balancer.isGrowing && !balancer.isQuiescing)
+    #expect(!balancer.isGrowing && !balancer.isDraining)
   }
 
   @Test func `a server that fails leaves, and comes back when it is well`() {
@@ -147,7 +147,7 @@ struct BalancerTests {
   @Test func `a drained server keeps its connections until they have ended`() {
     var balancer = service(1, 1)
     let (first, later) = (server(1).endpoint, start + .seconds(30))
-    #expect(balancer.quiesce(first, for: .seconds(600), at: start) == [.quiesced(server(1), for: .seconds(600))])
+    #expect(balancer.drainServer(first, for: .seconds(600), at: start) == [.drainBegan(server(1), for: .seconds(600))])
     #expect(balancer.weights() == [1: 0, 2: 1])
     // Counted before the kernel knew.
     #expect(balancer.count([first: 0], asked: start, at: later) == [])
@@ -155,7 +155,7 @@ struct BalancerTests {
     #expect(balancer.servers[0].connections == 3)
     #expect(balancer.count([first: 0], asked: later, at: later) == [.becameIdle(server(1), after: .seconds(30))])
     #expect(balancer.count([first: 0], asked: later, at: later) == [])
-    #expect(!balancer.isQuiescing)
+    #expect(!balancer.isDraining)
     let end = start + .seconds(600)
     #expect(balancer.advance(to: later) == [])
     #expect(balancer.advance(to: end) == [.resumed(server(1))])
@@ -165,10 +165,10 @@ struct BalancerTests {
   @Test func `an operator can end a drain, and drain the last server`() {
     var balancer = service(1)
     let first = server(1).endpoint
-    #expect(balancer.quiesce(first, for: nil, at: start).count == 2)
-    #expect(balancer.weights() == [1: 0] && balancer.isQuiescing)
-    #expect(balancer.quiesce(first, for: .seconds(1), at: start) == [])
-    #expect(balancer.servers[0].quiescence?.until == start + .seconds(1))
+    #expect(balancer.drainServer(first, for: nil, at: start).count == 2)
+    #expect(balancer.weights() == [1: 0] && balancer.isDraining)
+    #expect(balancer.drainServer(first, for: .seconds(1), at: start) == [])
+    #expect(balancer.servers[0].drain?.until == start + .seconds(1))
     #expect(balancer.resume(of: first, at: start) == [.resumed(server(1)), .quorumRegained(weight: 1, of: 1)])
     #expect(balancer.resume(of: first, at: start) == [])
   }
@@ -176,7 +176,7 @@ struct BalancerTests {
   @Test func `a new configuration leaves what has not changed as it is`() {
     var balancer = service(1, 1, 1)
     _ = balancer.find(1, healthy: false)
-    _ = balancer.quiesce(server(2).endpoint, for: nil, at: start)
+    _ = balancer.drainServer(server(2).endpoint, for: nil, at: start)
     var new = balancer.specification
     new.scheduler = .rr
     new.servers.removeLast()

@@ -12,7 +12,7 @@ struct KeptNameTests {
     "status": StatusReport.self, "handover": HandoverReport.self, "maintenance": MaintenanceOutcome.self,
     "events": EventRecord.self, "record": RecordingReport.self, "report": AvailabilityReport.self,
     "why": WhyReport.self, "stats": StatsReport.self, "spans": SpansReport.self, "probes": ProbesReport.self,
-    "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": QuiesceReport.self,
+    "trial": ProbeTrialReport.self, "services": ServicesReport.self, "drain": ServerDrainReport.self,
     "failure": Failure.self, "hook": HookMessage.self, "reload": ReloadReport.self,
   ]
 
@@ -37,7 +37,7 @@ struct KeptNameTests {
       .maintenance(on: true, forSeconds: 60),
       .events(since: 1, limit: 1, follow: true, matching: filter), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
-      .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .events(since: nil, limit: 1, follow: false, matching: earlier), .reload(check: true, all: true),
       .drillMark(DrillMark(groups: ["web"], seconds: 60)), .resumeFailback(group: "web"),
     ]

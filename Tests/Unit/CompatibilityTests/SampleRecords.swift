@@ -84,7 +84,7 @@ private let hostEvents: [HostEvent] =
     .heartbeats(from: address, to: address, .ended(count: 1)),
     service(.serverDown(server, .refused)),
     service(.quorumRegained(weight: 1, of: 1)),
-    service(.quiesced(server, for: nil)),
+    service(.drainBegan(server, for: nil)),
     .program(group: "web", fault: nil),
     .reloaded(by: "root", changes: ["heartbeat.timeout"]),
     .shortage("EMFILE"),

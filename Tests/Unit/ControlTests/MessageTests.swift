@@ -37,7 +37,7 @@ struct RequestTests {
       (.probes(group: nil), #"{"command":"probes","version":1}"#),
       (.services(group: "web"), #"{"command":"services","group":"web","version":1}"#),
       (
-        .drain(QuiesceRequest(service: "http", group: nil, server: "10.0.0.11", isOn: true, seconds: 60)),
+        .drain(ServerDrainRequest(service: "http", group: nil, server: "10.0.0.11", isOn: true, seconds: 60)),
         #"{"command":"drain","forSeconds":60,"on":true,"server":"10.0.0.11","service":"http","version":1}"#
       ),
       (.probe(name: "http", group: nil), #"{"command":"probe","probe":"http","version":1}"#),

@@ -297,13 +297,13 @@ enum Samples {
       share: share,
       verdict: verdict,
       failure: verdict == .failing ? "connection refused" : nil,
-      drain: drained ? QuiesceState(since: status.time, until: status.time + .seconds(600), done: false) : nil,
+      drain: drained ? ServerDrainState(since: status.time, until: status.time + .seconds(600), done: false) : nil,
       connections: connections,
       counted: connections == nil ? nil : traffic
     )
   }
 
-  static let drain = QuiesceReport(
+  static let drain = ServerDrainReport(
     node: "alpha",
     group: "web",
     service: services.groups[0].services[0],

@@ -38,7 +38,7 @@ struct ServicesTextTests {
     var report = Samples.drain
     let now = Samples.status.time
     #expect(
-      quiesceText(report, at: now) == """
+      serverDrainText(report, at: now) == """
         10.0.0.13:80 of web/http gets no new connections from alpha until \(now + .seconds(600)), 10 min from now
         2 connections are open
 
@@ -46,8 +46,8 @@ struct ServicesTextTests {
     )
     report.server.connections = 0
     report.service.state = .desperate
-    #expect(quiesceText(report, at: now).hasSuffix("all its connections have closed\nno other server is healthy\n"))
+    #expect(serverDrainText(report, at: now).hasSuffix("all its connections have closed\nno other server is healthy\n"))
     report.server.drain = nil
-    #expect(quiesceText(report, at: now) == "10.0.0.13:80 of web/http gets new connections from alpha again\n")
+    #expect(serverDrainText(report, at: now) == "10.0.0.13:80 of web/http gets new connections from alpha again\n")
   }
 }

@@ -159,7 +159,7 @@ private let hostEvents: [HostEvent] = [
   .service(service(.serverDown(server, .refused))),
   .service(service(.quorumLost(weight: 0, of: 1, sorryServer: nil))),
   .service(service(.quorumRegained(weight: 1, of: 1))),
-  .service(service(.quiesced(server, for: nil))),
+  .service(service(.drainBegan(server, for: nil))),
   .shortage("EMFILE"),
   .provider(group: "web", .moved(isRepair: false, after: .seconds(1))), .provider(group: "web", .misplaced(.nowhere)),
   .provider(group: "web", .failed(ProviderFailure(.move, .denied, "bad token"))),

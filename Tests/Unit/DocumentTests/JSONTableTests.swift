@@ -32,7 +32,7 @@ struct JSONTableTests {
   @Test func `one attempt of a probe`() throws { try compare("json-trial", ProbeTrialReport.self) }
 
   @Test func drain() throws {
-    try compare("json-drain", QuiesceReport.self, describedElsewhere: ["service", "server"])
+    try compare("json-drain", ServerDrainReport.self, describedElsewhere: ["service", "server"])
   }
 
   @Test func commands() throws {
@@ -53,7 +53,7 @@ struct JSONTableTests {
         )
       ), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
-      .drain(QuiesceRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
+      .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .reload(check: true, all: true), .drillMark(DrillMark(groups: ["web"], seconds: 60)),
       .resumeFailback(group: "web"),
     ]

@@ -23,7 +23,7 @@ struct ActionTests {
   @Test func `parameters become the command`() throws {
     #expect(try Self.read(.handover, "group=web&to=beta") == .handover(group: "web", to: "beta"))
     #expect(try Self.read(.maintenance, "on=true&forSeconds=60") == .maintenance(on: true, forSeconds: 60))
-    let drain = QuiesceRequest(service: "http", group: nil, server: "[fd00::1]:80", isOn: false)
+    let drain = ServerDrainRequest(service: "http", group: nil, server: "[fd00::1]:80", isOn: false)
     #expect(try Self.read(.drain, "service=http&server=%5Bfd00%3A%3A1%5D%3A80&on=false") == .drain(drain))
   }
 

@@ -102,7 +102,7 @@ enum Sample {
       bytesInPerSecond: 42_111,
       bytesOutPerSecond: 1_000_000
     )
-    let server = { (host: Int, share: Int?, failure: String?, drain: QuiesceState?) in
+    let server = { (host: Int, share: Int?, failure: String?, drain: ServerDrainState?) in
       ServerReport(
         name: "10.0.0.\(host):80",
         forwarding: "nat",
@@ -127,7 +127,7 @@ enum Sample {
       counted: counted,
       servers: [
         server(11, 1, nil, nil), server(12, nil, "connection refused", nil),
-        server(13, 0, nil, QuiesceState(since: time, until: time + .seconds(600), done: false)),
+        server(13, 0, nil, ServerDrainState(since: time, until: time + .seconds(600), done: false)),
       ]
     )
     return ServicesReport(

@@ -23,7 +23,7 @@ struct BalancedGroups: Sendable {
   private var places: [ServiceName: (group: Int, service: Int)] = [:]
 
   var isEmpty: Bool { groups.isEmpty }
-  var isQuiescing: Bool { groups.contains { $0.services.contains(where: \.isQuiescing) } }
+  var isDraining: Bool { groups.contains { $0.services.contains(where: \.isDraining) } }
   var names: [ServiceName] {
     groups.flatMap { group in
       group.services.map { ServiceName(group: group.settings.name, service: $0.specification.name) }

@@ -33,7 +33,7 @@ final class BalancingService: BalancerAccess {
     var sync: ServiceSync?
     var timer: RepeatedTask?
     /// What an earlier incarnation was told, until its services are configured.
-    var remembered: [QuiescedServer]
+    var remembered: [DrainedServer]
     /// The callback of `watchVerdicts`, and the groups last reported to it.
     var whenProbed: (@Sendable (Set<WireID>) -> Void)?
     var probed: Set<WireID> = []
@@ -42,7 +42,7 @@ final class BalancingService: BalancerAccess {
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
   private let note: @Sendable (ServiceEvent) -> Void
-  private let keep: @Sendable ([QuiescedServer]) -> Void
+  private let keep: @Sendable ([DrainedServer]) -> Void
 
   /// How often the kernel's services are reconciled. `ReviewPace` leaves some turns out if the table is large.
   private static let interval: TimeAmount = .milliseconds(500)
@@ -52,13 +52,13 @@ final class BalancingService: BalancerAccess {
   ///   - keep: Keeps the drains for the next one.
   ///   - note: Takes what happened.
   init(
-    _ quiescedServers: [QuiescedServer],
+    _ drainedServers: [DrainedServer],
     on eventLoop: any EventLoop,
-    keep: @escaping @Sendable ([QuiescedServer]) -> Void,
+    keep: @escaping @Sendable ([DrainedServer]) -> Void,
     note: @escaping @Sendable (ServiceEvent) -> Void
   ) {
     (self.eventLoop, self.keep, self.note) = (eventLoop, keep, note)
-    state = .makeBoxSendingValue(State(remembered: quiescedServers), eventLoop: eventLoop)
+    state = .makeBoxSendingValue(State(remembered: drainedServers), eventLoop: eventLoop)
   }
 
   func connect(_ kernel: any ServiceTable) {
@@ -82,8 +82,8 @@ final class BalancingService: BalancerAccess {
     eventLoop.execute { [self] in
       let now = BootClock.now
       var events = state.value.services.configure(settings, at: now)
-      for quiescence in state.value.remembered {
-        events += state.value.services.change(quiescence.name) { quiescence.restore(in: &$0, at: now) }
+      for drain in state.value.remembered {
+        events += state.value.services.change(drain.name) { drain.restore(in: &$0, at: now) }
       }
       state.value.remembered = []
       if settings.serviceSync != state.value.sync { state.value.kernel?.synchronize(settings.serviceSync) }
@@ -107,8 +107,8 @@ final class BalancingService: BalancerAccess {
   /// Tells everybody what is new.
   private func settle(_ events: [ServiceEvent]) {
     events.forEach(note)
-    if events.contains(where: \.change.changesQuiescence) {
-      keep(state.value.services.quiescedServers(at: BootClock.now))
+    if events.contains(where: \.change.changesDrain) {
+      keep(state.value.services.drainedServers(at: BootClock.now))
     }
     guard let kernel = state.value.kernel, !state.value.services.isEmpty || state.value.timer != nil else { return }
     kernel.balance(state.value.services.table(at: BootClock.now))
@@ -128,7 +128,7 @@ final class BalancingService: BalancerAccess {
       state.value.timer = eventLoop.scheduleRepeatedTask(initialDelay: Self.interval, delay: Self.interval) {
         [self] _ in
         settle(state.value.services.advance(to: BootClock.now))
-        if state.value.services.isQuiescing { count { _ in } }
+        if state.value.services.isDraining { count { _ in } }
       }
     }
   }
@@ -160,8 +160,8 @@ final class BalancingService: BalancerAccess {
   }
 
   /// Gives a server no new connections, or again.
-  func quiesce(
-    _ request: QuiesceRequest,
+  func drainServer(
+    _ request: ServerDrainRequest,
     _ status: StatusReport,
     refusals: [RoutingEntry: Errno],
     _ reply: @escaping @Sendable (Response) -> Void
@@ -171,14 +171,14 @@ final class BalancingService: BalancerAccess {
       let now = BootClock.now
       let events = state.value.services.change(name) { service in
         request.isOn
-          ? service.quiesce(server, for: request.seconds.map { .seconds($0) }, at: now)
+          ? service.drainServer(server, for: request.seconds.map { .seconds($0) }, at: now)
           : service.resume(of: server, at: now)
       }
       settle(events)
       // A drain that only ends at another time is no event.
-      if events.isEmpty { keep(state.value.services.quiescedServers(at: now)) }
+      if events.isEmpty { keep(state.value.services.drainedServers(at: now)) }
       report(status, refusals: refusals) { report in
-        guard let answer = QuiesceReport(report, name, server) else {
+        guard let answer = ServerDrainReport(report, name, server) else {
           return reply(.failure(Failure(.refused, "\(name) was just removed from the configuration")))
         }
         reply(.drain(answer))

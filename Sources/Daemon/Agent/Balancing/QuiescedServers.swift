@@ -1,35 +1,35 @@
-// Quiescence outlives the agent, since a server is often out for longer than a host needs for an upgrade of Baton.
+// A drain outlives the agent, since a server is often out for longer than a host needs for an upgrade of Baton.
 
 import Balancing
 import Base
 import Control
 import Journal
 
-extension QuiescedServer {
+extension DrainedServer {
   var name: ServiceName { ServiceName(group: group, service: service) }
 
-  /// Quiesces the server again, unless its time is up.
+  /// Drains the server again, unless its time is up.
   func restore(in balancer: inout Balancer, at now: Instant) -> [BalanceEvent] {
     let left = until.map { $0 - .now }
     guard left.map({ $0 > .zero }) ?? true, let server = balancer.servers.first(where: { $0.server.name == server })
     else {
       return []
     }
-    return balancer.quiesce(server.server.endpoint, for: left, at: now)
+    return balancer.drainServer(server.server.endpoint, for: left, at: now)
   }
 }
 
 extension BalancedGroups {
-  func quiescedServers(at now: Instant) -> [QuiescedServer] {
+  func drainedServers(at now: Instant) -> [DrainedServer] {
     groups.flatMap { group in
       group.services.flatMap { service in
         service.servers.compactMap { server in
-          server.quiescence.map { quiescence in
-            QuiescedServer(
+          server.drain.map { drain in
+            DrainedServer(
               group: group.settings.name,
               service: service.specification.name,
               server: server.server.name,
-              until: quiescence.until.map { Timestamp.now + ($0 - now) }
+              until: drain.until.map { Timestamp.now + ($0 - now) }
             )
           }
         }
@@ -37,7 +37,7 @@ extension BalancedGroups {
     }
   }
 
-  func find(_ request: QuiesceRequest) throws(Failure) -> (service: ServiceName, server: Endpoint) {
+  func find(_ request: ServerDrainRequest) throws(Failure) -> (service: ServiceName, server: Endpoint) {
     let found = names.filter { $0.service == request.service && (request.group ?? $0.group) == $0.group }
     guard let name = found.first, let service = service(name) else {
       let known = names.prefix(20).map(\.description).joined(separator: ", ")
@@ -65,10 +65,10 @@ extension BalancedGroups {
 }
 
 extension BalanceEvent {
-  /// Whether it quiesced or resumed a server.
-  var changesQuiescence: Bool {
+  /// Whether it drained or resumed a server.
+  var changesDrain: Bool {
     switch self {
-    case .quiesced, .resumed: true
+    case .drainBegan, .resumed: true
     case .becameIdle, .serverUp, .serverDown, .quorumLost, .quorumRegained: false
     }
   }

@@ -150,11 +150,11 @@ extension ServerReport {
       share: share,
       verdict: isAsked ? ProbeReport.Verdict(server.judgement.state) : .passing,
       failure: server.isHealthy ? nil : server.judgement.lastFailure.map { "\($0)" },
-      drain: server.quiescence.map { quiescence in
-        QuiesceState(
-          since: .now + (quiescence.since - now),
-          until: quiescence.until.map { .now + ($0 - now) },
-          done: quiescence.isDone
+      drain: server.drain.map { drain in
+        ServerDrainState(
+          since: .now + (drain.since - now),
+          until: drain.until.map { .now + ($0 - now) },
+          done: drain.isDone
         )
       },
       connections: connections,
@@ -163,7 +163,7 @@ extension ServerReport {
   }
 }
 
-extension QuiesceReport {
+extension ServerDrainReport {
   /// One server of a report; nil when it is not in there.
   init?(_ report: ServicesReport, _ name: ServiceName, _ server: Endpoint) {
     let services = report.groups.first { $0.name == name.group }?.services

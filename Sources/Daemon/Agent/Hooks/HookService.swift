@@ -99,7 +99,7 @@ final class HookService: Sendable {
     switch event.change {
     case .serverUp(let healthy): (hook, server) = (.serverUp, healthy)
     case .serverDown(let failed, _): (hook, server) = (.serverDown, failed)
-    case .quorumLost, .quorumRegained, .quiesced, .becameIdle, .resumed: return
+    case .quorumLost, .quorumRegained, .drainBegan, .becameIdle, .resumed: return
     }
     let time = Timestamp.now
     eventLoop.execute { [self] in

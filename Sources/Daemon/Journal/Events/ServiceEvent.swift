@@ -27,7 +27,7 @@ extension ServiceEvent {
   var level: EventRecord.Level {
     switch change {
     case .serverDown, .quorumLost: .warning
-    case .serverUp, .quorumRegained, .quiesced, .becameIdle, .resumed: .info
+    case .serverUp, .quorumRegained, .drainBegan, .becameIdle, .resumed: .info
     }
   }
 
@@ -35,7 +35,7 @@ extension ServiceEvent {
   package var kind: String {
     switch change {
     case .serverUp, .serverDown: "server"
-    case .quiesced, .becameIdle, .resumed: "drain"
+    case .drainBegan, .becameIdle, .resumed: "drain"
     case .quorumLost, .quorumRegained: "service"
     }
   }
@@ -56,7 +56,7 @@ extension ServiceEvent {
     case .quorumLost(let weight, let quorum, nil):
       "\(service) has a total weight of \(weight), below the minimum of \(quorum)"
     case .quorumRegained(let weight, _): "\(service) has enough servers again, with a weight of \(weight)"
-    case .quiesced(let server, let span):
+    case .drainBegan(let server, let span):
       "server \(server.name) of \(service) gets no new connections" + (span.map { " for \($0.readable)" } ?? "")
     case .becameIdle(let server, let span):
       "server \(server.name) of \(service) has drained after \(span.readable)"
@@ -73,7 +73,7 @@ extension ServiceEvent {
       (fields["server"], fields["verdict"], fields["outcome"]) = (server.name, "failing", "\(outcome)")
     case .quorumLost(let weight, let quorum, _), .quorumRegained(let weight, let quorum):
       (fields["weight"], fields["quorum"]) = ("\(weight)", "\(quorum)")
-    case .quiesced(let server, _): (fields["server"], fields["drain"]) = (server.name, "began")
+    case .drainBegan(let server, _): (fields["server"], fields["drain"]) = (server.name, "began")
     case .becameIdle(let server, _): (fields["server"], fields["drain"]) = (server.name, "done")
     case .resumed(let server): (fields["server"], fields["drain"]) = (server.name, "ended")
     }

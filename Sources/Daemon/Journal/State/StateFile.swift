@@ -34,7 +34,7 @@ package struct StateFile: Codable, Equatable {
   /// The last agent.
   var agent: Agent?
   /// The servers that an operator keeps without new connections.
-  package var drains: [QuiescedServer] = []
+  package var drains: [DrainedServer] = []
   /// The nodes on which all had last agreed.
   var voters: [String]?
   /// The past of the databases that groups follow, by group name.
@@ -104,7 +104,7 @@ package struct StateFile: Codable, Equatable {
 }
 
 /// A real server that `baton drain` has taken out.
-package struct QuiescedServer: Codable, Hashable, Sendable {
+package struct DrainedServer: Codable, Hashable, Sendable {
   package var group: String
   package var service: String
   /// Its address and port.

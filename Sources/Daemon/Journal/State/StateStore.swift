@@ -158,7 +158,7 @@ package final class StateStore: Sendable {
   }
 
   /// Keeps which servers are to get no new connections.
-  package func keepQuiesced(_ drains: [QuiescedServer]) {
+  package func keepDrainedServers(_ drains: [DrainedServer]) {
     change(at: .now) { state in
       guard drains != state.file.drains else { return false }
       state.file.drains = drains

@@ -35,7 +35,7 @@ struct TolerantStateFile: Decodable {
     file.agent = take(StateFile.Agent.self, .agent, from: fields)
     file.routing = take([String].self, .routing, from: fields) ?? []
     file.voters = take([String].self, .voters, from: fields)
-    let drains = take([Tolerant<QuiescedServer>].self, .drains, from: fields) ?? []
+    let drains = take([Tolerant<DrainedServer>].self, .drains, from: fields) ?? []
     file.drains = drains.compactMap(\.value)
     if file.drains.count < drains.count { damaged.append(Field.drains.rawValue) }
     let roles = take([String: Tolerant<StoredRole>].self, .roles, from: fields)

@@ -1,6 +1,6 @@
 import Base
 
-/// A former master that lets its open connections finish. `QuiesceReport` is about a real server instead.
+/// A former master that lets its open connections finish. `ServerDrainReport` is about a real server instead.
 package struct DrainingReport: Codable, Hashable, Sendable {
   /// How many are still open; nil until they have been counted.
   @Nullable package var connections: Int?

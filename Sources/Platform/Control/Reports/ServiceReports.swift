@@ -89,7 +89,7 @@ package struct ServerReport: Codable, Hashable, Sendable {
   /// What the last failure was; nil when there was none, or when it passes.
   @Nullable package var failure: String?
   /// Set while an operator lets it have no new connections.
-  @Nullable package var drain: QuiesceState?
+  @Nullable package var drain: ServerDrainState?
   /// Connections that are open now; nil when the kernel does not have the server.
   @Nullable package var connections: Int?
   /// What went there since it was added; nil when the kernel does not have it.
@@ -102,7 +102,7 @@ package struct ServerReport: Codable, Hashable, Sendable {
     share: Int?,
     verdict: ProbeReport.Verdict,
     failure: String?,
-    drain: QuiesceState?,
+    drain: ServerDrainState?,
     connections: Int?,
     counted: TrafficReport?
   ) {
@@ -113,7 +113,7 @@ package struct ServerReport: Codable, Hashable, Sendable {
 }
 
 /// A server that gets no new connections by an operator's word.
-package struct QuiesceState: Codable, Hashable, Sendable {
+package struct ServerDrainState: Codable, Hashable, Sendable {
   package var since: Timestamp
   /// When it gets them again by itself; nil for never.
   @Nullable package var until: Timestamp?
@@ -150,7 +150,7 @@ package struct TrafficReport: Codable, Hashable, Sendable {
 }
 
 /// How a server stands that is drained, or was.
-package struct QuiesceReport: Codable, Hashable, Sendable {
+package struct ServerDrainReport: Codable, Hashable, Sendable {
   /// The node that was asked: others send clients to the server as before.
   package var node: String
   package var group: String

@@ -58,7 +58,7 @@ private func bytesCell(_ bytes: UInt64?) -> Cell {
   return Cell("\(value) \(units[unit])")
 }
 
-func quiesceText(_ report: QuiesceReport, at now: Timestamp) -> String {
+func serverDrainText(_ report: ServerDrainReport, at now: Timestamp) -> String {
   let place = "\(report.server.name) of \(report.group)/\(report.service.name)"
   guard let drain = report.server.drain else { return "\(place) gets new connections from \(report.node) again\n" }
   let end = drain.until.map { " until \($0), \(($0 - now).readable) from now" } ?? " until `baton drain --end`"
