@@ -2,7 +2,7 @@
 
 import Base
 
-/// The conversation on one connection. It is over once it has a `failure`.
+/// The BGP state machine of one TCP connection. The connection must be closed once `failure` is set.
 struct BGPConnection: Sendable {
   private enum Phase: Sendable {
     case openSent
@@ -12,7 +12,8 @@ struct BGPConnection: Sendable {
 
   /// How long the router has for its OPEN.
   private static let openTimeout: Duration = .seconds(30)
-  /// A ROUTE-REFRESH of 23 bytes asks for all routes, so they are repeated only so often.
+  /// The minimum time between two answers to ROUTE-REFRESH, since a request of 23 bytes makes this host send all
+  /// routes.
   private static let refreshInterval: Duration = .seconds(1)
 
   private let peer: BGPPeer
@@ -31,7 +32,7 @@ struct BGPConnection: Sendable {
 
   init(to peer: BGPPeer, from local: BGPLocalEnd, as ownAS: UInt32, identifier: UInt32, at now: Instant) {
     let seconds = UInt16(clamping: max(peer.holdTime, BGPPeer.holdTimes.lowerBound).components.seconds)
-    // Both families are offered whatever is wanted now, so that a new group needs no new session.
+    // The OPEN always offers both address families, so that adding a group needs no new session.
     var open = BGPOpen(autonomousSystem: ownAS, holdSeconds: seconds, identifier: identifier)
     open.hasExtendedNextHop = local.address.family == .v6
     (self.peer, self.local, self.open) = (peer, local, open)
@@ -58,13 +59,13 @@ struct BGPConnection: Sendable {
     (status.announced, status.withheld) = (announcer.count, announcer.withheld)
   }
 
-  /// What it means that the socket has ended now.
+  /// Explains why the session has failed, given how its socket was closed.
   func failure(for end: BGPDisconnection) -> BGPFailure {
     if state != .established, end == .timedOut { return diagnosis.stalled }
     return state == .openSent && end == .closed ? diagnosis.turnedAway(from: local.address) : diagnosis.lost(end)
   }
 
-  /// Whether it is established on other terms than a new connection with these settings would be.
+  /// Whether the established session must be reset for these settings to take effect.
   func isOutdated(by new: BGPPeer, as ownAS: UInt32, routerID: IPAddress?, node: String) -> Bool {
     guard case .established(let holdTime, let announcer) = phase else { return false }
     let limit: Duration = .seconds(announcer.negotiation.theirs.holdSeconds)
@@ -113,7 +114,7 @@ struct BGPConnection: Sendable {
 
   private var diagnosis: BGPDiagnosis { BGPDiagnosis(peer: peer, ownAS: open.autonomousSystem) }
 
-  /// When the router will have left out two keepalives; nil if it has, or the session is not established.
+  /// When the router will have missed two keepalives; nil if it already has, or the session is not established.
   private var silentAt: Instant? { state == .established && !isSilent ? heardAt + holdTime * 2 / 3 : nil }
 
   private var holdTime: Duration {

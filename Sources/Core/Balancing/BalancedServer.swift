@@ -1,15 +1,15 @@
-// One server of a service while the service runs: what its probe says, and what an operator wants of it.
+// The runtime state of one real server: its health, its drain and its slow start.
 
 import Base
 import Health
 
 package struct BalancedServer: Hashable, Sendable {
   package internal(set) var specification: ServerSpecification
-  /// What its probe has found. Without a verdict it counts as fit: a host that has just begun must serve at once.
+  /// The probe's verdict. A server counts as healthy until the first verdict, so that a new director can serve at once.
   package internal(set) var judgement: RiseFall
-  /// Set while it is to get no new connections, because an operator said so.
+  /// Set while `baton drain` keeps new connections away from the server.
   package internal(set) var drain: Drain?
-  /// Since when its share grows; nil when it has all of it.
+  /// When the server's slow start began; nil once it has its full weight.
   package internal(set) var growsSince: Instant?
   /// How many connections it had when the kernel was last asked; nil when the kernel does not have it.
   package internal(set) var connections: Int?
@@ -19,7 +19,7 @@ package struct BalancedServer: Hashable, Sendable {
     package let since: Instant
     /// When it ends by itself; nil for never.
     package var until: Instant?
-    /// Whether the last connection has ended since.
+    /// Whether the server's last connection has closed since the drain began.
     package internal(set) var isDone = false
   }
 
@@ -29,12 +29,12 @@ package struct BalancedServer: Hashable, Sendable {
   }
 
   package var server: RealServer { specification.server }
-  /// Whether its probe has nothing against it.
+  /// Whether the server's probe passes, or has no verdict yet.
   package var isHealthy: Bool { judgement.state != .failing }
   /// Whether it may get new connections.
   package var isFit: Bool { isHealthy && drain == nil && server.weight > 0 }
 
-  /// Takes on a changed configuration; the verdict stays as long as there is a probe.
+  /// Applies a changed configuration. The verdict is kept unless the probe was added or removed.
   mutating func reconfigure(_ new: ServerSpecification) {
     if let probe = new.probe, specification.probe != nil {
       judgement.reconfigure(probe)
@@ -50,17 +50,17 @@ package struct BalancedServer: Hashable, Sendable {
 }
 
 package enum BalanceEvent: Hashable, Sendable {
-  /// A server gets connections again.
+  /// A server has become healthy again.
   case serverUp(RealServer)
   case serverDown(RealServer, ProbeOutcome)
   /// The remaining servers have too little weight together. The sorry server, if any, gets new connections.
   case quorumLost(weight: Int, of: Int, sorryServer: RealServer?)
-  /// They have enough again.
+  /// The healthy servers have enough weight for the quorum again.
   case quorumRegained(weight: Int, of: Int)
-  /// A server gets no new connections, as an operator said; until when, if that ends by itself.
+  /// An operator has drained a server, for this long or, if nil, indefinitely.
   case drainBegan(RealServer, for: Duration?)
-  /// Its last connection has ended.
+  /// The last connection of a drained server has closed.
   case becameIdle(RealServer, after: Duration)
-  /// It gets connections again.
+  /// A drain has ended, so the server gets new connections again.
   case resumed(RealServer)
 }

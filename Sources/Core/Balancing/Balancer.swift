@@ -36,13 +36,13 @@ package struct Balancer: Hashable, Sendable {
 
   // MARK: Inputs
 
-  /// Whether a result only says once more what is believed already.
+  /// Whether a probe result only confirms the server's current verdict.
   package func isConfirmed(by result: ProbeResult, of server: Endpoint) -> Bool {
     guard result.outcome.isSuccess, let index = index(of: server) else { return false }
     return servers[index].judgement.state == .passing && result.warning == servers[index].judgement.warning
   }
 
-  /// Takes what a probe has found. One of a server that is not there any more is ignored.
+  /// Records a probe result. A result for a server that is no longer configured is ignored.
   package mutating func record(_ result: ProbeResult, of server: Endpoint, at now: Instant) -> [BalanceEvent] {
     guard let index = index(of: server), servers[index].specification.probe != nil,
       let change = servers[index].judgement.record(result, at: now - Instant(nanoseconds: 0))
@@ -59,8 +59,8 @@ package struct Balancer: Hashable, Sendable {
     }
   }
 
-  /// Gives a server no new connections, for a while or until told otherwise; of one that is drained already, only the
-  /// end changes.
+  /// Stops new connections to a server for `span`, or indefinitely. If it is already drained, only the end time
+  /// changes.
   package mutating func drainServer(_ server: Endpoint, for span: Duration?, at now: Instant) -> [BalanceEvent] {
     guard let index = index(of: server) else { return [] }
     let until = span.map { now + $0 }
@@ -76,14 +76,14 @@ package struct Balancer: Hashable, Sendable {
   package mutating func resume(of server: Endpoint, at now: Instant) -> [BalanceEvent] {
     guard let index = index(of: server), servers[index].drain != nil else { return [] }
     servers[index].drain = nil
-    // Most were drained to be restarted.
+    // A drained server has usually been restarted, so it gets a slow start.
     servers[index].growsSince = servers[index].isHealthy ? growthBegin(now) : nil
     return [.resumed(servers[index].server)] + reviewQuorum()
   }
 
-  /// Takes how many connections each server has now; servers that the kernel does not have are left out.
+  /// Records the servers' connection counts. Servers that IPVS does not have are absent from `connections`.
   ///
-  /// - Parameter asked: When the kernel was asked: a count from before a server was drained says nothing.
+  /// - Parameter asked: When the kernel was queried. A count that is older than a drain cannot complete it.
   package mutating func count(_ connections: [Endpoint: Int], asked: Instant, at now: Instant) -> [BalanceEvent] {
     var events: [BalanceEvent] = []
     for index in servers.indices {
@@ -99,7 +99,7 @@ package struct Balancer: Hashable, Sendable {
     return events
   }
 
-  /// Ends drains whose time is up, and growth that is complete. To be called about once a second.
+  /// Ends expired drains and completed slow starts. Call it about once a second.
   package mutating func advance(to now: Instant) -> [BalanceEvent] {
     var events: [BalanceEvent] = []
     for index in servers.indices {
@@ -113,14 +113,14 @@ package struct Balancer: Hashable, Sendable {
     return events
   }
 
-  /// Whether anything ends by itself, so that `advance` has something to do.
+  /// Whether a timed drain or a slow start is running, so that `advance` must be called.
   package var isWaiting: Bool { servers.contains { $0.drain?.until != nil || $0.growsSince != nil } }
-  /// Whether the share of a server grows, so that the kernel must be told now and then.
+  /// Whether a server is in slow start, so that its weight in the kernel must be updated periodically.
   package var isGrowing: Bool { servers.contains { $0.growsSince != nil } }
   /// Whether a drained server may still have connections.
   package var isDraining: Bool { servers.contains { $0.drain.map { !$0.isDone } ?? false } }
 
-  /// Takes on a changed configuration. Servers that stay keep their verdicts, drains and shares.
+  /// Applies a changed configuration. The remaining servers keep their verdicts, drains and slow starts.
   package mutating func reconfigure(_ new: ServiceSpecification, at now: Instant) -> [BalanceEvent] {
     let known = Dictionary(servers.map { ($0.server.endpoint, $0) }, uniquingKeysWith: { first, _ in first })
     specification = new
@@ -139,7 +139,7 @@ package struct Balancer: Hashable, Sendable {
 
   // MARK: Desired kernel state
 
-  /// The service for each address, as it is to be now.
+  /// The IPVS services that the kernel should have now, one for each address.
   package func services(at now: Instant) -> [VirtualService] {
     var table = servers.compactMap { entry(of: $0, at: now) } + (sorryEntry.map { [$0] } ?? [])
     if specification.scheduler == .sh {
@@ -168,7 +168,8 @@ package struct Balancer: Hashable, Sendable {
     return entry
   }
 
-  /// The sorry server's connections may finish; but a client that comes back to the same server would see it for ever.
+  /// The sorry server's entry in IPVS. After the quorum returns it stays with weight 0, so that its connections can
+  /// finish. With persistence it is removed instead, since returning clients would stick to it.
   private var sorryEntry: RealServer? {
     guard var entry = specification.sorryServer else { return nil }
     if !isSorry {
@@ -187,7 +188,7 @@ package struct Balancer: Hashable, Sendable {
     return UInt16(max(Int(whole) * steps / ServiceSpecification.growthSteps, 1))
   }
 
-  /// How many steps are over, up to all.
+  /// The number of completed steps of a slow start, at most `growthSteps`.
   private func steps(since: Instant, at now: Instant) -> Int {
     let steps = ServiceSpecification.growthSteps
     let length = max((specification.slowStart ?? .zero).nanoseconds / Int64(steps), 1)

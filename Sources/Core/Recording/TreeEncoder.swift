@@ -1,6 +1,6 @@
-// Takes values apart, as the compiler knows them.
+// Converts any Encodable value into a `Tree`.
 
-/// The parts of a value.
+/// Encodes a value as a tree of its fields.
 func tree(of value: some Encodable) throws -> Tree {
   if let leaf = Tree(leaf: value) { return leaf }
   let encoder = TreeEncoder()
@@ -9,7 +9,7 @@ func tree(of value: some Encodable) throws -> Tree {
 }
 
 extension Tree {
-  /// A value without parts; nil for any other.
+  /// Converts a scalar; nil for a value that has fields or elements.
   fileprivate init?<Value>(leaf value: Value) {
     switch Value.self {
     case is Bool.Type: self = (value as? Bool).map(Tree.truth) ?? .none
@@ -27,7 +27,7 @@ extension Tree {
   }
 }
 
-/// Where the parts of one value go.
+/// A mutable node that collects the fields or elements of one value while it is encoded.
 private final class Slot {
   private enum Content {
     case tree(Tree)
@@ -56,7 +56,7 @@ private final class Slot {
 
   func add(_ name: String, _ slot: Slot) {
     guard case .fields(var fields) = content else { return }
-    // No copy of what is there already.
+    // Dropping this reference lets `append` work in place instead of copying the array.
     content = .tree(.none)
     fields.append((name, slot))
     content = .fields(fields)
@@ -97,7 +97,7 @@ private struct TreeEncoder: Encoder {
     func encode(_ value: some Encodable, forKey key: Key) throws {
       slot.add(key.stringValue, Slot(try tree(of: value)))
     }
-    // The library has a refusal in its place, here and below.
+    // The standard library's default for UInt128 throws, so each container overrides it.
     func encode(_ value: UInt128, forKey key: Key) throws { slot.add(key.stringValue, Slot(try tree(of: value))) }
 
     func nestedContainer<Nested: CodingKey>(

@@ -1,29 +1,29 @@
-// What an operator decides about a virtual router, and whom it does not talk to.
+// The configuration of a VRRP virtual router, and the checks of received advertisements against it.
 
 import Base
 
-/// One virtual router as one host is told to play it.
+/// The settings of one virtual router on one host.
 package struct RouterSettings: Hashable, Codable, Sendable {
   /// Its number, 1 to 255 (VRID): the same on all hosts, and different from that of any other one on the link.
   package var number: UInt8
   package var version = Advertisement.Version.v3
   /// How often this host advertises as master.
   package var interval: Duration = .seconds(1)
-  /// In version 2 only.
+  /// The plain-text password, which only version 2 has.
   package var password: Password?
-  /// The other routers, where they are told one by one and not as a group.
+  /// The unicast addresses of the other routers; empty for multicast.
   package var peers: [IPAddress] = []
   package var checksum = ChecksumRule.pseudoHeader
   /// Where advertisements are sent and heard; nil for the interface of the first address.
   package var interface: String?
-  /// Where they are sent to without `peers`; nil for the group of the standard.
+  /// The destination of advertisements if `peers` is empty; nil for the standard multicast group.
   package var multicastGroup: IPAddress?
-  /// Addresses that move along, and that advertisements leave out.
+  /// VIPs that move with the virtual router but are not listed in its advertisements.
   package var unadvertised: [IPAddress] = []
 
   package init(number: UInt8) { self.number = number }
 
-  /// Why an advertisement for this virtual router is not taken.
+  /// The reason for discarding an advertisement that has this virtual router's VRID.
   package enum Mismatch: Hashable, Sendable, CustomStringConvertible {
     case version(Advertisement.Version)
     case password
@@ -41,7 +41,7 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     }
   }
 
-  /// Why an advertisement with this router's number is not taken; nil when it is.
+  /// Why an advertisement with this router's VRID must be discarded; nil if it is acceptable.
   package func mismatch(of advertisement: Advertisement, from source: IPAddress) -> Mismatch? {
     guard peers.isEmpty || peers.contains(source) else { return .stranger }
     guard advertisement.version == version else { return .version(advertisement.version) }
@@ -55,13 +55,13 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     (version == .v2 ? .seconds(1) : masterInterval) * (256 - priority) / 256
   }
 
-  /// Which of a host's addresses on the interface it sends from.
+  /// Chooses the source address of this host's advertisements.
   ///
   /// - Parameters:
   ///   - addresses: The addresses of the router's family that do not move.
   ///   - preferred: The host's node addresses.
   package func source(among addresses: [IPAddress], preferred: [IPAddress]) -> IPAddress? {
-    // The other routers send to the address by which `peers` knows this one, and may take no other for its sender.
+    // The other routers may accept unicast advertisements only from the address that `peers` lists for this host.
     let listed: [IPAddress] = addresses.filter(peers.contains)
     let isLinkLocal: Bool = peers.allSatisfy(\.isLinkLocal)
     let usable: [IPAddress] =
@@ -69,7 +69,7 @@ package struct RouterSettings: Hashable, Codable, Sendable {
     return usable.first(where: preferred.contains) ?? usable.first
   }
 
-  /// The times of this version that an interval may have.
+  /// The range and the resolution of the advertisement interval in a version of VRRP.
   package static func intervals(of version: Advertisement.Version) -> (range: ClosedRange<Duration>, step: Duration) {
     switch version {
     case .v2: (.seconds(1) ... .seconds(255), .seconds(1))

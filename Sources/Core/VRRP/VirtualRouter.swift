@@ -1,5 +1,5 @@
-// One virtual router on one host: RFC 9568, section 6.4, as facts and timers. It knows who is master by VRRP, and since
-// when that one has been silent. It does not act: the caller takes the addresses or lets them go, and says so.
+// The VRRP state machine of one virtual router on one host (RFC 9568, section 6.4). It tracks the master and its
+// timers. It does no I/O: the caller adds or removes the addresses, and reports that here.
 //
 //     idle ── listen ──► backup ── isDue, becomeMaster ──► master ── a better one is heard ──► backup
 //       ▲                                                    │
@@ -12,21 +12,21 @@ import Base
 /// The state machine of one virtual router.
 package struct VirtualRouter: Hashable, Codable, Sendable {
   package enum State: Hashable, Codable, Sendable {
-    /// It takes no part (in the RFC: Initialize).
+    /// The router does not take part in VRRP. The RFC calls this state Initialize.
     case idle
     case backup(Backup)
     case master(Master)
   }
 
-  /// What belongs to a backup.
+  /// The data of the backup state.
   package struct Backup: Hashable, Codable, Sendable {
     /// The master that was followed last; nil when none has been heard.
     package var master: IPAddress?
-    /// Since when no master to follow has been heard.
+    /// The start of the master-down timer: the last accepted advertisement, or the start of listening.
     package var silentSince: Instant
-    /// That one's interval; this host's own before any was heard.
+    /// The master's advertisement interval; this host's own until a master is heard.
     package var interval: Duration
-    /// Whether the master has said that it stops.
+    /// Whether the master has resigned by advertising priority 0.
     package var hasStopped = false
     /// A master that this host outranks, and when it was last heard.
     package var lesser: Lesser?
@@ -37,11 +37,11 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     }
   }
 
-  /// What belongs to a master.
+  /// The data of the master state.
   package struct Master: Hashable, Codable, Sendable {
-    /// When it has to advertise.
+    /// When the next advertisement is due.
     package var dueAt: Instant
-    /// When it did so last.
+    /// When the last advertisement was sent.
     var advertisedAt: Instant?
   }
 
@@ -54,7 +54,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
 
   // MARK: What the host does
 
-  /// Begins to listen, or begins anew: silence until now is no evidence.
+  /// Enters the backup state and restarts the master-down timer.
   package mutating func listen(at now: Instant) {
     hasHeard = false
     var former: Backup?
@@ -67,10 +67,10 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   /// Becomes master: the first advertisement is due.
   package mutating func becomeMaster(at now: Instant) { state = .master(Master(dueAt: now)) }
 
-  /// Takes no part any more.
+  /// Leaves VRRP and returns to the idle state.
   ///
-  /// - Returns: Whether the others are to be told, since they still take this host for the master. They do so for three
-  ///   intervals at least. Later, another router may be master, and its backups would think that it stops.
+  /// - Returns: Whether to advertise priority 0. That is safe only within three intervals of the last advertisement.
+  ///   Later, another router may be master, and its backups would think that it has resigned.
   package mutating func stop(at now: Instant) -> Bool {
     defer { state = .idle }
     guard case .master(let master) = state, let last = master.advertisedAt else { return false }
@@ -90,15 +90,15 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
   package enum Meaning: Hashable, Sendable {
     /// Its sender is the master.
     case followed
-    /// Its sender stops, or gives way.
+    /// The sender resigns, or is a master with a lower priority that this host will preempt.
     case noted
-    /// Its sender is master as this host is, and has to give way.
+    /// Both the sender and this host are master, and the sender must yield.
     case rival
-    /// Its sender is master as this host was: this one has to give way.
+    /// Both the sender and this host are master, and this host must yield.
     case outranked
   }
 
-  /// Takes an advertisement that `RouterSettings.mismatch` has let pass.
+  /// Processes an advertisement that has passed `RouterSettings.mismatch`.
   ///
   /// - Parameters:
   ///   - source: The sender's address.
@@ -120,7 +120,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     case .idle: return nil
     case .backup(var backup):
       if other == Int(Advertisement.stopping) {
-        // Of two masters one may give way.
+        // When one of two masters resigns, the other one remains, so only the known master's resignation counts.
         guard backup.master == nil || backup.master == source || backup.lesser?.address == source else { return .noted }
         backup = Backup(master: source, silentSince: now, interval: backup.interval, hasStopped: true)
         state = .backup(backup)
@@ -135,7 +135,7 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
       return .noted
     case .master(var master):
       guard (other, source) > (this, own) else {
-        // It is told at once (RFC 9568, section 6.4.3).
+        // The sender is answered with an immediate advertisement (RFC 9568, section 6.4.3).
         master.dueAt = now
         state = .master(master)
         return other == Int(Advertisement.stopping) ? .noted : .rival
@@ -157,16 +157,16 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     case precedence(over: IPAddress)
   }
 
-  /// When a backup takes over unless it hears a master before; nil for any other.
+  /// When the master-down timer expires; nil unless this router is a backup.
   ///
-  /// - Parameter priority: This host's. The higher one is quicker.
+  /// - Parameter priority: This host's priority. A higher one shortens the wait.
   package func masterDownAt(priority: Int) -> Instant? {
     guard case .backup(let backup) = state else { return nil }
     let skew: Duration = settings.skew(priority: priority, masterInterval: backup.interval)
     return backup.silentSince + (backup.hasStopped ? skew : backup.interval * 3 + skew)
   }
 
-  /// Why a backup whose time has come takes over; nil for any other.
+  /// Why this backup takes over once its timer has expired; nil unless this router is a backup.
   package func cause(at now: Instant) -> Cause? {
     guard case .backup(let backup) = state else { return nil }
     if let lesser = backup.lesser, now - lesser.heardAt < backup.interval * 3 {
